@@ -11,6 +11,9 @@ import { parseArgs } from 'node:util';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
 import { consoleTools } from './console-tools.ts';
+import { rebalances } from './coordinators/rebalances.ts';
+import { shareGroup } from './coordinators/share-group.ts';
+import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
 import { failoverTimes } from './failover.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
@@ -34,6 +37,10 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   connections: manyConnections,
   cluster: clusterOfThree,
   failover: failoverTimes,
+  transactions,
+  share: shareGroup,
+  rebalance: rebalances,
+  coordinator: coordinatorFailover,
   page: pageAndFriends,
   // These measure parts of ottla alone, and print their own results.
   codec: () => import('./protocol.ts').then(() => []),

@@ -45,9 +45,9 @@ const KAFKA_TIMES = [
   'controller.quorum.election.backoff.max.ms=1000',
 ];
 
-async function startOttla(): Promise<ThreeBrokers> {
+async function startOttla(properties: readonly string[]): Promise<ThreeBrokers> {
   const started = performance.now();
-  const overrides = KAFKA_TIMES.flatMap((override) => ['--override', override]);
+  const overrides = [...KAFKA_TIMES, ...properties].flatMap((override) => ['--override', override]);
   const cluster = await TestCluster.start(['--brokers', '3', ...overrides]);
   const startMs = performance.now() - started;
   const nodes = cluster.started.nodes.map(({ host, port, pid }) => ({ address: `${host}:${port}`, pid }));
@@ -58,7 +58,7 @@ async function startOttla(): Promise<ThreeBrokers> {
  * Starts three combined nodes of Apache Kafka. Their folders are formatted as one dynamic quorum before the time
  * measurement begins.
  */
-async function startApacheKafka(): Promise<ThreeBrokers> {
+async function startApacheKafka(properties: readonly string[]): Promise<ThreeBrokers> {
   const folder = temporaryFolder();
   const clusterId = randomUuid(systemRandom);
   const ids = [1, 2, 3];
@@ -72,6 +72,7 @@ async function startApacheKafka(): Promise<ThreeBrokers> {
     `controller.quorum.bootstrap.servers=${ids.map((other) => `localhost:${port(other) + 1}`).join(',')}`,
     'offsets.topic.replication.factor=3',
     'default.replication.factor=3',
+    ...properties,
   ];
   for (const id of ids) {
     const directory = join(folder, `n${id}`);
@@ -118,6 +119,6 @@ async function startApacheKafka(): Promise<ThreeBrokers> {
   };
 }
 
-export function startThreeBrokers(system: System): Promise<ThreeBrokers> {
-  return system === 'ottla' ? startOttla() : startApacheKafka();
+export function startThreeBrokers(system: System, properties: readonly string[] = []): Promise<ThreeBrokers> {
+  return system === 'ottla' ? startOttla(properties) : startApacheKafka(properties);
 }

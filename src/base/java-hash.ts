@@ -22,17 +22,26 @@ export function coordinatorPartition(key: string, partitionCount: number): numbe
  * @param initialCapacity the initial capacity of the map
  */
 export function inHashOrder<T>(items: readonly T[], hashOf: (item: T) => number, initialCapacity = 16): T[] {
+  if (items.length < 2) return [...items];
   let capacity = 1;
   while (capacity < initialCapacity) capacity *= 2;
   while (items.length > capacity * 0.75) capacity *= 2;
-  const bucketOf = (item: T): number => {
+  // A counting sort: assignors call this for every member of a group.
+  const buckets = items.map((item) => {
     const hash = hashOf(item);
     return (hash ^ (hash >>> 16)) & (capacity - 1);
-  };
-  return items
-    .map((item) => ({ item, bucket: bucketOf(item) }))
-    .sort((a, b) => a.bucket - b.bucket)
-    .map(({ item }) => item);
+  });
+  const positions = new Array<number>(capacity + 1).fill(0);
+  for (const bucket of buckets) positions[bucket + 1] = (positions[bucket + 1] ?? 0) + 1;
+  for (let i = 1; i < capacity; i++) positions[i] = (positions[i] ?? 0) + (positions[i - 1] ?? 0);
+  const sorted = [...items];
+  items.forEach((item, i) => {
+    const bucket = buckets[i] ?? 0;
+    const position = positions[bucket] ?? 0;
+    sorted[position] = item;
+    positions[bucket] = position + 1;
+  });
+  return sorted;
 }
 
 /** Calls {@link inHashOrder} for items with text keys. Pass `hashOf` when Kafka's key is not a String. */

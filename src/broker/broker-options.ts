@@ -24,12 +24,16 @@ export interface BrokerEnvironment {
   readonly random: Random;
   readonly fileSystem: FileSystem;
   readonly logger: Logger;
+  /** The first level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
+  readonly logLevel?: string;
   readonly connector: Connector;
   readonly listen: ListenFunction;
   /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */
   readonly maxFetchWaitMs: number;
   /** The current addresses of the controllers, if they have moved since the metadata log was written. */
   readonly controllerAddresses?: readonly { readonly id: number; readonly host: string; readonly port: number }[];
+  /** Asks the system whether a host name has an address. */
+  isKnownHost(name: string, done: (isKnown: boolean) => void): void;
   /** The total and free bytes of the disk that holds a folder. */
   diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };
 }
@@ -43,6 +47,9 @@ export const systemEnvironment: BrokerEnvironment = {
   connector: tcpConnector,
   listen: tcpListen,
   maxFetchWaitMs: Number.POSITIVE_INFINITY,
+  isKnownHost(name, done) {
+    void import('node:dns').then(({ lookup }) => lookup(name, (error) => done(error === null)));
+  },
   diskSpace(directory) {
     const { bsize, blocks, bavail } = statfsSync(directory);
     return { totalBytes: bsize * blocks, usableBytes: bsize * bavail };

@@ -1,5 +1,7 @@
 import { resolve } from 'node:path';
 import { randomUuid } from '../base/random.ts';
+import { disabledFeaturesAdvice } from '../configs/features.ts';
+import { Loggers } from '../configs/loggers.ts';
 import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import { type BrokerServerOptions, systemEnvironment } from './broker-options.ts';
@@ -9,7 +11,7 @@ import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpDoor } from './listeners/http-stream.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { makeServices } from './make-services.ts';
-import { type NodeConfig, nodeConfig } from './node-config.ts';
+import { allDataDirs, type NodeConfig, nodeConfig } from './node-config.ts';
 import { clientAddress, firstListener } from './node-identity.ts';
 import { NodeLife } from './node-life.ts';
 import { type NodeContext, NodeParts } from './node-parts.ts';
@@ -38,16 +40,18 @@ export class BrokerServer {
    * (port in use), SHUTDOWN_IN_PROGRESS (closed before it was ready).
    */
   static async start(options: BrokerServerOptions): Promise<BrokerServer> {
-    const environment = { ...systemEnvironment, ...options.environment };
+    const given = { ...systemEnvironment, ...options.environment };
+    const loggers = new Loggers(given.logger, given.logLevel);
+    const environment = { ...given, loggers, logger: loggers.of('node') };
     const config = new BrokerConfig(options.properties);
     const node = nodeConfig(options.properties, config);
-    const listeners = new Listeners({ ...node, ...environment, config });
+    const listeners = new Listeners({ ...node, ...environment, config, logger: loggers.of('listeners') });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();
     let server: BrokerServer;
     try {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
-      const absolute = { ...node, logDirs };
+      const absolute = { ...node, logDirs, metadataLogDir: resolve(node.metadataLogDir) };
       server = new BrokerServer(options, { ...environment, config, node: absolute }, listeners);
     } catch (error) {
       await listeners.close(0);
@@ -72,7 +76,7 @@ export class BrokerServer {
     const { nodeId } = node;
     const dataDirs = openDataDirs({
       ...environment,
-      directories: node.logDirs,
+      directories: allDataDirs(node),
       nodeId,
       clusterId: options.clusterId,
       directoryId: options.directoryId,
@@ -114,9 +118,11 @@ export class BrokerServer {
     else this.#life.ready();
     raft.start();
     listeners.open('controller');
-    await this.#life.started;
+    await this.#life.startedWithin(this.config.number('server.max.startup.time.ms'), this.#context.clock);
     logManager.start();
     listeners.open('broker');
+    const advice = this.node.roles.has('broker') ? disabledFeaturesAdvice(this.#context.image.features) : undefined;
+    if (advice !== undefined) this.#context.logger.warn(advice);
   }
 
   get node(): NodeConfig {
@@ -125,6 +131,10 @@ export class BrokerServer {
 
   get clusterId(): string {
     return this.#context.clusterId;
+  }
+
+  get logger() {
+    return this.#context.logger;
   }
 
   get config(): BrokerConfig {
@@ -136,7 +146,22 @@ export class BrokerServer {
     const { raft, controllerHost, logManager, replicaManager, groups, listeners } = this.#parts;
     const { loader } = this.#context;
     const { controller } = controllerHost;
-    return { raft, loader, controller, logManager, replicaManager, listeners, groups: groups.coordinator };
+    return {
+      raft,
+      loader,
+      controller,
+      logManager,
+      replicaManager,
+      listeners,
+      shareDelivery: this.#parts.shareDelivery,
+      groups: groups.coordinator,
+      transactions: this.#parts.transactions.coordinator,
+    };
+  }
+
+  /** The metrics that clients have sent. */
+  get telemetry() {
+    return this.#parts.telemetry;
   }
 
   /** Serves HTTP on the ports of the broker listeners. */
@@ -194,7 +219,7 @@ export class BrokerServer {
   async #abort(): Promise<void> {
     const parts = this.#parts;
     const { brokerEpoch } = parts.lifecycle;
-    parts.coordinators.shutdown();
+    parts.stopCoordinators();
     parts.replicaManager.shutdown();
     await parts.listeners.close(undefined, 'broker');
     parts.lifecycle.close();

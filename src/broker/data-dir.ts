@@ -87,7 +87,7 @@ export interface OpenDataDirsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** `log.dirs`; the first holds the metadata log. */
+  /** All data dirs; the first holds the metadata log. */
   readonly directories: readonly string[];
   readonly nodeId: number;
   /** The cluster id. A new folder gets it (undefined = a random one), and an existing folder must have it. */
@@ -137,6 +137,7 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
       return undefined;
     }
   };
+  checkMetadataPlace(fileSystem, directories);
   const found = new Map<string, MetaProperties>();
   for (const directory of directories) {
     const properties = attempt(directory, () => {
@@ -162,6 +163,14 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
     if (directory === first) metadataDirectoryId = directoryId ?? '';
   }
   return { clusterId, metadataDirectoryId, isNew: known === undefined, offline };
+}
+
+// With a new, empty metadata log, all partitions would look like strays.
+function checkMetadataPlace(fileSystem: FileSystem, directories: readonly string[]): void {
+  const holder = directories.find((directory) => fileSystem.exists(join(directory, METADATA_DIRECTORY)));
+  if (holder === undefined || holder === directories[0]) return;
+  const problem = `the metadata log is in ${holder}, not in ${directories[0]}`;
+  throw new KafkaError('INVALID_CONFIG', `${problem}. Set metadata.log.dir=${holder}`);
 }
 
 /**

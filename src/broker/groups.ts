@@ -2,18 +2,26 @@ import type { Clock } from '../base/clock.ts';
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
+import { IN_MEMORY_DESCRIPTION_PLUGIN, taskAssignorName } from '../configs/group-configs.ts';
 import { assignorNames } from '../groups/consumer/assignors/assignor.ts';
+import type { ModernGroupType } from '../groups/group.ts';
 import {
+  type BoundedSetting,
   defaultGroupCoordinatorConfig,
   type GroupCoordinatorConfig,
+  type MembershipConfig,
   MIGRATION_POLICIES,
 } from '../groups/group-config.ts';
 import { GroupCoordinator } from '../groups/group-coordinator.ts';
-import type { GroupMetadataView } from '../groups/types.ts';
+import { validateShareAssignors } from '../groups/share/simple-assignor.ts';
+import { STICKY_ASSIGNOR } from '../groups/streams/sticky-assignor.ts';
+import type { StreamsTaskConfig } from '../groups/streams/task-settings.ts';
+import type { EndOffsets, GroupMetadataView } from '../groups/types.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import type { MetadataChanges } from '../metadata/metadata-changes.ts';
 import { type MetadataImage, RESOURCE_GROUP } from '../metadata/metadata-image.ts';
 import type { MetadataLoader } from '../metadata/metadata-loader.ts';
+import type { Persister } from '../share/persister.ts';
 import type { CoordinatorHost } from './partitions/coordinator-host.ts';
 
 export interface GroupsOptions {
@@ -23,6 +31,8 @@ export interface GroupsOptions {
   readonly config: BrokerConfig;
   readonly loader: MetadataLoader;
   readonly coordinators: CoordinatorHost;
+  readonly persister: Persister;
+  readonly endOffsets: EndOffsets;
 }
 
 /** The group coordinator of this broker. It gets its configuration and the changes of the metadata from here. */
@@ -38,7 +48,10 @@ export class Groups {
       metadata: this.#metadata,
       append: coordinators.appenderTo(OFFSETS_TOPIC),
     });
-    coordinators.add(OFFSETS_TOPIC, this.coordinator.runtime);
+    coordinators.add(OFFSETS_TOPIC, this.coordinator.runtime, {
+      readBytes: config.number('offsets.load.buffer.size'),
+      codecId: config.number('offsets.topic.compression.codec'),
+    });
   }
 
   /** Reports changed topics to the groups. The committed offsets of deleted topics are deleted, too. */
@@ -105,6 +118,7 @@ class ImageView implements GroupMetadataView {
 const MINUTE_MS = 60_000;
 
 function groupCoordinatorConfig(config: BrokerConfig): GroupCoordinatorConfig {
+  validateShareAssignors(config.list('group.share.assignors'));
   return {
     groupMinSessionTimeoutMs: config.number('group.min.session.timeout.ms'),
     groupMaxSessionTimeoutMs: config.number('group.max.session.timeout.ms'),
@@ -118,16 +132,11 @@ function groupCoordinatorConfig(config: BrokerConfig): GroupCoordinatorConfig {
     get messageMaxBytes() {
       return config.number('message.max.bytes');
     },
-    consumerSessionTimeoutMs: config.number('group.consumer.session.timeout.ms'),
-    consumerHeartbeatIntervalMs: config.number('group.consumer.heartbeat.interval.ms'),
-    consumerMaxSize: config.number('group.consumer.max.size'),
-    // This option may change at run time.
-    get consumerAssignmentIntervalMs() {
-      return config.number('group.consumer.assignment.interval.ms');
-    },
-    consumerSessionTimeoutBoundsMs: bounds(config, 'session.timeout.ms'),
-    consumerHeartbeatIntervalBoundsMs: bounds(config, 'heartbeat.interval.ms'),
-    consumerAssignmentIntervalBoundsMs: bounds(config, 'assignment.interval.ms'),
+    shareInitializeRetryIntervalMs: config.number('group.share.initialize.retry.interval.ms'),
+    consumer: membershipConfig(config, 'consumer'),
+    share: membershipConfig(config, 'share'),
+    streams: membershipConfig(config, 'streams'),
+    streamsTasks: streamsTaskConfig(config),
     consumerAssignors: assignorNames(config.list('group.consumer.assignors')),
     consumerMigrationPolicy:
       MIGRATION_POLICIES.get(config.string('group.consumer.migration.policy').toLowerCase()) ??
@@ -136,6 +145,52 @@ function groupCoordinatorConfig(config: BrokerConfig): GroupCoordinatorConfig {
   };
 }
 
-function bounds(config: BrokerConfig, name: string): { min: number; max: number } {
-  return { min: config.number(`group.consumer.min.${name}`), max: config.number(`group.consumer.max.${name}`) };
+function membershipConfig(config: BrokerConfig, type: ModernGroupType): MembershipConfig {
+  const setting = (name: string): BoundedSetting => {
+    const configName = `group.${type}.${name}`;
+    return {
+      // The assignment interval may change at run time.
+      get value() {
+        return config.number(configName);
+      },
+      min: config.number(`group.${type}.min.${name}`),
+      max: config.number(`group.${type}.max.${name}`),
+    };
+  };
+  return {
+    sessionTimeoutMs: setting('session.timeout.ms'),
+    heartbeatIntervalMs: setting('heartbeat.interval.ms'),
+    assignmentIntervalMs: setting('assignment.interval.ms'),
+    maxSize: config.number(`group.${type}.max.size`),
+  };
+}
+
+/** Throws RangeError for a class that does not come with Kafka, because this broker cannot load Java code. */
+function streamsTaskConfig(config: BrokerConfig): StreamsTaskConfig {
+  const assignor = config.list('group.streams.assignors').find((entry) => taskAssignorName(entry) !== STICKY_ASSIGNOR);
+  if (assignor !== undefined) {
+    throw new RangeError(`group.streams.assignors can name ${STICKY_ASSIGNOR}, received ${JSON.stringify(assignor)}`);
+  }
+  const plugin = config.stringOrNull('group.streams.topology.description.plugin.class') ?? '';
+  if (plugin !== '' && plugin !== IN_MEMORY_DESCRIPTION_PLUGIN) {
+    const rule = `can be empty or ${IN_MEMORY_DESCRIPTION_PLUGIN}`;
+    throw new RangeError(`group.streams.topology.description.plugin.class ${rule}, received ${JSON.stringify(plugin)}`);
+  }
+  return {
+    initialRebalanceDelayMs: streamsInitialDelayMs(config),
+    standbyReplicas: config.number('group.streams.num.standby.replicas'),
+    rackAwareTags: config.list('group.streams.rack.aware.assignment.tags'),
+    taskOffsetIntervalMs: config.number('group.streams.task.offset.interval.ms'),
+    acceptableRecoveryLag: config.number('group.streams.acceptable.recovery.lag'),
+    maxStandbyReplicas: config.number('group.streams.max.standby.replicas'),
+    minTaskOffsetIntervalMs: config.number('group.streams.min.task.offset.interval.ms'),
+    keepsDescriptions: plugin !== '',
+  };
+}
+
+// A broker that starts classic groups at once does the same for streams groups, unless their own delay is set.
+function streamsInitialDelayMs(config: BrokerConfig): number {
+  const name = 'group.streams.initial.rebalance.delay.ms';
+  const startsAtOnce = config.number('group.initial.rebalance.delay.ms') === 0 && !config.allProperties().has(name);
+  return startsAtOnce ? 0 : config.number(name);
 }

@@ -1,16 +1,9 @@
-import { KafkaError } from '../base/kafka-error.ts';
-import { ProducerIds } from './controller-link/producer-ids.ts';
 import type { NodeParts } from './node-parts.ts';
-import { createTopics } from './partitions/topic-creation.ts';
-import { AutoTopics } from './requests/auto-topics.ts';
 import { ClusterView } from './requests/cluster-view.ts';
 import type { DispatchTable } from './requests/dispatch.ts';
 import { FetchSessionCache } from './requests/fetch-session.ts';
 import { Forwarder } from './requests/forwarder.ts';
 import type { BrokerServices } from './requests/services.ts';
-
-/** The client asks again after this time. */
-const ALLOCATION_TIMEOUT_MS = 5000;
 
 /**
  * Builds the services that request handlers use from the parts of a node.
@@ -22,19 +15,14 @@ export function makeServices(
   handleForwarded: BrokerServices['handleForwarded'],
 ): BrokerServices {
   const { context, controllerHost, channel, listeners } = parts;
-  const { clock, random, logger, config, node, clusterId, loader, image, diskSpace, maxFetchWaitMs } = context;
-  const autoTopics = new AutoTopics({
-    logger,
-    config,
-    image,
-    purgatory: parts.replicaManager.purgatory,
-    create: (topics, reply) => createTopics(channel, topics, reply),
-  });
-  const producerIds = makeProducerIds(parts);
+  const { clock, random, loggers, config, node, clusterId, loader, image, diskSpace, maxFetchWaitMs } = context;
   return {
     clock,
     random,
-    logger,
+    logger: loggers.of('requests'),
+    loggers,
+    telemetry: parts.telemetry,
+    isKnownHost: context.isKnownHost,
     nodeId: node.nodeId,
     clusterId,
     config,
@@ -53,24 +41,16 @@ export function makeServices(
     networkMemory: listeners.memory,
     turns: listeners.turns,
     troubles: listeners.troubles,
+    shareCoordinator: parts.shareState.coordinator,
     groups: parts.groups.coordinator,
+    shareDelivery: parts.shareDelivery,
     advertisedApis: (listenerType) => table.advertised(listenerType),
-    autoCreateTopics: (names, link, done) => autoTopics.create(names, link, done),
+    autoCreateTopics: (names, link, done) => parts.autoTopics.create(names, link, done),
+    createStreamsTopics: (topics, retryMs) => parts.autoTopics.createDefined(topics, retryMs),
     diskSpace,
-    nextProducerId: (reply) => producerIds.next(reply),
+    nextProducerId: (reply) => parts.producerIds.next(reply),
+    transactions: parts.transactions.coordinator,
+    transactionMarkers: parts.transactions.markers,
+    transactionVerifier: parts.transactions.verifier,
   };
-}
-
-function makeProducerIds({ context, channel, lifecycle }: NodeParts): ProducerIds {
-  return new ProducerIds((reply) => {
-    const request = { brokerId: context.nodeId, brokerEpoch: lifecycle.brokerEpoch };
-    channel.allocateProducerIds(
-      request,
-      (result) => {
-        if (result instanceof KafkaError) reply(result);
-        else reply({ firstId: result.producerIdStart ?? 0, size: result.producerIdLen ?? 0 });
-      },
-      ALLOCATION_TIMEOUT_MS,
-    );
-  });
 }

@@ -4,6 +4,7 @@ import type { MetadataChanges } from '../metadata/metadata-changes.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';
 import type { Groups } from './groups.ts';
 import type { ReplicaManager } from './partitions/replica-manager.ts';
+import type { ShareState } from './share-state.ts';
 
 export interface MetadataPublisherOptions {
   readonly nodeId: number;
@@ -11,6 +12,7 @@ export interface MetadataPublisherOptions {
   readonly logManager: LogManager;
   readonly replicaManager: ReplicaManager;
   readonly groups: Groups;
+  readonly shareState: ShareState;
   /** Applies changed configs, before any other change. */
   readonly onConfigs: (changes: MetadataChanges) => void;
 }
@@ -34,6 +36,7 @@ export class MetadataPublisher {
       this.#logTopics(image, changes);
       this.#options.replicaManager.applyChanges(changes);
       this.#options.groups.metadataChanged(changes);
+      this.#options.shareState.metadataChanged(changes);
       if (changes.createdTopics.size > 0) this.#options.replicaManager.purgatory.touch(image);
     }
   };

@@ -11,8 +11,9 @@ export type NodeRole = 'broker' | 'controller';
 export interface NodeConfig {
   readonly nodeId: number;
   readonly roles: ReadonlySet<NodeRole>;
-  /** `log.dirs`; the first holds the metadata log. */
   readonly logDirs: readonly string[];
+  /** `metadata.log.dir`; by default the first of `log.dirs`. */
+  readonly metadataLogDir: string;
   readonly listeners: readonly ListenerConfig[];
   /** The first name in `controller.listener.names`; `CONTROLLER` when the option is empty. */
   readonly controllerListenerName: string;
@@ -62,6 +63,7 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     nodeId,
     roles,
     logDirs,
+    metadataLogDir: config.stringOrNull('metadata.log.dir') || (logDirs[0] ?? ''),
     listeners,
     controllerListenerName: controllerListenerNames[0]?.toUpperCase() ?? DEFAULT_CONTROLLER_LISTENER,
     interBrokerListenerName: roles.has('broker') ? interBrokerListener(listeners, config) : '',
@@ -69,6 +71,11 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     quorumVoters,
     rack: config.stringOrNull('broker.rack'),
   };
+}
+
+/** All data dirs of a node; the first holds the metadata log. */
+export function allDataDirs({ metadataLogDir, logDirs }: NodeConfig): string[] {
+  return [...new Set([metadataLogDir, ...logDirs])];
 }
 
 function nodeIdOf(properties: ReadonlyMap<string, string>): number {

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
-import { TOLERATED_FEATURES } from '../configs/features.ts';
+import { SUPPORTED_FEATURES } from '../configs/features.ts';
 import type { Endpoint } from '../metadata/registrations.ts';
 import type { ListenerType } from './listeners/connection-info.ts';
 import { type ListenerConfig, securityProtocolId } from './listeners/listener-config.ts';
@@ -29,7 +29,7 @@ function registeredEndpoints(
 
 /** The supported feature levels in the form of a registration. */
 function registeredFeatures() {
-  return [...TOLERATED_FEATURES].map(([name, { min, max }]) => ({
+  return [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
     name,
     minSupportedVersion: min,
     maxSupportedVersion: max,

@@ -1,3 +1,4 @@
+import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 
@@ -11,8 +12,7 @@ export interface NodeLifeOptions {
 
 /** The state of a node: starting, ready or failed. */
 export class NodeLife {
-  /** Resolves when the node is ready; rejects when the start fails. */
-  readonly started: Promise<void>;
+  readonly #started: Promise<void>;
   readonly #options: NodeLifeOptions;
   #startDone: () => void = () => {};
   #startFailed: (error: unknown) => void = () => {};
@@ -21,12 +21,20 @@ export class NodeLife {
 
   constructor(options: NodeLifeOptions) {
     this.#options = options;
-    this.started = new Promise((done, failed) => {
+    this.#started = new Promise((done, failed) => {
       this.#startDone = done;
       this.#startFailed = failed;
     });
     // Prevents an "unhandled rejection" before the caller awaits the promise.
-    this.started.catch(() => {});
+    this.#started.catch(() => {});
+  }
+
+  /** Resolves when the node is ready; rejects when the start fails or takes too long. */
+  startedWithin(timeoutMs: number, clock: Clock): Promise<void> {
+    if (!Number.isFinite(timeoutMs)) return this.#started;
+    const message = `the node was not ready within server.max.startup.time.ms (${timeoutMs} ms)`;
+    const timer = clock.schedule(timeoutMs, () => this.#startFailed(new KafkaError('REQUEST_TIMED_OUT', message)));
+    return this.#started.finally(() => timer.cancel());
   }
 
   /** True when the node cannot continue. It then stops like a killed process: it waits for nothing and writes nothing. */

@@ -1,11 +1,14 @@
 import { randomUuid } from '../base/random.ts';
-import type { FailedDirectory, LogManager } from '../log/log-manager.ts';
+import type { Loggers, LoggingPart } from '../configs/loggers.ts';
+import type { LogManager } from '../log/log-manager.ts';
+import type { FailedDirectory } from '../log/log-manager-options.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import type { MetadataChanges } from '../metadata/metadata-changes.ts';
-import { type MetadataImage, RESOURCE_BROKER } from '../metadata/metadata-image.ts';
+import { type MetadataImage, RESOURCE_BROKER, RESOURCE_CLIENT_METRICS } from '../metadata/metadata-image.ts';
 import type { MetadataLoader } from '../metadata/metadata-loader.ts';
 import { supportsDirectoryAssignment } from '../metadata/record-versions.ts';
 import { NodeNetwork } from '../network/node-network.ts';
+import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts';
 import type { RaftNode } from '../raft/raft-node.ts';
 import type { BrokerEnvironment } from './broker-options.ts';
 import { BrokerLifecycle } from './controller-link/broker-lifecycle.ts';
@@ -13,7 +16,9 @@ import { ActiveControllerChannel } from './controller-link/controller-channel.ts
 import { ControllerHost } from './controller-link/controller-host.ts';
 import { ControllerRegistrar } from './controller-link/controller-registrar.ts';
 import { MetadataListener } from './controller-link/metadata-listener.ts';
+import { type ProducerIds, producerIdsFrom } from './controller-link/producer-ids.ts';
 import { type DataDirs, storageError } from './data-dir.ts';
+import { ShareDelivery } from './delivery/share-delivery.ts';
 import { Groups } from './groups.ts';
 import type { Listeners } from './listeners/listeners.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
@@ -25,10 +30,18 @@ import { CoordinatorHost } from './partitions/coordinator-host.ts';
 import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
 import { Replication } from './partitions/replication/replication.ts';
+import { createTopics } from './partitions/topic-creation.ts';
+import { AutoTopics } from './requests/auto-topics.ts';
+import { BrokerChannel } from './requests/broker-channel.ts';
+import { endOffsetsThrough } from './requests/end-offsets.ts';
+import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
+import { ShareState } from './share-state.ts';
+import { Transactions } from './transactions.ts';
 
 /** The context that all parts of a node share, including its environment. */
 export interface NodeContext extends BrokerEnvironment {
   readonly config: BrokerConfig;
+  readonly loggers: Loggers;
   readonly node: NodeConfig;
   readonly nodeId: number;
   readonly clusterId: string;
@@ -57,27 +70,37 @@ export class NodeParts {
   readonly registrar: ControllerRegistrar | undefined;
   readonly coordinators: CoordinatorHost;
   readonly replicaManager: ReplicaManager;
+  readonly producerIds: ProducerIds;
+  readonly transactions: Transactions;
+  readonly autoTopics: AutoTopics;
+  readonly shareState: ShareState;
   readonly groups: Groups;
+  readonly shareDelivery: ShareDelivery;
   readonly metadataListener: MetadataListener;
+  readonly telemetry: ClientTelemetry;
   readonly lifecycle: BrokerLifecycle;
   readonly #publisher: MetadataPublisher;
   readonly #minInsyncReplicas: MinInsyncReplicas;
   readonly #events: NodeEvents;
+  readonly #brokerChannels: BrokerChannel[] = [];
 
   constructor(context: NodeContext, listeners: Listeners, dataDirs: DataDirs, events: NodeEvents) {
     const { node, image, config } = context;
     this.context = context;
     this.listeners = listeners;
     this.#events = events;
-    this.logManager = openLogs(context, dataDirs.offline, (directory) => this.#directoryFailed(directory));
+    this.telemetry = new ClientTelemetry(context);
+    this.logManager = openLogs(this.#contextOf('logs'), dataDirs.offline, (directory) =>
+      this.#directoryFailed(directory),
+    );
     this.network = new NodeNetwork({ ...context, addressesOf: (nodeId) => addressesOf(nodeId, this.raft, image) });
     try {
-      this.raft = openMetadataLog(context, { ...this.#shared, dataDirs });
+      this.raft = openMetadataLog(this.#contextOf('raft'), { ...this.#shared, dataDirs });
     } catch (error) {
       this.logManager.close(-1);
       throw error;
     }
-    this.controllerHost = new ControllerHost({ ...context, ...this.#shared });
+    this.controllerHost = new ControllerHost({ ...this.#contextOf('controller'), ...this.#shared });
     this.channel = new ActiveControllerChannel({
       ...context,
       network: this.network,
@@ -88,17 +111,42 @@ export class NodeParts {
     this.#minInsyncReplicas = new MinInsyncReplicas(image, config);
     this.coordinators = new CoordinatorHost({ ...context, replicaManager: () => this.replicaManager });
     this.replicaManager = this.#makeReplicaManager();
-    this.groups = new Groups({ ...context, coordinators: this.coordinators });
-    this.#publisher = new MetadataPublisher({
+    this.producerIds = producerIdsFrom(this.channel, context.nodeId, () => this.lifecycle.brokerEpoch);
+    this.transactions = new Transactions(this.#contextOf('transactions'), this);
+    this.autoTopics = new AutoTopics({
       ...context,
+      purgatory: this.replicaManager.purgatory,
+      create: (topics, reply) => createTopics(this.channel, topics, reply),
+    });
+    this.shareState = new ShareState({
+      ...this.#contextOf('shareState'),
+      coordinators: this.coordinators,
+      autoTopics: this.autoTopics,
+      channel: this.openBrokerChannel('share-state'),
+    });
+    this.groups = new Groups({
+      ...this.#contextOf('groups'),
+      coordinators: this.coordinators,
+      persister: this.shareState.persister,
+      endOffsets: endOffsetsThrough(this.openBrokerChannel('share-lag')),
+    });
+    this.shareDelivery = this.#makeShareDelivery();
+    this.#publisher = new MetadataPublisher({
+      ...this.#contextOf('topics'),
       ...this.#shared,
       replicaManager: this.replicaManager,
       groups: this.groups,
+      shareState: this.shareState,
       onConfigs: (changes) => this.#configsChanged(changes),
     });
     context.loader.addPublisher(this.#publisher.publish);
+    context.loader.addPublisher((_, changes) => this.shareDelivery.metadataChanged(changes));
     this.metadataListener = this.#makeMetadataListener();
     this.lifecycle = this.#makeLifecycle();
+  }
+
+  #contextOf(part: LoggingPart): NodeContext {
+    return { ...this.context, logger: this.context.loggers.of(part) };
   }
 
   /** The parts that several others need; some may still be undefined during construction. */
@@ -112,11 +160,34 @@ export class NodeParts {
     };
   }
 
+  /** Opens a channel for requests to brokers. It closes when the coordinators stop. */
+  readonly openBrokerChannel = (purpose: string): BrokerChannel => {
+    const { nodeId, node, config } = this.context;
+    const channel = new BrokerChannel(`broker-${nodeId}-${purpose}`, {
+      ...this.context,
+      network: this.network,
+      interBrokerListenerName: node.interBrokerListenerName,
+      requestTimeoutMs: config.number('request.timeout.ms'),
+      handleFrame: (...request) => this.listeners.handleFrame(...request),
+    });
+    this.#brokerChannels.push(channel);
+    return channel;
+  };
+
+  /** Stops the coordinators and their requests to other brokers. */
+  stopCoordinators(): void {
+    this.shareState.persister.close();
+    this.shareDelivery.clear();
+    this.coordinators.shutdown();
+    for (const channel of this.#brokerChannels) channel.close();
+  }
+
   #directoryFailed(directory: FailedDirectory): void {
     const { isFirst, path, directoryId, error } = directory;
+    const isLast = this.logManager.directoryIds.size === 1;
     if (isFirst) this.raft.fail(error);
     // Before KIP-858, a broker could not report the failure of a single data dir to the controller.
-    else if (!supportsDirectoryAssignment(this.context.image.metadataVersion)) {
+    else if (isLast || !supportsDirectoryAssignment(this.context.image.metadataVersion)) {
       this.#events.onFatal(storageError(path, error));
     } else {
       this.replicaManager.directoryFailed(directory);
@@ -137,23 +208,40 @@ export class NodeParts {
   #makeReplicaManager(): ReplicaManager {
     const { config, node } = this.context;
     const { interBrokerListenerName } = node;
-    const common = { ...this.context, ...this.#shared, brokerEpoch: () => this.lifecycle.brokerEpoch };
+    const common = { ...this.#contextOf('replicas'), ...this.#shared, brokerEpoch: () => this.lifecycle.brokerEpoch };
     return new ReplicaManager({
       ...common,
       replication: new Replication({ ...common, channel: this.channel, interBrokerListenerName }),
       replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
       minInsyncReplicas: (topic) => this.#minInsyncReplicas.of(topic),
       fence: (isFenced) => this.lifecycle.fence(isFenced),
-      onLeadership: (partition, isLeader) => this.coordinators.leadershipChanged(partition, isLeader),
+      onLeadership: (partition, isLeader) => {
+        this.coordinators.leadershipChanged(partition, isLeader);
+        this.shareDelivery.leadershipChanged(partition);
+      },
+    });
+  }
+
+  #makeShareDelivery(): ShareDelivery {
+    const brokers = this.openBrokerChannel('dead-letters');
+    return new ShareDelivery({
+      ...this.context,
+      channel: this.channel,
+      persister: this.shareState.persister,
+      purgatory: this.replicaManager.purgatory,
+      buffers: this.listeners.memory.buffers,
+      produce: (brokerId, request, done) => brokers.send(brokerId, produceRequest, produceResponse, request, done),
     });
   }
 
   #configsChanged(changes: MetadataChanges): void {
     const { config, image, nodeId } = this.context;
     if (changes.configs.size > 0 || changes.deletedTopics.size > 0) this.#minInsyncReplicas.clear();
+    if (changes.configs.has(RESOURCE_CLIENT_METRICS)) this.telemetry.subscriptionsChanged();
     if (changes.configs.has(RESOURCE_BROKER)) {
       updateDynamicConfigs(config, image, nodeId);
       this.listeners.updateLimits();
+      this.lifecycle.configsChanged();
     }
   }
 
@@ -190,6 +278,9 @@ export class NodeParts {
         }),
       heartbeatIntervalMs: config.number('broker.heartbeat.interval.ms'),
       registrationTimeoutMs: config.number('initial.broker.registration.timeout.ms'),
+      directoryFailureTimeoutMs: config.number('log.dir.failure.timeout.ms'),
+      cordonedDirectories: () =>
+        [...logManager.directoryIds].flatMap(([path, id]) => (logManager.isCordoned(path) ? [id] : [])),
       metadataOffset: () => loader.lastAppliedOffset,
       onCaughtUp: () => {
         this.#publisher.start(image);

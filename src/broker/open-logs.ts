@@ -1,10 +1,13 @@
+import { resolve } from 'node:path';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../configs/topic-configs.ts';
 import { FilePool } from '../log/file-pool.ts';
-import { type FailedDirectory, LogManager } from '../log/log-manager.ts';
+import { LogManager } from '../log/log-manager.ts';
+import type { FailedDirectory } from '../log/log-manager-options.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { effectiveTopicConfig } from '../metadata/configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';
 import { storageError } from './data-dir.ts';
+import { allDataDirs } from './node-config.ts';
 import type { NodeContext } from './node-parts.ts';
 
 /**
@@ -30,18 +33,26 @@ function open(
 ): LogManager {
   const { fileSystem, clock, random, logger, config, image, node } = context;
   return LogManager.open({
-    directories: node.logDirs,
+    directories: allDataDirs(node),
+    isFirstForMetadataOnly: !node.logDirs.includes(node.metadataLogDir),
+    isCordoned: (path) => config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(entry) === path),
     offlineDirectories,
     onDirectoryFailed,
     configOf: (topic) => topicLogConfig(topic, image, config),
     environment: { fileSystem, clock, random, logger, filePool: new FilePool(fileSystem) },
-    producerIdExpirationMs: config.number('producer.id.expiration.ms'),
-    verifyTransactions: config.boolean('transaction.partition.verification.enable'),
+    producerIdCheckIntervalMs: config.number('producer.id.expiration.check.interval.ms'),
+    producerIdExpirationMs: () => config.number('producer.id.expiration.ms'),
+    verifyTransactions: () => config.boolean('transaction.partition.verification.enable'),
     retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
     initialTaskDelayMs: config.number('log.initial.task.delay.ms'),
     flushSchedulerIntervalMs: config.number('log.flush.scheduler.interval.ms'),
-    recoveryPointCheckpointIntervalMs: config.number('log.flush.offset.checkpoint.interval.ms'),
+    recoveryPointCheckpointIntervalMs: Math.min(
+      config.number('log.flush.offset.checkpoint.interval.ms'),
+      config.number('log.flush.start.offset.checkpoint.interval.ms'),
+    ),
     highWatermarkCheckpointIntervalMs: config.number('replica.high.watermark.checkpoint.interval.ms'),
+    isCleanerEnabled: config.boolean('log.cleaner.enable'),
+    cleanerBytesPerSecond: () => config.number('log.cleaner.io.max.bytes.per.second'),
     cleanerBackoffMs: config.number('log.cleaner.backoff.ms'),
     cleanerDedupeBufferBytes: config.number('log.cleaner.dedupe.buffer.size'),
   });
@@ -55,5 +66,7 @@ function topicLogConfig(topic: string, image: MetadataImage, config: BrokerConfi
     const { value } = effectiveTopicConfig(name, own, config);
     if (value !== null) options.set(name, value);
   }
+  const internalSegmentBytes = options.get('internal.segment.bytes');
+  if (internalSegmentBytes !== undefined) options.set('segment.bytes', internalSegmentBytes);
   return logConfigFrom(options, DEFAULT_LOG_CONFIG);
 }

@@ -79,7 +79,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     nodeId: node.nodeId,
     directoryId: dataDirs.metadataDirectoryId,
     clusterId: dataDirs.clusterId,
-    directory: join(node.logDirs[0] ?? '', METADATA_DIRECTORY),
+    directory: join(node.metadataLogDir, METADATA_DIRECTORY),
     config: raftConfigFrom(config.allProperties()),
     canBecomeVoter: isController,
     bootstrapServers: node.quorumBootstrapServers,
@@ -95,7 +95,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     logger,
     onFatal: (error) => {
       const refusal = systemErrorOf(error);
-      onFatal(refusal === undefined ? error : storageError(node.logDirs[0] ?? '', refusal));
+      onFatal(refusal === undefined ? error : storageError(node.metadataLogDir, refusal));
     },
   });
   // The map's key is the old address. If the log gets a newer address for a voter later, that one is used.

@@ -1,5 +1,6 @@
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { silentLogger } from '../base/logger.ts';
 import type { Connection, Node } from '../network/connection.ts';
 import {
   closedError,
@@ -65,6 +66,7 @@ export class KafkaClient {
   readonly #timers: ClientTimers;
   #refreshing: Promise<void> | undefined;
   #forController: KafkaClient | undefined;
+  #apart: KafkaClient | undefined;
   #isClosed = false;
 
   /**
@@ -102,6 +104,7 @@ export class KafkaClient {
   close(): void {
     this.#isClosed = true;
     this.#forController?.close();
+    this.#apart?.close();
     this.network.close();
     this.#timers.close();
   }
@@ -114,6 +117,13 @@ export class KafkaClient {
     this.#forController ??= new KafkaClient(this.config, this.#bootstrap, this.environment);
     if (this.#isClosed) this.#forController.close();
     return this.#forController;
+  }
+
+  /** A client that logs nothing and has its own connections, for questions that must not wait behind fetches. It closes with this one. */
+  get apart(): KafkaClient {
+    this.#apart ??= new KafkaClient(this.config, this.#bootstrap, { ...this.environment, logger: silentLogger });
+    if (this.#isClosed) this.#apart.close();
+    return this.#apart;
   }
 
   /** Waits `delayMs`. Rejects when the client is closed. */

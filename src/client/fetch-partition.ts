@@ -21,6 +21,8 @@ export class FetchPartition implements TopicPartition {
   readonly name: string;
   /** Offset of the next record to deliver; undefined until it is known. */
   position: number | undefined;
+  /** Leader epoch of the last batch before the position; -1 when not known. */
+  positionEpoch = -1;
   /** Offset of the next fetch, after all fetched records. */
   fetchOffset = 0;
   /** The start position to look up while `position` is not known. */
@@ -66,7 +68,8 @@ export class FetchPartition implements TopicPartition {
   }
 
   /** Discards the fetched records and continues at `start`. */
-  seek(start: StartOffset | 'policy'): void {
+  seek(start: StartOffset | 'policy', leaderEpoch = -1): void {
+    this.positionEpoch = leaderEpoch;
     this.generation++;
     this.chunkCount = 0;
     this.retryAtMs = 0;
@@ -161,11 +164,12 @@ export class FetchChunk {
       const at = this.#at;
       const size = batch.batchSizeBytes(records, at);
       if (at + size > records.length) break;
-      this.#checkBatch(at, size);
+      checkBatch(this.partition.name, records, at, this.#checkCrcs);
       this.#at = at + size;
       const lastOffset = batch.lastOffset(records, at);
       this.#nextBatchOffset = lastOffset + 1;
       if (lastOffset < (this.partition.position ?? 0)) continue;
+      this.partition.positionEpoch = batch.partitionLeaderEpoch(records, at);
       if (this.#hasVisibleRecords(at, lastOffset)) {
         this.#cursor.open(records, at);
         this.#isInBatch = true;
@@ -182,24 +186,6 @@ export class FetchChunk {
     const { partition } = this;
     // Compaction may have removed the last records of a batch.
     if (!this.isStale && (partition.position ?? 0) < this.#nextBatchOffset) partition.position = this.#nextBatchOffset;
-  }
-
-  #checkBatch(at: number, size: number): void {
-    const records = this.#records;
-    const magic = batch.magic(records, at);
-    if (magic !== batch.CURRENT_MAGIC) {
-      throw new KafkaError(
-        'UNSUPPORTED_FOR_MESSAGE_FORMAT',
-        `${this.partition.name} has records in message format ${magic}; only format 2 (Kafka 0.11 and newer) can be read`,
-      );
-    }
-    if (!this.#checkCrcs || (size >= batch.BATCH_HEADER_SIZE && batch.hasValidCrc(records, at))) return;
-    const stored = batch.storedCrc(records, at);
-    const offset = batch.baseOffset(records, at);
-    throw new KafkaError(
-      'CORRUPT_MESSAGE',
-      `Record batch for partition ${this.partition.name} at offset ${offset} is invalid, cause: Record is corrupt (stored crc = ${stored}, computed crc = ${batch.computeCrc(records, at)})`,
-    );
   }
 
   #hasVisibleRecords(at: number, lastOffset: number): boolean {
@@ -235,4 +221,23 @@ export function nextOffsetAfter(records: Buffer): number | undefined {
     at += size;
   }
   return next;
+}
+
+/** Throws when a fetched batch of the partition `name` has an old format or is damaged. */
+export function checkBatch(name: string, records: Buffer, at: number, checkCrcs: boolean): void {
+  const size = batch.batchSizeBytes(records, at);
+  const magic = batch.magic(records, at);
+  if (magic !== batch.CURRENT_MAGIC) {
+    throw new KafkaError(
+      'UNSUPPORTED_FOR_MESSAGE_FORMAT',
+      `${name} has records in message format ${magic}; only format 2 (Kafka 0.11 and newer) can be read`,
+    );
+  }
+  if (!checkCrcs || (size >= batch.BATCH_HEADER_SIZE && batch.hasValidCrc(records, at))) return;
+  const stored = batch.storedCrc(records, at);
+  const offset = batch.baseOffset(records, at);
+  throw new KafkaError(
+    'CORRUPT_MESSAGE',
+    `Record batch for partition ${name} at offset ${offset} is invalid, cause: Record is corrupt (stored crc = ${stored}, computed crc = ${batch.computeCrc(records, at)})`,
+  );
 }

@@ -1,4 +1,5 @@
 import type { Timer } from '../base/clock.ts';
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import type { Connection, Node } from '../network/connection.ts';
@@ -30,7 +31,7 @@ type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
 
 /** A partition to read and its start position; auto.offset.reset decides when `offset` is missing. */
-export type Assignment = TopicPartition & { readonly offset?: StartOffset | undefined };
+export type Assignment = TopicPartition & { readonly offset?: StartOffset | undefined; readonly leaderEpoch?: number };
 
 const LAST_VERSION_WITH_NAMES = 12;
 /** Fields of a position that only replicas use. */
@@ -83,11 +84,11 @@ export class Fetcher {
   assign(partitions: readonly Assignment[]): void {
     const before = this.#partitions;
     this.#partitions = new Map();
-    for (const { topic, partition, offset } of partitions) {
+    for (const { topic, partition, offset, leaderEpoch } of partitions) {
       const fresh = new FetchPartition(topic, partition);
       const known = before.get(fresh.name);
       const kept = known ?? fresh;
-      if (known === undefined || offset !== undefined) kept.seek(offset ?? 'policy');
+      if (known === undefined || offset !== undefined) kept.seek(offset ?? 'policy', leaderEpoch);
       this.#partitions.set(kept.name, kept);
     }
     for (const [name, removed] of before) {
@@ -109,6 +110,11 @@ export class Fetcher {
   /** Offset of the next record to poll; undefined until it is known. */
   position(topic: string, partition: number): number | undefined {
     return this.#get(topic, partition).position;
+  }
+
+  /** Leader epoch of the last record before the position; -1 when not known. */
+  positionEpoch(topic: string, partition: number): number {
+    return this.#get(topic, partition).positionEpoch;
   }
 
   /** The high watermark of the last response; -1 when there was none. */
@@ -231,13 +237,8 @@ export class Fetcher {
       if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
       if (!partition.isFetchable(nowMs)) continue;
       const node = this.#nodeFor(partition, nowMs);
-      if (node === undefined) {
-        this.#refreshMetadata();
-        continue;
-      }
-      const known = nodes.get(node);
-      if (known === undefined) nodes.set(node, [partition]);
-      else known.push(partition);
+      if (node === undefined) this.#refreshMetadata();
+      else getOrInsert(nodes, node, () => []).push(partition);
     }
     return nodes;
   }

@@ -6,8 +6,9 @@ import type { ClientEnvironment } from './environment.ts';
 import { Fetcher } from './fetcher.ts';
 import { ClassicMember } from './group/classic-member.ts';
 import { ConsumerMember } from './group/consumer-member.ts';
-import { GroupCoordinator } from './group/coordinator.ts';
+import { Coordinator } from './group/coordinator.ts';
 import {
+  CLOSE_TIMEOUT_MS,
   type Membership,
   type MembershipListener,
   type MembershipSettings,
@@ -20,9 +21,6 @@ import { partitionName, type TopicPartition } from './types.ts';
 
 const DEFAULT_ASSIGNORS =
   'org.apache.kafka.clients.consumer.RangeAssignor,org.apache.kafka.clients.consumer.CooperativeStickyAssignor';
-
-/** Maximum time that Kafka's consumer takes to close. */
-const CLOSE_TIMEOUT_MS = 30_000;
 
 /** Settings of group members, with Kafka's defaults. */
 const groupDefinitions = {
@@ -74,7 +72,7 @@ export type VisitRecord = (cursor: RecordCursor, topic: string, partition: numbe
 export class GroupConsumer {
   readonly #fetcher: Fetcher;
   readonly #client: KafkaClient;
-  readonly #coordinator: GroupCoordinator;
+  readonly #coordinator: Coordinator;
   readonly #offsets: GroupOffsets;
   readonly #membership: Membership;
   readonly #listener: RebalanceListener;
@@ -128,7 +126,7 @@ export class GroupConsumer {
     this.#autoCommitIntervalMs = values.number('auto.commit.interval.ms');
     this.#stateChange = new Pause(this.#client.environment.clock);
     this.#commitPause = new Pause(this.#client.environment.clock);
-    const coordinator = new GroupCoordinator(this.#client, values.string('group.id'));
+    const coordinator = new Coordinator(this.#client, values.string('group.id'));
     this.#coordinator = coordinator;
     this.#offsets = new GroupOffsets(this.#client, coordinator);
     const subscription = new Subscription(this.#client, request, values.boolean('allow.auto.create.topics'));
@@ -138,6 +136,10 @@ export class GroupConsumer {
     this.#membership = new Member(this.#client, coordinator, subscription, settings, this.#membershipListener());
     this.#membership.start();
     if (this.#autoCommit) void this.#commitRegularly();
+  }
+
+  get client(): KafkaClient {
+    return this.#client;
   }
 
   /** Partitions that this member may read now. */
@@ -226,13 +228,9 @@ export class GroupConsumer {
   async #assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void> {
     const committed = await this.#offsets.committed(added, this.#membership.generation);
     if (this.#isClosed) return;
-    const isNew = new Set(added.map(({ topic, partition }) => partitionName(topic, partition)));
     this.#owned = partitions;
     this.#fetcher.assign(
-      partitions.map(({ topic, partition }) => {
-        const name = partitionName(topic, partition);
-        return isNew.has(name) ? { topic, partition, offset: committed.get(name) } : { topic, partition };
-      }),
+      partitions.map(({ topic, partition }) => committed.get(partitionName(topic, partition)) ?? { topic, partition }),
     );
     this.#isReading = partitions.length > 0;
     this.#listener.partitionsAssigned?.(added);
@@ -248,7 +246,8 @@ export class GroupConsumer {
   #positions(partitions: readonly TopicPartition[]): PartitionOffset[] {
     return partitions.flatMap(({ topic, partition }) => {
       const offset = this.#fetcher.position(topic, partition);
-      return offset === undefined ? [] : [{ topic, partition, offset }];
+      const leaderEpoch = this.#fetcher.positionEpoch(topic, partition);
+      return offset === undefined ? [] : [{ topic, partition, offset, leaderEpoch }];
     });
   }
 
@@ -280,9 +279,7 @@ export class GroupConsumer {
       // The next commit includes these offsets. `close` reports when the last commit has failed.
       if (isRetriable(error) || this.#client.isClosed) return false;
       const { logPrefix } = this.#client.config;
-      const positions = offsets.map(
-        ({ topic, partition, offset }) => `${partitionName(topic, partition)}=${offsetText(offset)}`,
-      );
+      const positions = offsets.map(offsetText);
       const why = error instanceof Error ? error.message : String(error);
       const text = `Asynchronous auto-commit of offsets {${positions.join(', ')}} failed: ${why}`;
       this.#client.environment.logger.warn(logPrefix + text);
@@ -292,8 +289,9 @@ export class GroupConsumer {
 }
 
 /** An offset as Java prints it. */
-function offsetText(offset: number): string {
-  return `OffsetAndMetadata{offset=${offset}, leaderEpoch=null, metadata=''}`;
+function offsetText({ topic, partition, offset, leaderEpoch = -1 }: PartitionOffset): string {
+  const fields = `offset=${offset}, leaderEpoch=${leaderEpoch < 0 ? null : leaderEpoch}, metadata=''`;
+  return `${partitionName(topic, partition)}=OffsetAndMetadata{${fields}}`;
 }
 
 function membershipSettings(values: ConfigValues, metadataMaxAgeMs: number): MembershipSettings {

@@ -47,6 +47,7 @@ export class ProducerBatch {
       this.#bytes = this.builder.finish({
         codec: config.codec,
         level: config.compressionLevel,
+        isTransactional: config.transactionalId !== undefined,
         ...(identity === undefined
           ? {}
           : { producerId: identity.producerId, producerEpoch: identity.epoch, baseSequence: this.baseSequence }),

@@ -21,6 +21,8 @@ export const producerDefinitions = {
   'max.request.size': { type: 'int', default: '1048576', min: 0 },
   'partitioner.class': { type: 'string' },
   'partitioner.ignore.keys': { type: 'boolean', default: 'false' },
+  'transactional.id': { type: 'string' },
+  'transaction.timeout.ms': { type: 'int', default: '60000' },
 } as const satisfies ConfigDefinitions;
 
 const ROUND_ROBIN = 'org.apache.kafka.clients.producer.RoundRobinPartitioner';
@@ -45,6 +47,8 @@ export interface ProducerConfig {
   readonly ignoreKeys: boolean;
   /** True when all records, even those with a key, go to the partitions in turn. */
   readonly isRoundRobin: boolean;
+  readonly transactionalId: string | undefined;
+  readonly transactionTimeoutMs: number;
 }
 
 /** Reads the settings and checks their combinations like Kafka's producer. Throws ClientError with Kafka's text. */
@@ -71,7 +75,13 @@ export function producerConfig(values: ConfigValues): ProducerConfig {
     retries,
     ignoreKeys: isRoundRobin || values.boolean('partitioner.ignore.keys'),
     isRoundRobin,
+    transactionalId: values.isSet('transactional.id') ? values.string('transactional.id') : undefined,
+    transactionTimeoutMs: values.number('transaction.timeout.ms'),
   };
+  if (config.transactionalId === '') throw invalid('transactional.id', '', 'String must be non-empty');
+  if (config.transactionalId !== undefined && !config.isIdempotent) {
+    throw configError('Cannot set a transactional.id without also enabling idempotence.');
+  }
   return config;
 }
 

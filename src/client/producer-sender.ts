@@ -9,6 +9,7 @@ import { initProducerIdRequest, initProducerIdResponse } from '../protocol/messa
 import type { KafkaClient } from './client.ts';
 import type { PartitionQueue, ProducerBatch, ProducerIdentity } from './producer-batch.ts';
 import type { ProducerConfig } from './producer-config.ts';
+import { MAX_INIT_PRODUCER_ID_VERSION, type ProducerTransactions } from './producer-transactions.ts';
 
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
 
@@ -21,12 +22,12 @@ export interface Delivery {
 
 const LAST_VERSION_WITH_NAMES = 12;
 const MAX_EPOCH = 32767;
-const MAX_INIT_PRODUCER_ID_VERSION = 5;
 
 /** Sends closed batches to the leaders of their partitions, and sends them again after temporary failures. */
 export class ProducerSender {
   readonly #client: KafkaClient;
   readonly #config: ProducerConfig;
+  readonly #transactions: ProducerTransactions | undefined;
   readonly #onDelivered: (batch: ProducerBatch, delivery: Delivery) => void;
   /** Queues that may have batches to send. */
   readonly #active = new Set<PartitionQueue>();
@@ -44,10 +45,12 @@ export class ProducerSender {
   constructor(
     client: KafkaClient,
     config: ProducerConfig,
+    transactions: ProducerTransactions | undefined,
     onDelivered: (batch: ProducerBatch, delivery: Delivery) => void,
   ) {
     this.#client = client;
     this.#config = config;
+    this.#transactions = transactions;
     this.#onDelivered = onDelivered;
   }
 
@@ -76,7 +79,10 @@ export class ProducerSender {
   /** Sends all batches that can be sent now. */
   pump(): void {
     if (this.#active.size === 0 || this.#client.isClosed) return;
-    if (this.#config.isIdempotent && this.#identity === undefined) {
+    if (this.#transactions !== undefined) {
+      this.#identity = this.#transactions.identity;
+      if (this.#transactions.failure !== undefined) this.#failWaiting(this.#transactions.failure);
+    } else if (this.#config.isIdempotent && this.#identity === undefined) {
       this.#getIdentity();
       return;
     }
@@ -98,7 +104,7 @@ export class ProducerSender {
       }
       const dueMs = (queue.closed[0]?.retryAtMs ?? 0) - nowMs;
       if (dueMs > 0) this.#pumpWhenDue(dueMs);
-      if (!queue.mayDrain(nowMs, this.#config.isIdempotent)) continue;
+      if (!queue.mayDrain(nowMs, this.#config.isIdempotent) || this.#transactions?.admits(queue) === false) continue;
       const leader = metadata.leader(queue.topic, queue.partition);
       if (leader === undefined) {
         this.#refreshMetadata();
@@ -164,10 +170,10 @@ export class ProducerSender {
     const hasIds = batches.every(
       (batch) => (metadata.topics.get(batch.queue.topic)?.topicId ?? ZERO_UUID) !== ZERO_UUID,
     );
-    const bounds = hasIds ? {} : { maxVersion: LAST_VERSION_WITH_NAMES };
-    const version = connection.versions.choose(produceRequest, bounds);
-    const { acks, requestTimeoutMs: timeoutMs } = this.#config;
-    const body = { acks, timeoutMs, topicData: this.#topicData(batches) };
+    const maxVersion = this.#transactions?.maxProduceVersion ?? (hasIds ? undefined : LAST_VERSION_WITH_NAMES);
+    const version = connection.versions.choose(produceRequest, { maxVersion });
+    const { transactionalId = null, acks, requestTimeoutMs: timeoutMs } = this.#config;
+    const body = { transactionalId, acks, timeoutMs, topicData: this.#topicData(batches) };
     if (acks === 0) {
       connection.sendOneWay(produceRequest, version, body);
       for (const batch of batches) this.#complete(batch, -1, -1);
@@ -250,8 +256,9 @@ export class ProducerSender {
     if (!this.#config.isIdempotent || !SEQUENCE_ERRORS.has(error.errorName)) return false;
     // After a failed batch, later ones are out of sequence until it is sent again. The first batch only fails this way
     // when the broker has lost its state.
-    if (batch.queue.isFirst(batch)) this.#bumpEpoch(batch);
-    return true;
+    if (!batch.queue.isFirst(batch)) return true;
+    this.#bumpEpoch(batch);
+    return this.#transactions === undefined;
   }
 
   #giveUp(batch: ProducerBatch, error: KafkaError): void {
@@ -259,10 +266,10 @@ export class ProducerSender {
     this.#onDelivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
   }
 
-  // A gap in the sequence numbers requires a new epoch (KIP-360).
+  // A gap in the sequence numbers requires a new epoch (KIP-360). With transactions only the coordinator gives one.
   #bumpEpoch(batch: ProducerBatch): void {
     const identity = this.#identity;
-    if (identity === undefined || batch.identity !== identity) return;
+    if (identity === undefined || batch.identity !== identity || this.#transactions !== undefined) return;
     this.#identity = identity.epoch < MAX_EPOCH ? { ...identity, epoch: identity.epoch + 1 } : undefined;
   }
 
@@ -291,6 +298,10 @@ export class ProducerSender {
   /** Fails all batches that wait to be sent. */
   failAll(error: KafkaError): void {
     this.#fatal = error;
+    this.#failWaiting(error);
+  }
+
+  #failWaiting(error: KafkaError): void {
     for (const queue of this.#active) {
       queue.close();
       for (const batch of queue.closed.splice(0))

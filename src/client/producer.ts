@@ -1,5 +1,5 @@
 import type { Timer } from '../base/clock.ts';
-import type { KafkaError } from '../base/kafka-error.ts';
+import { KafkaError } from '../base/kafka-error.ts';
 import { errorOf, isRetriable, namedError, timeoutError } from '../network/errors.ts';
 import { BatchBuilder, type HeaderToWrite } from '../records/batch-builder.ts';
 import { BATCH_HEADER_SIZE } from '../records/record-batch.ts';
@@ -11,6 +11,7 @@ import { KeylessPartitioner, partitionOfKey } from './partitioner.ts';
 import { PartitionQueue, ProducerBatch } from './producer-batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './producer-config.ts';
 import { closedForcefully, type Delivery, ProducerSender } from './producer-sender.ts';
+import { ProducerTransactions } from './producer-transactions.ts';
 
 /** The result of one batch; all its records share it. */
 export interface BatchResult {
@@ -87,6 +88,8 @@ function largestSize(keyLength: number, valueLength: number, headers: readonly H
 export class Producer {
   readonly client: KafkaClient;
   readonly config: ProducerConfig;
+  /** undefined without a `transactional.id`. With one, records can only be added while a transaction is open. */
+  readonly transactions: ProducerTransactions | undefined;
   /**
    * A batch may grow beyond `batch.size` to this size while earlier batches of its partition wait to be sent; 0 =
    * never. Must be below max.request.size and the topic's max.message.bytes.
@@ -121,7 +124,11 @@ export class Producer {
     this.config = config;
     this.takesTurns = config.isRoundRobin;
     this.#onBatch = onBatch;
-    this.#sender = new ProducerSender(client, config, (batch, delivery) => this.#delivered(batch, delivery));
+    if (config.transactionalId !== undefined) {
+      const batches = { flush: () => this.flush(), pump: () => this.#sender.pump() };
+      this.transactions = new ProducerTransactions(client, config, config.transactionalId, batches);
+    }
+    this.#sender = new ProducerSender(client, config, this.transactions, this.#delivered.bind(this));
   }
 
   #nowMs(): number {
@@ -277,7 +284,14 @@ export class Producer {
       this.#sender.add(queue);
       this.#sender.pump();
     }
-    this.#checkSize(largestSize(keyLength, valueLength, headers));
+    try {
+      this.#checkSize(largestSize(keyLength, valueLength, headers));
+    } catch (error) {
+      // A transaction must not be committed without one of its records.
+      if (error instanceof KafkaError) this.transactions?.fail(error);
+      throw error;
+    }
+    this.transactions?.include(queue);
     const nowMs = this.#nowMs();
     const builder = this.#freeBuilders.pop() ?? new BatchBuilder(this.config.batchSize);
     const batch = new ProducerBatch(queue, builder, nowMs);
@@ -356,6 +370,7 @@ export class Producer {
     const recordCount = batch.recordCount === 0 ? builder.recordCount : batch.recordCount;
     this.#usedBytes -= batch.reservedBytes;
     this.#unfinishedBatches--;
+    if (delivery.error !== undefined) this.transactions?.fail(delivery.error);
     this.#onBatch({
       topic: queue.topic,
       partition: queue.partition,

@@ -134,6 +134,8 @@ export function parseConfig(name: string, text: string, type: ConfigType): Confi
     case 'LIST':
       return trimmed === '' ? [] : trimmed.split(/\s*,\s*/);
     case 'CLASS':
+      // This plugin is on by default here, unlike in Kafka, so there must be a way to name none.
+      if (trimmed === '' && name === 'group.streams.topology.description.plugin.class') return trimmed;
       // There is no JVM to load classes. Kafka's own class names are accepted: they stand for built-in code.
       if (!trimmed.startsWith('org.apache.kafka.'))
         throw invalidConfig(name, text, `Class ${text} could not be found.`);

@@ -5,7 +5,7 @@ import { REMOTE_CONFIGS } from './broker-configs-remote.ts';
 import { SECURITY_CONFIGS } from './broker-configs-security.ts';
 import { CLIENT_METRICS_CONFIGS } from './client-metrics-configs.ts';
 import { type ConfigTable, configTable } from './config-definition.ts';
-import { GROUP_CONFIGS } from './group-configs.ts';
+import { GROUP_CONFIGS, IN_MEMORY_DESCRIPTION_PLUGIN } from './group-configs.ts';
 
 /** All broker configs of Kafka 4.4.0, by name. */
 export const BROKER_TABLE: ConfigTable = configTable(
@@ -33,6 +33,7 @@ export const LOCAL_BROKER_PROPERTIES: ReadonlyMap<string, string> = new Map([
   ['share.coordinator.state.topic.replication.factor', '1'],
   ['share.coordinator.state.topic.min.isr', '1'],
   ['group.initial.rebalance.delay.ms', '0'],
+  ['group.streams.topology.description.plugin.class', IN_MEMORY_DESCRIPTION_PLUGIN],
   // A single event loop accepts connections and serves requests. When a test suite opens many connections at once, they
   // must wait in the backlog; refused clients would retry only seconds later.
   ['socket.listen.backlog.size', '1024'],

@@ -26,23 +26,10 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [GROUP_VERSION, { min: 0, max: 1 }],
   [KRAFT_VERSION, { min: 0, max: 1 }],
   [METADATA_VERSION, { min: MIN_METADATA_VERSION, max: LATEST_METADATA_VERSION }],
-  [SHARE_VERSION, { min: 0, max: 0 }],
-  [STREAMS_VERSION, { min: 0, max: 0 }],
-  [TRANSACTION_VERSION, { min: 0, max: 0 }],
-  [ELR_VERSION, { min: 0, max: 1 }],
-]);
-
-/**
- * The feature levels of a cluster that this node can join, or whose data folder from Apache Kafka it can open.
- * Registrations contain them. Above the supported levels the node still serves records, consumer groups and metadata.
- * It does not advertise the requests of such features (transactions, share and streams groups), so that clients do not
- * use them.
- */
-export const TOLERATED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
-  ...SUPPORTED_FEATURES,
   [SHARE_VERSION, { min: 0, max: 2 }],
   [STREAMS_VERSION, { min: 0, max: 1 }],
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
+  [ELR_VERSION, { min: 0, max: 1 }],
 ]);
 
 /** The feature levels of a new data folder, in the order of the bootstrap snapshot. Level 0 is not written. */
@@ -50,6 +37,9 @@ export const BOOTSTRAP_FEATURE_LEVELS: ReadonlyMap<string, number> = new Map([
   [METADATA_VERSION, LATEST_METADATA_VERSION],
   [ELR_VERSION, 1],
   [GROUP_VERSION, 1],
+  [SHARE_VERSION, 2],
+  [STREAMS_VERSION, 1],
+  [TRANSACTION_VERSION, 2],
 ]);
 
 /** Converts the features of a registration to a map. */
@@ -157,4 +147,15 @@ export function dependenciesOf(feature: Feature, level: number): Readonly<Record
   if (level === 0) return {};
   const version = feature.versions.find((candidate) => candidate.level === level);
   return version === undefined ? undefined : (version.dependencies ?? {});
+}
+
+/** Tells a user how to enable the features that clients need and that are at level 0; undefined when there are none. */
+export function disabledFeaturesAdvice(finalised: ReadonlyMap<string, number>): string | undefined {
+  const metadataVersion = finalised.get(METADATA_VERSION) ?? 0;
+  const disabled = FEATURES.filter(({ name }) => name !== KRAFT_VERSION && name !== ELR_VERSION).filter(
+    (feature) => (finalised.get(feature.name) ?? 0) === 0 && defaultLevel(feature, metadataVersion) > 0,
+  );
+  if (disabled.length === 0) return undefined;
+  const options = disabled.map((feature) => `--feature ${feature.name}=${defaultLevel(feature, metadataVersion)}`);
+  return `some features are off in this cluster; to turn them on, run: kafka-features upgrade ${options.join(' ')}`;
 }

@@ -100,3 +100,11 @@ export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
     brokerName: 'group.streams.task.offset.interval.ms',
   }),
 ];
+
+/** The only value of group.streams.topology.description.plugin.class that comes with Kafka. */
+export const IN_MEMORY_DESCRIPTION_PLUGIN = 'org.apache.kafka.server.streams.InMemoryTopologyDescriptionPlugin';
+
+/** Converts an entry of group.streams.assignors, which can be a class name, to the name of the assignor. */
+export function taskAssignorName(entry: string): string {
+  return entry === 'org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor' ? 'sticky' : entry;
+}

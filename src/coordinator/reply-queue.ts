@@ -9,6 +9,7 @@ export class ReplyQueue {
   readonly #logger: Logger;
   #depth = 0;
   #waitingReplies: (() => void)[] = [];
+  readonly #laterOperations: (() => void)[] = [];
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -25,6 +26,12 @@ export class ReplyQueue {
     };
   }
 
+  /** Runs an operation in this turn, but after the responses of the running one, which need not wait for it. */
+  runAfterReplies(operation: () => void): void {
+    this.#laterOperations.push(() => this.run(operation));
+    if (this.#depth === 0) this.#flush();
+  }
+
   /** Runs an operation. A nested operation is part of the outer one: responses wait for the outer one to end. */
   run<T>(operation: () => T): T {
     this.#depth++;
@@ -37,8 +44,8 @@ export class ReplyQueue {
   }
 
   #flush(): void {
-    while (this.#waitingReplies.length > 0) {
-      const replies = this.#waitingReplies;
+    while (this.#waitingReplies.length + this.#laterOperations.length > 0) {
+      const replies = this.#waitingReplies.length > 0 ? this.#waitingReplies : this.#laterOperations.splice(0);
       this.#waitingReplies = [];
       for (const reply of replies) {
         try {

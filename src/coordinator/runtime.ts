@@ -89,9 +89,10 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
     shard?.close();
   }
 
-  /** Ends the producer's transaction in a partition, after its marker was committed. */
+  /** Ends the producer's transaction after its marker was appended. A partition that loads finds the marker in the log. */
   onTransactionMarker(partition: number, producerId: number, isCommit: boolean): void {
-    this.#shards.get(partition)?.state.endTransaction(producerId, isCommit);
+    const shard = this.#shards.get(partition);
+    if (shard?.isActive === true) shard.state.endTransaction(producerId, isCommit);
   }
 
   /** Answers all waiting requests. Later requests get COORDINATOR_NOT_AVAILABLE. */

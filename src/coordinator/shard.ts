@@ -31,6 +31,8 @@ export interface ShardServices {
   performInParts(records: readonly CoordinatorRecord[], done?: Done): void;
   /** Calls `done` when all writes up to now are committed, or with REQUEST_TIMED_OUT. */
   afterPendingWrites(done: Done): void;
+  /** See {@link ReplyQueue.runAfterReplies}. */
+  runAfterReplies(operation: () => void): void;
 }
 
 export interface ShardOptions<S extends CoordinatorState> {
@@ -86,6 +88,10 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
       decision?.onWritten?.(undefined);
       if (done !== undefined) this.#writer.afterPending(done);
     });
+  }
+
+  runAfterReplies(operation: () => void): void {
+    this.#replies.runAfterReplies(operation);
   }
 
   afterPendingWrites(done: Done): void {

@@ -12,6 +12,11 @@ export interface TransactionProducer {
   readonly producerEpoch: number;
 }
 
+/** A producer that may write to a partition. The first write of its transaction needs the guard of the log (KIP-890). */
+export interface VerifiedProducer extends TransactionProducer {
+  readonly verificationGuard?: { readonly producerId: number } | undefined;
+}
+
 /** Sends the response to a request, now or later. Only the first call counts. */
 export type Reply<R> = (response: R) => void;
 
@@ -31,7 +36,7 @@ export type AppendRecords = (
   partition: number,
   records: readonly CoordinatorRecord[],
   onCommitted: (error?: KafkaError) => void,
-  transaction?: TransactionProducer,
+  transaction?: VerifiedProducer,
 ) => number;
 
 /** The records that an operation decided to write. */
@@ -39,7 +44,7 @@ export interface CoordinatorWrite {
   readonly records: readonly CoordinatorRecord[];
   /** False when the operation has changed the state itself, as classic groups do. The records are then only written. */
   readonly applyRecords?: boolean;
-  readonly transaction?: TransactionProducer;
+  readonly transaction?: VerifiedProducer;
   /** Called once, after the records are appended and applied. Not called when the log refused them. */
   onApplied?(): void;
   /** Called once, when the records are committed or failed, before the response to the request is sent. */

@@ -1,4 +1,5 @@
 /** Helpers that build responses. */
+import { errorInfo } from '../protocol/error-codes.ts';
 import type { JoinGroupResponseInput } from '../protocol/messages/11-join-group.ts';
 
 /** A response that contains only an error code. */
@@ -16,14 +17,7 @@ export function withNull(response: JoinGroupResponseInput): JoinGroupResponseInp
   return { ...response, protocolName: response.protocolName || null };
 }
 
-/** Collects `count` answers by their index and passes them to `done` when the last one arrives. */
-export function collector<T>(count: number, done: (answers: T[]) => void): (index: number, answer: T) => void {
-  const answers: T[] = new Array(count);
-  let missingCount = count;
-  if (count === 0) done([]);
-  return (index, answer) => {
-    answers[index] = answer;
-    missingCount--;
-    if (missingCount === 0) done(answers);
-  };
+/** An error code with its own message, or else with Kafka's default text. */
+export function errorFields(errorCode: number, message: string | null = null) {
+  return failureWithMessage(errorCode, message ?? errorInfo(errorCode).message);
 }

@@ -1,7 +1,28 @@
-interface Bounds {
+import { defaultStreamsTaskConfig, type StreamsTaskConfig } from './streams/task-settings.ts';
+
+/** A value of the broker, and the limits for a value that a group sets itself. */
+export interface BoundedSetting {
+  readonly value: number;
   readonly min: number;
   readonly max: number;
 }
+
+/** The configurations that consumer, share and streams groups all have: `group.TYPE.session.timeout.ms` and so on. */
+export interface MembershipConfig {
+  readonly sessionTimeoutMs: BoundedSetting;
+  /** The interval that the coordinator tells the members. */
+  readonly heartbeatIntervalMs: BoundedSetting;
+  /** The shortest time between two target assignments of a group. */
+  readonly assignmentIntervalMs: BoundedSetting;
+  readonly maxSize: number;
+}
+
+export const defaultMembershipConfig: MembershipConfig = {
+  sessionTimeoutMs: { value: 45_000, min: 45_000, max: 60_000 },
+  heartbeatIntervalMs: { value: 5_000, min: 5_000, max: 15_000 },
+  assignmentIntervalMs: { value: 1_000, min: 0, max: 15_000 },
+  maxSize: 0x7fffffff,
+};
 
 /** Tells which protocol changes are allowed while a group has members. */
 export interface MigrationPolicy {
@@ -41,18 +62,12 @@ export interface GroupCoordinatorConfig {
   readonly offsetsTopicNumPartitions: number;
   /** message.max.bytes: the largest batch that `__consumer_offsets` accepts. */
   readonly messageMaxBytes: number;
-  /** group.consumer.session.timeout.ms */
-  readonly consumerSessionTimeoutMs: number;
-  /** group.consumer.heartbeat.interval.ms: the interval that the coordinator tells the members. */
-  readonly consumerHeartbeatIntervalMs: number;
-  /** group.consumer.max.size */
-  readonly consumerMaxSize: number;
-  /** group.consumer.assignment.interval.ms: the shortest time between two target assignments of a group. */
-  readonly consumerAssignmentIntervalMs: number;
-  /** group.consumer.min/max.session.timeout.ms: the limits for a value that a group sets itself. The next two are similar. */
-  readonly consumerSessionTimeoutBoundsMs: Bounds;
-  readonly consumerHeartbeatIntervalBoundsMs: Bounds;
-  readonly consumerAssignmentIntervalBoundsMs: Bounds;
+  /** group.share.initialize.retry.interval.ms: the time after which an unanswered initialisation is started again. */
+  readonly shareInitializeRetryIntervalMs: number;
+  readonly consumer: MembershipConfig;
+  readonly share: MembershipConfig;
+  readonly streams: MembershipConfig;
+  readonly streamsTasks: StreamsTaskConfig;
   /** group.consumer.assignors: names. Members that request no assignor get the first one. */
   readonly consumerAssignors: readonly string[];
   /** group.consumer.migration.policy */
@@ -73,13 +88,11 @@ export const defaultGroupCoordinatorConfig: GroupCoordinatorConfig = {
   offsetsCommitTimeoutMs: 5_000,
   offsetsTopicNumPartitions: 50,
   messageMaxBytes: 1_048_588,
-  consumerSessionTimeoutMs: 45_000,
-  consumerHeartbeatIntervalMs: 5_000,
-  consumerMaxSize: 0x7fffffff,
-  consumerAssignmentIntervalMs: 1_000,
-  consumerSessionTimeoutBoundsMs: { min: 45_000, max: 60_000 },
-  consumerHeartbeatIntervalBoundsMs: { min: 5_000, max: 15_000 },
-  consumerAssignmentIntervalBoundsMs: { min: 0, max: 15_000 },
+  shareInitializeRetryIntervalMs: 30_000,
+  consumer: defaultMembershipConfig,
+  share: { ...defaultMembershipConfig, maxSize: 200 },
+  streams: defaultMembershipConfig,
+  streamsTasks: defaultStreamsTaskConfig,
   consumerAssignors: ['uniform', 'range'],
   consumerMigrationPolicy: { canUpgrade: true, canDowngrade: true },
   consumerRegexRefreshIntervalMs: 600_000,

@@ -1,3 +1,4 @@
+import { collector } from '../base/collector.ts';
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { oncePerKey } from '../base/once-per-key.ts';
@@ -14,6 +15,10 @@ import type { LeaveGroupRequest, LeaveGroupResponseInput } from '../protocol/mes
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../protocol/messages/14-sync-group.ts';
 import type { DescribeGroupsRequest, DescribeGroupsResponseInput } from '../protocol/messages/15-describe-groups.ts';
 import type { ListGroupsRequest, ListGroupsResponseInput } from '../protocol/messages/16-list-groups.ts';
+import type {
+  TxnOffsetCommitRequest,
+  TxnOffsetCommitResponseInput,
+} from '../protocol/messages/28-txn-offset-commit.ts';
 import type { DeleteGroupsRequest, DeleteGroupsResponseInput } from '../protocol/messages/42-delete-groups.ts';
 import type { OffsetDeleteRequest, OffsetDeleteResponseInput } from '../protocol/messages/47-offset-delete.ts';
 import type {
@@ -24,14 +29,15 @@ import type {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponseInput,
 } from '../protocol/messages/69-consumer-group-describe.ts';
-import { collector, failure, failureWithMessage, withNull } from './answers.ts';
+import { failure, failureWithMessage, withNull } from './answers.ts';
 import { describeClassicGroup } from './classic/describe.ts';
 import { describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat, validateHeartbeat } from './consumer/heartbeat.ts';
-import { TopicHashes } from './consumer/topics/metadata-hash.ts';
 import { GroupEvents } from './group-events.ts';
 import { deleteGroups, failedDeletions, type GroupFilter, listGroups } from './list-and-delete.ts';
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from './migration/classic-protocol.ts';
+import { describeEach } from './modern/describe.ts';
+import { TopicHashes } from './modern/metadata-hash.ts';
 import { commitOffsets } from './offsets/commit.ts';
 import { existingTopicsToCommit, existingTopicsToDelete } from './offsets/commit-request.ts';
 import { deleteOffsets, tombstonesOfDeletedTopics } from './offsets/deletion.ts';
@@ -45,7 +51,11 @@ import {
   resolveTopics,
   withTopicIds,
 } from './offsets/fetch-request.ts';
+import { commitInTransaction, type VerifyProducer } from './offsets/transactional-commit.ts';
 import { GroupShard } from './shard.ts';
+import { ShareRequests } from './share/share-requests.ts';
+import { deleteStateOfGroups, recordsWithoutDeletedTopics } from './share/state-partitions.ts';
+import { StreamsRequests } from './streams/streams-requests.ts';
 import type { GroupCoordinatorOptions, GroupRequestContext } from './types.ts';
 
 /** JoinGroup: the protocol name may be null. */
@@ -54,6 +64,8 @@ const FIRST_VERSION_WITH_NULL_PROTOCOL = 7;
 const FIRST_VERSION_WITH_REQUIRED_PROTOCOL = 5;
 /** LeaveGroup: a list of members. Older versions have one member, and its error is the error of the response. */
 const FIRST_VERSION_WITH_LEAVING_MEMBERS = 3;
+/** OffsetCommit: topic ids instead of names (KIP-848). */
+const FIRST_VERSION_WITH_TOPIC_IDS = 10;
 
 /** The group coordinator of one broker. Its methods never throw; an error is in the response. */
 export class GroupCoordinator {
@@ -61,6 +73,8 @@ export class GroupCoordinator {
   readonly runtime: CoordinatorRuntime<GroupShard>;
   /** The newest events of the groups. */
   readonly events: GroupEvents;
+  readonly streams: StreamsRequests;
+  readonly share: ShareRequests;
   readonly #options: GroupCoordinatorOptions;
 
   constructor(options: GroupCoordinatorOptions) {
@@ -76,11 +90,15 @@ export class GroupCoordinator {
       partitionCount: () => metadata.partitionCount(OFFSETS_TOPIC) || config.offsetsTopicNumPartitions,
       createState: (services) => new GroupShard(services, { ...options, topicHashes, events: this.events }),
     });
+    this.streams = new StreamsRequests(this.runtime, config.streamsTasks);
+    this.share = new ShareRequests(this.runtime, options);
   }
 
-  /** Deletes the offsets that groups committed for deleted topics. */
+  /** Deletes the offsets that groups committed for deleted topics. Share groups forget these topics. */
   onTopicsDeleted(topics: readonly { readonly id: Uuid; readonly name: string }[]): void {
-    for (const shard of this.runtime.activeStates) shard.performInParts(tombstonesOfDeletedTopics(shard, topics));
+    for (const shard of this.runtime.activeStates) {
+      shard.performInParts([...tombstonesOfDeletedTopics(shard, topics), ...recordsWithoutDeletedTopics(shard)]);
+    }
   }
 
   joinGroup(request: JoinGroupRequest, context: GroupRequestContext, reply: Reply<JoinGroupResponseInput>): void {
@@ -152,15 +170,7 @@ export class GroupCoordinator {
     _context: GroupRequestContext,
     reply: Reply<ConsumerGroupDescribeResponseInput>,
   ): void {
-    const describe = oncePerKey((groupId: string) => {
-      if (groupId === '') return { groupId, errorCode: ErrorCode.INVALID_GROUP_ID };
-      try {
-        return describeConsumerGroup(this.runtime.stateFor(groupId), groupId);
-      } catch (error) {
-        return { groupId, errorCode: errorCodeOf(error) };
-      }
-    });
-    reply({ groups: request.groupIds.map(describe) });
+    reply({ groups: describeEach(this.runtime, request.groupIds, describeConsumerGroup) });
   }
 
   commitOffsets(
@@ -169,7 +179,8 @@ export class GroupCoordinator {
     reply: Reply<OffsetCommitResponseInput>,
   ): void {
     const { apiVersion } = context;
-    const { topics, answers } = existingTopicsToCommit(request, apiVersion, this.#options.metadata);
+    const usesIds = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
+    const { topics, answers } = existingTopicsToCommit(request, usesIds, this.#options.metadata);
     if (topics.length === 0) {
       reply({ topics: answers.topics });
       return;
@@ -189,6 +200,16 @@ export class GroupCoordinator {
         answer({ topics: answers.topics });
       });
     });
+  }
+
+  commitInTransaction(
+    request: TxnOffsetCommitRequest,
+    apiVersion: number,
+    verify: VerifyProducer,
+    reply: Reply<TxnOffsetCommitResponseInput>,
+  ): void {
+    const environment = { runtime: this.runtime, metadata: this.#options.metadata, verify };
+    commitInTransaction(environment, request, apiVersion, reply);
   }
 
   fetchOffsets(
@@ -300,12 +321,13 @@ export class GroupCoordinator {
         partition,
         (results: Results) => collect(i, results),
         (errorCode) => ids.map((groupId) => ({ groupId, errorCode })),
-        (shard, answer) => {
-          const decision = deleteGroups(shard, ids);
-          shard.performInParts(decision.records, (error) =>
-            answer(error === undefined ? decision.results : failedDeletions(ids, coordinatorError(error))),
-          );
-        },
+        (shard, answer) =>
+          deleteStateOfGroups(shard, ids, (errors) => {
+            const decision = deleteGroups(shard, ids, errors);
+            shard.performInParts(decision.records, (error) =>
+              answer(error === undefined ? decision.results : failedDeletions(ids, coordinatorError(error))),
+            );
+          }),
       );
     });
   }

@@ -1,14 +1,9 @@
-/**
- * The keys and values of `__consumer_offsets`. A key is the record type (int16) and the key in version 0. A value is its
- * version (int16) and the value; null is a tombstone.
- */
+/** The keys and values of `__consumer_offsets`. */
 
 import { type Uuid, ZERO_UUID } from '../base/uuid.ts';
+import { decodeValue, encodeKey, encodeValue } from '../coordinator/record-codec.ts';
 import type { CoordinatorRecord } from '../coordinator/types.ts';
 import { Reader } from '../protocol/reader.ts';
-import type { Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
-import { Writer } from '../protocol/writer.ts';
-import { type ConsumerRecord, ConsumerRecordType, decodeConsumerRecord } from './consumer/consumer-records.ts';
 import {
   type GroupMetadataValue,
   type GroupMetadataValueInput,
@@ -20,12 +15,11 @@ import {
   offsetCommitValue,
 } from './records/offset-and-classic.ts';
 
-/** The record types of offsets and classic groups, and the highest type that this version of ottla knows. */
+/** The record types of offsets and classic groups. */
 export const RecordType = {
   LegacyOffsetCommit: 0,
   OffsetCommit: 1,
   GroupMetadata: 2,
-  LastKnown: 23,
 } as const;
 
 // The value versions that Kafka 4.4 writes. Only version 1 has an expire timestamp.
@@ -56,32 +50,11 @@ export type DecodedRecord =
       readonly value: OffsetCommitFields | null;
     }
   | { readonly kind: 'groupMetadata'; readonly groupId: string; readonly value: GroupMetadataValue | null }
-  | {
-      readonly kind: 'consumer';
-      readonly groupId: string;
-      readonly record: ConsumerRecord;
-      readonly isTombstone: boolean;
-    }
-  | {
-      /** A record of a group type that ottla does not support; only its key is kept. */
-      readonly kind: 'foreign';
-      readonly recordType: number;
-      readonly groupId: string;
-      readonly key: Buffer;
-      readonly isTombstone: boolean;
-    }
   /** A record of a type or version that only a newer Kafka knows. It is skipped with a warning, as in Kafka. */
   | { readonly kind: 'unknown'; readonly what: string };
 
-function encode<F extends Fields>(schema: MessageSchema<F>, prefix: number, version: number, body: InputFields<F>) {
-  const writer = new Writer();
-  writer.int16(prefix);
-  schema.encode(writer, version, body);
-  return writer.finishWhole();
-}
-
 function offsetKey(groupId: string, topic: string, partition: number): Buffer {
-  return encode(offsetCommitKey, RecordType.OffsetCommit, 0, { group: groupId, topic, partition });
+  return encodeKey(offsetCommitKey, { group: groupId, topic, partition });
 }
 
 export function newOffsetCommitRecord(
@@ -95,11 +68,11 @@ export function newOffsetCommitRecord(
   if (expireTimestampMs === null) {
     const version = OFFSET_COMMIT_VALUE_VERSION;
     const body = { offset, leaderEpoch, metadata, commitTimestamp, topicId };
-    return { key, value: encode(offsetCommitValue, version, version, body) };
+    return { key, value: encodeValue(offsetCommitValue, body, version) };
   }
   const version = LAST_VERSION_WITH_EXPIRY;
   const body = { offset, metadata, commitTimestamp, expireTimestamp: expireTimestampMs };
-  return { key, value: encode(offsetCommitValue, version, version, body) };
+  return { key, value: encodeValue(offsetCommitValue, body, version) };
 }
 
 export function newOffsetCommitTombstone(groupId: string, topic: string, partition: number): CoordinatorRecord {
@@ -109,28 +82,33 @@ export function newOffsetCommitTombstone(groupId: string, topic: string, partiti
 export function newGroupMetadataRecord(groupId: string, value: GroupMetadataValueInput): CoordinatorRecord {
   const version = GROUP_METADATA_VALUE_VERSION;
   return {
-    key: encode(groupMetadataKey, RecordType.GroupMetadata, 0, { group: groupId }),
-    value: encode(groupMetadataValue, version, version, value),
+    key: encodeKey(groupMetadataKey, { group: groupId }),
+    value: encodeValue(groupMetadataValue, value, version),
   };
 }
 
 export function newGroupMetadataTombstone(groupId: string): CoordinatorRecord {
-  return { key: encode(groupMetadataKey, RecordType.GroupMetadata, 0, { group: groupId }), value: null };
+  return { key: encodeKey(groupMetadataKey, { group: groupId }), value: null };
 }
 
-const HIGHEST_VALUE_VERSIONS: ReadonlyMap<number, number> = new Map([
-  ...[legacyOffsetCommitValue, offsetCommitValue, groupMetadataValue].map(
-    ({ apiKey, versions }) => [apiKey, versions.max] as const,
-  ),
-  ...Object.values(ConsumerRecordType).map((recordType) => [recordType, 0] as const),
-]);
+const HIGHEST_VALUE_VERSIONS: ReadonlyMap<number, number> = new Map(
+  [legacyOffsetCommitValue, offsetCommitValue, groupMetadataValue].map(({ apiKey, versions }) => [
+    apiKey,
+    versions.max,
+  ]),
+);
 
-/** Decodes a record. Throws KafkaError INVALID_REQUEST when the bytes are not valid for their record type. */
+/** The version of a record's value; 0 for a tombstone. */
+export function valueVersion(value: Buffer | null): number {
+  return value === null ? 0 : new Reader(value).int16();
+}
+
+/** Decodes an offset or a classic group. Throws KafkaError INVALID_REQUEST when the bytes are not valid for their record type. */
 export function decodeRecord(key: Buffer, value: Buffer | null): DecodedRecord {
   const reader = new Reader(key);
   const recordType = reader.int16();
-  const version = value === null ? 0 : new Reader(value).int16();
-  if (version < 0 || version > (HIGHEST_VALUE_VERSIONS.get(recordType) ?? version)) {
+  const version = valueVersion(value);
+  if (version < 0 || version > (HIGHEST_VALUE_VERSIONS.get(recordType) ?? 0)) {
     return { kind: 'unknown', what: `type ${recordType} in version ${version}` };
   }
   switch (recordType) {
@@ -147,18 +125,7 @@ export function decodeRecord(key: Buffer, value: Buffer | null): DecodedRecord {
       return { kind: 'groupMetadata', groupId: group, value: decodeValue(groupMetadataValue, value) };
     }
   }
-  if (recordType < 0 || recordType > RecordType.LastKnown) return { kind: 'unknown', what: `type ${recordType}` };
-  const record = decodeConsumerRecord(recordType, reader, value);
-  if (record !== undefined) return { kind: 'consumer', groupId: record.groupId, record, isTombstone: value === null };
-  // All other record types have a key that begins with the group id.
-  return { kind: 'foreign', recordType, groupId: reader.string(), key: Buffer.from(key), isTombstone: value === null };
-}
-
-function decodeValue<F extends Fields>(schema: MessageSchema<F>, value: Buffer | null) {
-  if (value === null) return null;
-  const reader = new Reader(value);
-  const version = reader.int16();
-  return schema.decode(reader, version);
+  return { kind: 'unknown', what: `type ${recordType}` };
 }
 
 function decodeOffset(value: Buffer | null): OffsetCommitFields | null {

@@ -3,16 +3,14 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { CoordinatorRecord } from '../coordinator/types.ts';
+import { Reader } from '../protocol/reader.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
-import { ConsumerGroup } from './consumer/consumer-group.ts';
-import { ForeignGroup, foreignGroupType } from './foreign-group.ts';
 import type { Group } from './group.ts';
-import { type DecodedRecord, decodeRecord } from './group-records.ts';
+import { REPLAYS, replaceGroup } from './group-kinds.ts';
+import { type DecodedRecord, decodeRecord, valueVersion } from './group-records.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
 
 type OffsetRecord = Extract<DecodedRecord, { kind: 'offsetCommit' }>;
-type ConsumerGroupRecord = Extract<DecodedRecord, { kind: 'consumer' }>;
-type ForeignRecord = Extract<DecodedRecord, { kind: 'foreign' }>;
 
 /** The groups and offsets of one partition of `__consumer_offsets`. */
 export class GroupState {
@@ -28,18 +26,18 @@ export class GroupState {
 
   /** Applies a record; see {@link CoordinatorState.apply}. Readers of replicated offsets see an offset after its commit. */
   apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined {
+    const keyReader = new Reader(record.key);
+    const replay = REPLAYS.get(keyReader.int16());
+    if (replay !== undefined && valueVersion(record.value) === 0) {
+      replay(this.groups, keyReader, record.value);
+      return undefined;
+    }
     const decoded = decodeRecord(record.key, record.value);
     switch (decoded.kind) {
       case 'offsetCommit':
         return this.#applyOffset(decoded, recordOffset, producerId);
       case 'groupMetadata':
-        this.#replace(decoded.groupId, decoded.value && ClassicGroup.load(decoded.groupId, decoded.value));
-        return undefined;
-      case 'consumer':
-        this.#applyConsumer(decoded);
-        return undefined;
-      case 'foreign':
-        this.#applyForeign(decoded);
+        replaceGroup(this.groups, decoded.groupId, decoded.value && ClassicGroup.load(decoded.groupId, decoded.value));
         return undefined;
       case 'unknown':
         this.#logger.warn(
@@ -64,42 +62,4 @@ export class GroupState {
     offsets.put(groupId, topic, partition, offset);
     return () => offsets.commit(groupId, topic, partition, offset);
   }
-
-  #applyConsumer({ groupId, record, isTombstone }: ConsumerGroupRecord): void {
-    const existingGroup = this.groups.get(groupId);
-    if (isTombstone && record.type === 'groupMetadata') {
-      if (existingGroup instanceof ConsumerGroup) this.#replace(groupId, null);
-      return;
-    }
-    if (existingGroup instanceof ConsumerGroup) existingGroup.replay(record);
-    else if (!isTombstone && isReplaceable(existingGroup)) {
-      const group = new ConsumerGroup(groupId);
-      this.#replace(groupId, group);
-      group.replay(record);
-    }
-  }
-
-  #applyForeign({ groupId, recordType, key, isTombstone }: ForeignRecord): void {
-    const type = foreignGroupType(recordType);
-    const existingGroup = this.groups.get(groupId);
-    if (existingGroup instanceof ForeignGroup && existingGroup.type === type) {
-      existingGroup.replay(recordType, key, isTombstone);
-      if (!existingGroup.hasRecords) this.#replace(groupId, null);
-    } else if (!isTombstone && isReplaceable(existingGroup)) {
-      const group = new ForeignGroup(groupId, type);
-      this.#replace(groupId, group);
-      group.replay(recordType, key, isTombstone);
-    }
-  }
-
-  #replace(groupId: string, group: Group | null): void {
-    this.groups.get(groupId)?.cancelTimers();
-    if (group === null) this.groups.delete(groupId);
-    else this.groups.set(groupId, group);
-  }
-}
-
-// A group that has only offsets has no record of its own, so a later group record may replace it.
-function isReplaceable(group: Group | undefined): boolean {
-  return group === undefined || (group.protocolType === null && group.isEmpty);
 }

@@ -18,7 +18,7 @@ export interface GroupFilter {
 export function listGroups(ctx: ShardContext, filter: GroupFilter): ListedGroup[] {
   const listed: ListedGroup[] = [];
   for (const group of ctx.groups.values()) {
-    if (filter.states.size > 0 && !filter.states.has(group.state.toLowerCase())) continue;
+    if (filter.states.size > 0 && !filter.states.has(filterNameOf(group.state))) continue;
     if (filter.types.size > 0 && !filter.types.has(group.type)) continue;
     const { groupId, protocolType, state, type } = group;
     listed.push({ groupId, protocolType: protocolType ?? '', groupState: state, groupType: type });
@@ -26,15 +26,22 @@ export function listGroups(ctx: ShardContext, filter: GroupFilter): ListedGroup[
   return listed;
 }
 
+// Only this state has another name in a filter (StreamsGroupState.toLowerCaseString).
+function filterNameOf(state: string): string {
+  return state === 'NotReady' ? 'not_ready' : state.toLowerCase();
+}
+
 /** Decides which groups are deleted, with an error code for each. A group with members is not deleted. */
 export function deleteGroups(
   ctx: ShardContext,
   groupIds: readonly string[],
+  shareStateErrors: ReadonlyMap<string, KafkaError>,
 ): { records: CoordinatorRecord[]; results: { groupId: string; errorCode: number }[] } {
   const records: CoordinatorRecord[] = [];
   const results = groupIds.map((groupId) => {
     const group = ctx.groups.get(groupId);
     if (group === undefined) return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
+    if (shareStateErrors.has(groupId)) return { groupId, errorCode: errorCodeOf(shareStateErrors.get(groupId)) };
     try {
       validateDeleteGroup(group);
     } catch (error) {

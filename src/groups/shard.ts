@@ -4,11 +4,12 @@ import type { Random } from '../base/random.ts';
 import type { ShardServices } from '../coordinator/shard.ts';
 import { TimerSlot, type TimerStarter } from '../coordinator/timer-slot.ts';
 import type { CoordinatorRecord, CoordinatorState, Decision, Done } from '../coordinator/types.ts';
-import type { TopicHashes } from './consumer/topics/metadata-hash.ts';
+import type { Persister } from '../share/persister.ts';
 import type { Group } from './group.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { GroupEvents } from './group-events.ts';
 import { GroupState } from './group-state.ts';
+import type { TopicHashes } from './modern/metadata-hash.ts';
 import { expiredRecords } from './offsets/expiry.ts';
 import type { OffsetStore } from './offsets/offset-store.ts';
 import type { ShardContext } from './shard-context.ts';
@@ -28,6 +29,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
   readonly events: GroupEvents;
   readonly config: GroupCoordinatorConfig;
   readonly metadata: GroupMetadataView;
+  readonly persister: Persister;
   readonly timers: TimerStarter;
   readonly topicHashes: TopicHashes;
   readonly #services: ShardServices;
@@ -44,6 +46,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.events = options.events;
     this.config = options.config;
     this.metadata = options.metadata;
+    this.persister = options.persister;
     this.topicHashes = options.topicHashes;
     this.#state = new GroupState(options.clock, options.logger);
   }

@@ -1,8 +1,10 @@
 import type { Clock } from '../base/clock.ts';
+import type { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { AppendRecords } from '../coordinator/types.ts';
+import type { Persister } from '../share/persister.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 
 /** Data about a request besides its body. The broker's RequestContext has these fields. */
@@ -34,6 +36,13 @@ export interface GroupMetadataView {
   readonly topicChanges: number;
 }
 
+/** Finds the high watermarks of partitions, on any broker. A partition whose leader does not answer is left out. */
+export type EndOffsets = (
+  topic: string,
+  partitions: readonly number[],
+  done: (offsets: ReadonlyMap<number, number | KafkaError>) => void,
+) => void;
+
 export interface GroupCoordinatorOptions {
   readonly clock: Clock;
   readonly random: Random;
@@ -41,4 +50,6 @@ export interface GroupCoordinatorOptions {
   readonly config: GroupCoordinatorConfig;
   readonly metadata: GroupMetadataView;
   readonly append: AppendRecords;
+  readonly persister: Persister;
+  readonly endOffsets: EndOffsets;
 }

@@ -83,7 +83,7 @@ function checkSentBatch(records: Buffer, at: number, size: number, from: SentFro
 export class ProducerPlanner {
   readonly #producers: ProducerStates;
   readonly #context: ProducerAppendContext;
-  readonly #verifiesTransactions: boolean;
+  readonly #verifiesTransactions: () => boolean;
   readonly #guard: VerificationGuard | undefined;
   #appends: Map<number, ProducerAppend> | undefined;
   #completed: CompletedTransaction[] | undefined;
@@ -92,7 +92,7 @@ export class ProducerPlanner {
   constructor(
     producers: ProducerStates,
     context: ProducerAppendContext,
-    verifiesTransactions: boolean,
+    verifiesTransactions: () => boolean,
     guard: VerificationGuard | undefined,
   ) {
     this.#producers = producers;
@@ -151,7 +151,7 @@ export class ProducerPlanner {
         `Epoch of producer ${producerId} is ${epoch}, which is smaller than the last seen epoch ${entry.producerEpoch}`,
       );
     }
-    if (!this.#verifiesTransactions || batch.isControl(bytes, at)) return;
+    if (!this.#verifiesTransactions() || batch.isControl(bytes, at)) return;
     const guard = this.#producers.verification(producerId)?.guard;
     if (guard === undefined || guard !== this.#guard) {
       throw new KafkaError('INVALID_TXN_STATE', 'Record was not part of an ongoing transaction');

@@ -15,7 +15,7 @@ export interface FilterRules {
   readonly deleteRetentionMs: number;
   /**
    * The end of the compacted part. A batch that ends here is kept even when it is empty, so followers can fetch past it.
-   * Later batches are kept too: `lastRecords` may not know them yet.
+   * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
    */
   readonly endOffset: number;
 }
@@ -27,6 +27,7 @@ const cursor = new RecordCursor();
  * producer's last sequence, or nothing. Offsets do not change (Kafka's Cleaner and MemoryRecords.filterTo).
  */
 export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buffer | undefined {
+  if (batch.baseOffset(bytes, at) >= rules.endOffset) return copyOf(bytes, at);
   const canDiscard = rules.transactions.onBatch(bytes, at);
   const isControl = batch.isControl(bytes, at);
   const horizonMs = batch.deleteHorizonMs(bytes, at);
@@ -37,8 +38,12 @@ export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buff
   const kept = selectRecords(bytes, at, rules, isControl, horizonMs);
   if (kept.deltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
   const needsHorizon = horizonMs === undefined && (kept.hasTombstones || (canDiscard && isControl));
-  if (kept.isWhole && !needsHorizon) return Buffer.from(bytes.subarray(at, at + batch.batchSizeBytes(bytes, at)));
+  if (kept.isWhole && !needsHorizon) return copyOf(bytes, at);
   return rebuild(bytes, at, kept.deltas, needsHorizon ? rules.nowMs + rules.deleteRetentionMs : horizonMs);
+}
+
+function copyOf(bytes: Buffer, at: number): Buffer {
+  return Buffer.from(bytes.subarray(at, at + batch.batchSizeBytes(bytes, at)));
 }
 
 function isLastOfProducer(bytes: Buffer, at: number, rules: FilterRules): boolean {

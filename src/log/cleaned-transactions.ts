@@ -1,79 +1,72 @@
-import { CONTROL_RECORD_TYPES, controlRecordType } from '../records/control-record.ts';
+import { getOrInsert } from '../base/get-or-insert.ts';
 import * as batch from '../records/record-batch.ts';
-import { RecordCursor } from '../records/record-cursor.ts';
+import type { DoubtfulRange } from './log-damage.ts';
 import type { AbortedTransactionEntry } from './transaction-index.ts';
 
-const cursor = new RecordCursor();
-
 /**
- * Follows the transactions while a cleaner reads a log. Finds the batches of aborted transactions, and the markers of
- * transactions without any batches left (Kafka's CleanedTransactionMetadata).
+ * Follows the transactions while a cleaner reads a log in the order of its offsets. Finds the batches of aborted
+ * transactions, and the markers of transactions without any batches left (Kafka's CleanedTransactionMetadata).
  */
 export class CleanedTransactions {
-  /** Sorted by first offset. */
-  #aborted: AbortedTransactionEntry[] = [];
-  readonly #ongoingCommitted = new Set<number>();
-  readonly #ongoingAborted = new Map<number, { readonly entry: AbortedTransactionEntry; hasBatches: boolean }>();
-  readonly #onAbortedKept: (entry: AbortedTransactionEntry) => void;
+  /** The aborted transactions that were not passed yet, by producer id, the next one last. */
+  readonly #aborted = new Map<number, AbortedTransactionEntry[]>();
+  readonly #doubtfulRanges: readonly DoubtfulRange[];
+  /** The producers that had a batch since their last marker. */
+  readonly #withBatches = new Set<number>();
+  readonly #lastMarkerOffsets = new Map<number, number>();
+  readonly #emptied = new Set<AbortedTransactionEntry>();
 
-  /** @param onAbortedKept gets each aborted transaction that still had batches: its index entry must be kept */
-  constructor(onAbortedKept: (entry: AbortedTransactionEntry) => void = () => {}) {
-    this.#onAbortedKept = onAbortedKept;
+  /** @param aborted all aborted transactions, in the order of their markers */
+  constructor(aborted: readonly AbortedTransactionEntry[], doubtfulRanges: readonly DoubtfulRange[]) {
+    for (const entry of [...aborted].reverse()) getOrInsert(this.#aborted, entry.producerId, () => []).push(entry);
+    this.#doubtfulRanges = doubtfulRanges;
   }
 
-  addAborted(entries: readonly AbortedTransactionEntry[]): void {
-    this.#aborted = [...this.#aborted, ...entries].sort((a, b) => a.firstOffset - b.firstOffset);
+  /** True when the records of the next batch replace older records with the same keys. */
+  isCommittedData(bytes: Buffer, at: number): boolean {
+    if (batch.isControl(bytes, at)) return false;
+    return (
+      !batch.isTransactional(bytes, at) || (this.#abortOf(bytes, at) === undefined && !this.#isDoubtful(bytes, at))
+    );
   }
 
   /** Processes the next batch; true when it may be discarded. */
   onBatch(bytes: Buffer, at: number): boolean {
-    this.#startAbortedUpTo(batch.lastOffset(bytes, at));
-    this.#endWithoutMarker(batch.producerId(bytes, at), batch.baseOffset(bytes, at));
-    if (batch.isControl(bytes, at)) return this.#onControlBatch(bytes, at);
     if (!batch.isTransactional(bytes, at)) return false;
+    if (batch.isControl(bytes, at)) return this.#onMarker(bytes, at);
+    this.#withBatches.add(batch.producerId(bytes, at));
+    return this.#abortOf(bytes, at) !== undefined && !this.#isDoubtful(bytes, at);
+  }
+
+  /** False for an index entry whose transaction had no batches left. */
+  isNeeded(entry: AbortedTransactionEntry): boolean {
+    return !this.#emptied.has(entry);
+  }
+
+  #onMarker(bytes: Buffer, at: number): boolean {
     const producerId = batch.producerId(bytes, at);
-    const aborted = this.#ongoingAborted.get(producerId);
-    if (aborted === undefined) {
-      this.#ongoingCommitted.add(producerId);
+    const offset = batch.baseOffset(bytes, at);
+    const previousOffset = this.#lastMarkerOffsets.get(producerId) ?? -1;
+    this.#lastMarkerOffsets.set(producerId, offset);
+    if (this.#withBatches.delete(producerId)) return false;
+    // A repair may bring back batches of this transaction.
+    if (this.#doubtfulRanges.some(({ damage }) => previousOffset < damage.firstOffset && damage.firstOffset < offset))
       return false;
-    }
-    aborted.hasBatches = true;
+    const entry = this.#abortOf(bytes, at);
+    if (entry !== undefined) this.#emptied.add(entry);
     return true;
   }
 
-  // The marker of the aborted transaction was damaged; the later batches belong to another transaction.
-  #endWithoutMarker(producerId: number, offset: number): void {
-    const aborted = this.#ongoingAborted.get(producerId);
-    if (aborted === undefined || offset <= aborted.entry.lastOffset) return;
-    this.#ongoingAborted.delete(producerId);
-    this.#onAbortedKept(aborted.entry);
+  #abortOf(bytes: Buffer, at: number): AbortedTransactionEntry | undefined {
+    const offset = batch.lastOffset(bytes, at);
+    const entries = this.#aborted.get(batch.producerId(bytes, at));
+    while ((entries?.at(-1)?.lastOffset ?? offset) < offset) entries?.pop();
+    const entry = entries?.at(-1);
+    return entry !== undefined && entry.firstOffset <= offset ? entry : undefined;
   }
 
-  #startAbortedUpTo(offset: number): void {
-    for (let next = this.#aborted[0]; next !== undefined && next.firstOffset <= offset; next = this.#aborted[0]) {
-      this.#aborted.shift();
-      if (!this.#ongoingAborted.has(next.producerId)) {
-        this.#ongoingAborted.set(next.producerId, { entry: next, hasBatches: false });
-      }
-    }
-  }
-
-  #onControlBatch(bytes: Buffer, at: number): boolean {
-    cursor.open(bytes, at);
-    if (!cursor.next()) return true;
-    const producerId = batch.producerId(bytes, at);
-    switch (controlRecordType(cursor)) {
-      case CONTROL_RECORD_TYPES.abort: {
-        const aborted = this.#ongoingAborted.get(producerId);
-        this.#ongoingAborted.delete(producerId);
-        if (aborted?.hasBatches !== true) return true;
-        this.#onAbortedKept(aborted.entry);
-        return false;
-      }
-      case CONTROL_RECORD_TYPES.commit:
-        return !this.#ongoingCommitted.delete(producerId);
-      default:
-        return false;
-    }
+  #isDoubtful(bytes: Buffer, at: number): boolean {
+    const offset = batch.baseOffset(bytes, at);
+    return this.#doubtfulRanges.some(({ firstOffset, damage }) => firstOffset <= offset && offset < damage.firstOffset);
   }
 }

@@ -1,9 +1,12 @@
 import type { LogConfig } from '../configs/topic-configs.ts';
 import * as batch from '../records/record-batch.ts';
 import { RecordCursor } from '../records/record-cursor.ts';
-import { filterBatch } from './batch-filter.ts';
+import { type FilterRules, filterBatch } from './batch-filter.ts';
 import { CleanedWriter, createCleanedSegment, discardUnused } from './cleaned-segment.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
+import type { LogCore } from './log-core.ts';
+import type { DoubtfulRange } from './log-damage.ts';
+import type { LogRepairer } from './log-repairer.ts';
 import type { LogSegment } from './log-segment.ts';
 import { OffsetMap } from './offset-map.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
@@ -22,9 +25,38 @@ export interface CleanableLog {
   /** The end of the part that can be compacted. The rest may still change: the active segment and open transactions. */
   readonly firstUncleanableOffset: number;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
-  /** True while the segments still belong to the log. */
+  readonly doubtfulRanges: readonly DoubtfulRange[];
+  /** True while the segments still belong to the log, and no further transactions have become doubtful. */
   isValid(): boolean;
   replace(former: readonly LogSegment[], cleaned: LogSegment): void;
+}
+
+export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog {
+  const { generation } = core;
+  const { doubtfulRanges } = repairer;
+  return {
+    topicPartition: core.topicPartition,
+    environment: core.environment,
+    directory: core.directory,
+    config: core.config,
+    segments: [...core.segments.all],
+    logStartOffset: core.logStartOffset,
+    firstUncleanableOffset: Math.min(core.lastStableOffset, core.segments.active.baseOffset),
+    lastRecords: core.producers.lastRecords(core.highWatermark),
+    doubtfulRanges,
+    isValid: () =>
+      !core.isClosed && generation === core.generation && repairer.doubtfulRanges.length <= doubtfulRanges.length,
+    replace: (former, cleaned) => {
+      core.guarded('replacing compacted segments', () => {
+        // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
+        if (core.hasTransactions) core.retireSnapshots(former.slice(0, 1));
+        core.segments.replace(former, cleaned, core.config.fileDeleteDelayMs);
+        core.retireSnapshots(former.slice(1));
+      });
+      core.flusher.filesChanged();
+      core.reader.reset();
+    },
+  };
 }
 
 /** The part of a log to compact, and how much of it is dirty. */
@@ -38,7 +70,8 @@ export interface DirtyRange {
   readonly isOverdue: boolean;
 }
 
-const BYTES_PER_STEP = 256 * 1024;
+/** A compaction reads about this many bytes between two pauses. */
+export const BYTES_PER_STEP = 256 * 1024;
 const MAX_RELATIVE_OFFSET = 0x7fffffff;
 const cursor = new RecordCursor();
 
@@ -92,8 +125,10 @@ export function* compact(
   // An earlier pass left no records here. The range counts as clean; otherwise it would be compacted again and again.
   if (endOffset <= range.firstDirtyOffset) return range.endOffset;
   const segments = log.segments.filter((segment) => segment.baseOffset < endOffset && segment !== log.segments.at(-1));
+  // A transaction can begin in one group and end in another.
+  const transactions = transactionsOf(log);
   for (const group of groupSegments(segments, log)) {
-    const isDone = yield* cleanGroup(log, group, offsets, endOffset, waitsForDisk);
+    const isDone = yield* cleanGroup(log, group, { offsets, transactions, endOffset }, waitsForDisk);
     if (!isDone) return undefined;
   }
   return endOffset;
@@ -104,8 +139,7 @@ function* buildMap(
   range: DirtyRange,
   offsets: OffsetMap,
 ): Generator<CompactionPause, void, undefined> {
-  const transactions = new CleanedTransactions();
-  transactions.addAborted(abortedIn(log.segments, range.firstDirtyOffset, range.endOffset));
+  const transactions = transactionsOf(log);
   let bytes = 0;
   for (const [i, segment] of log.segments.entries()) {
     const nextBase = log.segments[i + 1]?.baseOffset ?? Number.POSITIVE_INFINITY;
@@ -117,7 +151,7 @@ function* buildMap(
       const { buffer, at } = scanner;
       const lastOffset = batch.lastOffset(buffer, at);
       if (lastOffset >= range.endOffset || offsets.isFull) return;
-      if (!transactions.onBatch(buffer, at) && !batch.isControl(buffer, at)) putKeys(buffer, at, range, offsets);
+      if (transactions.isCommittedData(buffer, at)) putKeys(buffer, at, range, offsets);
       offsets.latestOffset = lastOffset;
       bytes += scanner.sizeBytes;
       if (bytes >= BYTES_PER_STEP) {
@@ -138,10 +172,12 @@ function putKeys(buffer: Buffer, at: number, range: DirtyRange, offsets: OffsetM
   cursor.release();
 }
 
-function abortedIn(segments: readonly LogSegment[], startOffset: number, endOffset: number): AbortedTransactionEntry[] {
-  return segments
-    .flatMap((segment) => segment.transactionIndex.entries)
-    .filter((entry) => entry.lastOffset >= startOffset && entry.firstOffset < endOffset);
+function transactionsOf({ segments, doubtfulRanges }: CleanableLog): CleanedTransactions {
+  return new CleanedTransactions(abortedIn(segments), doubtfulRanges);
+}
+
+function abortedIn(segments: readonly LogSegment[]): AbortedTransactionEntry[] {
+  return segments.flatMap((segment) => segment.transactionIndex.entries);
 }
 
 /** Groups neighbouring segments that fit into one segment. */
@@ -180,13 +216,11 @@ function nextBaseOffset(segment: LogSegment, log: CleanableLog): number {
 function* cleanGroup(
   log: CleanableLog,
   group: readonly LogSegment[],
-  offsets: OffsetMap,
-  endOffset: number,
+  { offsets, transactions, endOffset }: Pick<FilterRules, 'offsets' | 'transactions' | 'endOffset'>,
   waitsForDisk: boolean,
 ): Generator<CompactionPause, boolean, undefined> {
   const cleaned = createCleanedSegment(log.environment, log.directory, group[0]?.baseOffset ?? 0);
   try {
-    const transactions = new CleanedTransactions((entry) => cleaned.transactionIndex.append(entry));
     const rules = {
       offsets,
       transactions,
@@ -198,7 +232,6 @@ function* cleanGroup(
     const writer = new CleanedWriter(cleaned, log.config.indexIntervalBytes);
     let bytes = 0;
     for (const segment of group) {
-      transactions.addAborted(abortedIn(log.segments, segment.baseOffset, nextBaseOffset(segment, log)));
       const scanner = segment.scan(0, 'whole');
       for (;;) {
         const hasBatch = scanner.next();
@@ -215,6 +248,7 @@ function* cleanGroup(
       }
     }
     writer.flush();
+    cleaned.transactionIndex.replace(abortedIn(group).filter((entry) => transactions.isNeeded(entry)));
     cleaned.seal();
     if (waitsForDisk) yield* background((done) => cleaned.syncInBackground(true, done));
     else cleaned.sync(true);

@@ -3,7 +3,10 @@ import type { Uuid } from '../base/uuid.ts';
 import { DataDirectory } from './data-directory.ts';
 import { isDiskFailure, watchedFileSystem } from './disk-watch.ts';
 import { FilePool } from './file-pool.ts';
+import type { LogManagerOptions } from './log-manager-options.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
+
+type DirectoriesOptions = Pick<LogManagerOptions, 'environment' | 'offlineDirectories' | 'isFirstForMetadataOnly'>;
 
 /** The time for which a data directory counts as working after a test. */
 const TRUSTED_MS = 5000;
@@ -19,27 +22,30 @@ export class DataDirectories {
   readonly #online: DataDirectory[] = [];
   readonly #offline: Set<string>;
   readonly #trusted = new Set<DataDirectory>();
+  readonly #isFirstForMetadataOnly: boolean;
   #first: DataDirectory | undefined;
   #ids: ReadonlyMap<string, Uuid> | undefined;
 
-  /**
-   * @param offline directories that could not be created or read
-   * @param onFailed called when a disk has failed, in a new turn of the event loop; it must call {@link takeOffline}
-   */
+  /** @param onFailed called when a disk has failed, in a new turn of the event loop; it must call {@link takeOffline} */
   constructor(
-    environment: LogEnvironment,
-    offline: Iterable<string>,
+    { environment, offlineDirectories = [], isFirstForMetadataOnly = false }: DirectoriesOptions,
     onFailed: (directory: DataDirectory, error: SystemError) => void,
   ) {
     const fileSystem = watchedFileSystem(environment.fileSystem, (...refusal) => this.#onDiskError(...refusal));
     const filePool = new FilePool(fileSystem, environment.filePool.maxOpenFiles);
     this.environment = { ...environment, fileSystem, filePool };
-    this.#offline = new Set(offline);
+    this.#offline = new Set(offlineDirectories);
+    this.#isFirstForMetadataOnly = isFirstForMetadataOnly;
     this.#onFailed = onFailed;
   }
 
   get online(): readonly DataDirectory[] {
     return this.#online;
+  }
+
+  /** The working directories of `log.dirs`. */
+  get forPartitions(): readonly DataDirectory[] {
+    return this.#online.slice(this.#isFirstForMetadataOnly ? 1 : 0);
   }
 
   get hasOffline(): boolean {
@@ -49,7 +55,7 @@ export class DataDirectories {
   /** The ids of the working directories by path, from meta.properties. */
   get ids(): ReadonlyMap<string, Uuid> {
     // The map is kept, because every change of a partition's metadata needs it.
-    this.#ids ??= new Map(this.#online.map((directory) => [directory.path, directory.directoryId]));
+    this.#ids ??= new Map(this.forPartitions.map((directory) => [directory.path, directory.directoryId]));
     return this.#ids;
   }
 

@@ -149,7 +149,9 @@ export class DataDirectory {
     );
   }
 
-  checkpointCleaner(cleanedRowOf: (log: PartitionLog) => CheckpointRow | undefined): void {
+  checkpointAll(cleanedRowOf: (log: PartitionLog) => CheckpointRow | undefined): void {
+    this.checkpointOffsets();
+    this.checkpointHighWatermarks();
     this.#cleanerOffsets.write([...this.logs.values()].flatMap((log) => cleanedRowOf(log) ?? []));
   }
 

@@ -2,7 +2,14 @@ import type { Timer } from '../base/clock.ts';
 import { systemErrorOf } from '../base/disk-error.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { CheckpointRow } from './checkpoint-files.ts';
-import { background, type CompactionPause, compact, type DirtyRange, dirtyRange } from './compaction.ts';
+import {
+  BYTES_PER_STEP,
+  background,
+  type CompactionPause,
+  compact,
+  type DirtyRange,
+  dirtyRange,
+} from './compaction.ts';
 import type { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 
@@ -15,6 +22,8 @@ export interface LogCleanerOptions {
   readonly backoffMs?: number;
   /** `dedupe.buffer.size`, default 128 MiB: the memory limit for the keys of one pass. */
   readonly dedupeBufferBytes?: number;
+  /** `io.max.bytes.per.second`, default no limit. */
+  readonly bytesPerSecond?: (() => number) | undefined;
   /** Called when the checkpoint of a log has moved. */
   readonly onCheckpoint: (log: PartitionLog) => void;
   /** Syncs the recovery point of a log to the disk before it returns. */
@@ -183,12 +192,15 @@ export class LogCleaner {
     const { clock } = this.#options.environment;
     this.#underWay = { log: candidate.log, steps };
     const end = clock.monotonicMs() + SLICE_MS;
+    const pauseMs = Math.round(
+      (BYTES_PER_STEP * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
+    );
     try {
       for (;;) {
         const step = steps.next();
         if (step.done === true) break;
-        if (step.value === 'turn' && clock.monotonicMs() < end) continue;
-        this.#schedule(step.value === 'disk' ? DISK_POLL_MS : 0, () => this.#run(candidate, steps));
+        if (step.value === 'turn' && pauseMs === 0 && clock.monotonicMs() < end) continue;
+        this.#schedule(step.value === 'disk' ? DISK_POLL_MS : pauseMs, () => this.#run(candidate, steps));
         return;
       }
     } catch (error) {

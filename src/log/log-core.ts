@@ -21,7 +21,7 @@ export class LogCore {
   readonly partition: number;
   readonly topicPartition: string;
   readonly environment: LogEnvironment;
-  readonly verifiesTransactions: boolean;
+  readonly verifiesTransactions: () => boolean;
   readonly metadata: PartitionMetadata;
   readonly segments: SegmentList;
   readonly flusher: LogFlusher;
@@ -43,6 +43,8 @@ export class LogCore {
   readonly #wasKilled: boolean;
   /** Called when damage is found. */
   onDamage: (() => void) | undefined;
+  /** Called before stored bytes change in the segment that has `offset`. */
+  onRewrite: ((offset: number) => void) | undefined;
   readonly onRecoveryPointLowered: (() => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
@@ -53,7 +55,7 @@ export class LogCore {
     this.partition = options.partition;
     this.topicPartition = `${options.topic}-${options.partition}`;
     this.environment = environment;
-    this.verifiesTransactions = options.verifyTransactions ?? true;
+    this.verifiesTransactions = options.verifyTransactions ?? (() => true);
     this.directory = options.directory;
     this.config = options.config;
     this.metadata = metadata;
@@ -106,7 +108,16 @@ export class LogCore {
   /** The offset up to which a read_committed consumer may read. */
   get lastStableOffset(): number {
     const first = this.firstUnstableOffset;
-    return first !== undefined && first < this.highWatermark ? first : this.highWatermark;
+    return first !== undefined && first < this.highWatermark
+      ? Math.max(first, this.logStartOffset)
+      : this.highWatermark;
+  }
+
+  /** True when the log has traces of transactions. */
+  get hasTransactions(): boolean {
+    return (
+      this.producers.hasTransactions || this.segments.all.some(({ transactionIndex }) => !transactionIndex.isEmpty)
+    );
   }
 
   /** Starts a new segment at `offset`, or at the log end if that is higher. Keeps an empty active segment that starts there. */
@@ -120,6 +131,15 @@ export class LogCore {
     this.producers.mapEndOffset = baseOffset;
     this.producers.takeSnapshot();
     this.flusher.flushInBackground(baseOffset, () => this.logEndOffset, undefined);
+  }
+
+  /** Uses the files in another directory from now on. */
+  moveTo(directory: string): void {
+    this.directory = directory;
+    this.metadata.moveTo(directory);
+    this.epochs.moveTo(`${directory}/${LEADER_EPOCH_CHECKPOINT}`);
+    this.producers.moveTo(directory);
+    this.segments.moveTo(directory);
   }
 
   /** Syncs the log when `flush.messages` requires it. */

@@ -10,3 +10,10 @@ export interface LogDamage {
   readonly nextOffset: number;
   readonly kind: 'damaged' | 'missing';
 }
+
+/** Damage in a log with transactions. It may hide the markers of the transactions that were open before it. */
+export interface DoubtfulRange {
+  /** The start of the first of these transactions, or of the damage when there is none. */
+  readonly firstOffset: number;
+  readonly damage: LogDamage;
+}

@@ -34,8 +34,11 @@ export function topicPartitionOfDirectory(name: string): { topic: string; partit
   return partition > 0x7fffffff ? undefined : { topic: match[1], partition };
 }
 
+/** The end of the name of a directory that is not a current log. */
+export type DirectoryMark = 'delete' | 'stray' | 'future';
+
 /** Builds `<topic>-<partition>.<id>-<kind>`, cut to a length that file systems accept. `id` has 32 hex digits. */
-export function retiredDirectoryName(topic: string, partition: number, id: string, kind: 'delete' | 'stray'): string {
+export function retiredDirectoryName(topic: string, partition: number, id: string, kind: DirectoryMark): string {
   const suffix = `-${partition}.${id}-${kind}`;
   return topic.slice(0, MAX_FILE_NAME_LENGTH - suffix.length) + suffix;
 }
@@ -45,7 +48,12 @@ export function isDeleteDirectory(name: string): boolean {
   return /\.[0-9a-f]{32}-delete$/.test(name);
 }
 
-/** True when a directory's name shows that it was set aside or is being moved. */
-export function isFutureOrStrayDirectory(name: string): boolean {
-  return /\.[0-9a-f]{32}-(future|stray)$/.test(name);
+/** The topic and partition of a log that is being moved to this directory; undefined for other directories. */
+export function partitionOfFutureDirectory(name: string): { topic: string; partition: number } | undefined {
+  return topicPartitionOfDirectory(/^(.+)\.[0-9a-f]{32}-future$/.exec(name)?.[1] ?? '');
+}
+
+/** True when the name of a future directory has room for the whole topic. */
+export function fitsFutureDirectory(topic: string, partition: number): boolean {
+  return `${topic}-${partition}.-future`.length + 32 <= MAX_FILE_NAME_LENGTH;
 }

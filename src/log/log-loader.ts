@@ -21,9 +21,10 @@ import { LogSegment } from './log-segment.ts';
 import { distrustFrom, noteLostEnd } from './lost-end.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import type { ProducerAppendContext } from './producer-append.ts';
-import { rebuildProducers, replayBatch } from './producer-replay.ts';
+import { rebuildAborted, rebuildProducers, replayBatch } from './producer-replay.ts';
 import { ProducerStates } from './producer-state.ts';
 import type { SegmentScanner } from './segment-scanner.ts';
+import type { AbortedTransactionEntry } from './transaction-index.ts';
 
 const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
@@ -101,7 +102,7 @@ export class LogLoader {
 
   #newProducers(snapshotOffsets: readonly number[]): ProducerStates {
     const { fileSystem, logger } = this.#environment;
-    const expirationMs = this.#options.producerIdExpirationMs ?? DEFAULT_PRODUCER_ID_EXPIRATION_MS;
+    const expirationMs = this.#options.producerIdExpirationMs ?? (() => DEFAULT_PRODUCER_ID_EXPIRATION_MS);
     return new ProducerStates(fileSystem, logger, this.#options.directory, snapshotOffsets, expirationMs);
   }
 
@@ -365,13 +366,16 @@ export class LogLoader {
     logger.info(`Recovering unflushed segment ${segment.baseOffset} for ${this.#context.topicPartition}.`);
     this.#replayProducers(producers, logStartOffset, segment.baseOffset, clock.nowMs());
     let startOffset = this.#segments[this.#segments.indexOf(segment) - 1]?.readNextOffset() ?? segment.baseOffset;
+    const formerAborts = segment.transactionIndex.foundEntries;
+    const aborts: AbortedTransactionEntry[] = [];
     segment.recover(this.#options.config.indexIntervalBytes, (scanner) => {
       this.#noteEpoch(scanner, startOffset);
       startOffset = batch.lastOffset(scanner.buffer, scanner.at) + 1;
       producers.mapEndOffset = batch.lastOffset(scanner.buffer, scanner.at) + 1;
       const aborted = replayBatch(producers, this.#context, scanner.buffer, scanner.at);
-      if (aborted !== undefined) segment.transactionIndex.append(aborted);
+      if (aborted !== undefined) aborts.push(aborted);
     });
+    rebuildAborted(this.#segments, segment, formerAborts, aborts);
     // The file is written once per segment, because a single broker's metadata log has a new epoch for every start.
     this.#epochs.write();
     producers.takeSnapshot();

@@ -9,51 +9,13 @@ import { DataDirectories } from './data-directories.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { isDiskFailure } from './disk-watch.ts';
 import { LogCleaner } from './log-cleaner.ts';
-import { isDeleteDirectory, isFutureOrStrayDirectory, topicPartitionOfDirectory } from './log-files.ts';
+import { isDeleteDirectory, topicPartitionOfDirectory } from './log-files.ts';
+import type { LogManagerOptions } from './log-manager-options.ts';
+import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import { removeLater } from './retired-directory.ts';
 import { SyncQueue } from './sync-queue.ts';
-
-export interface LogManagerOptions {
-  /** The paths of the data directories (`log.dirs`); they must exist and be formatted. The first one has the metadata log. */
-  readonly directories: readonly string[];
-  /** The data directories that cannot be used; default: none. */
-  readonly offlineDirectories?: Iterable<string>;
-  /**
-   * Called when the disk of a data directory has failed, before its logs are closed. For the first directory nothing more
-   * is done, because the broker must stop.
-   */
-  readonly onDirectoryFailed?: (directory: FailedDirectory) => void;
-  /** Returns the configuration for a topic's logs. */
-  readonly configOf: (topic: string) => LogConfig;
-  readonly environment: LogEnvironment;
-  readonly producerIdExpirationMs?: number;
-  readonly verifyTransactions?: boolean;
-  /** `log.retention.check.interval.ms`, default 5 min. */
-  readonly retentionCheckIntervalMs?: number;
-  /** `log.initial.task.delay.ms`, default 30 s. */
-  readonly initialTaskDelayMs?: number;
-  /** `log.flush.scheduler.interval.ms`, default never. Without it `flush.ms` has no effect, as in Kafka. */
-  readonly flushSchedulerIntervalMs?: number;
-  /** `log.flush.offset.checkpoint.interval.ms`, default 60 s. */
-  readonly recoveryPointCheckpointIntervalMs?: number;
-  /** `replica.high.watermark.checkpoint.interval.ms`, default 5 s. */
-  readonly highWatermarkCheckpointIntervalMs?: number;
-  /** `log.cleaner.backoff.ms`, default 15 s. */
-  readonly cleanerBackoffMs?: number;
-  /** `log.cleaner.dedupe.buffer.size`, default 128 MiB. */
-  readonly cleanerDedupeBufferBytes?: number;
-}
-
-/** A data directory whose disk has failed while the broker was running. */
-export interface FailedDirectory {
-  readonly path: string;
-  readonly directoryId: Uuid;
-  readonly isFirst: boolean;
-  readonly error: SystemError;
-  readonly logs: readonly PartitionLog[];
-}
 
 const DEFAULT_RETENTION_CHECK_INTERVAL_MS = 5 * 60_000;
 const DEFAULT_INITIAL_TASK_DELAY_MS = 30_000;
@@ -75,6 +37,7 @@ export class LogManager {
   #isClosed = false;
   /** Compacts logs in the background after {@link LogManager.start}. */
   readonly cleaner: LogCleaner;
+  readonly futures: FutureLogs;
 
   /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */
   static open(options: LogManagerOptions): LogManager {
@@ -93,21 +56,29 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.#options = options;
-    this.#directories = new DataDirectories(options.environment, options.offlineDirectories ?? [], (...failure) =>
-      this.#directoryFailed(...failure),
-    );
+    this.#directories = new DataDirectories(options, (...failure) => this.#directoryFailed(...failure));
     this.#environment = this.#directories.environment;
     const { clock, logger } = this.#environment;
     this.#syncs = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
     this.cleaner = new LogCleaner({
       environment: this.#environment,
-      logs: () => this.logs(),
+      // Compaction would replace segments that a move has copied.
+      logs: () => [...this.logs()].filter((log) => this.futures.get(log) === undefined),
+      bytesPerSecond: options.cleanerBytesPerSecond,
       onCheckpoint: (log) => this.#checkpointSoon(this.#logs.get(log.topicPartition)?.home),
       syncRecoveryPoint: (log) => this.#logs.get(log.topicPartition)?.home.checkpointRecoveryPoints(),
       ...(options.cleanerBackoffMs === undefined ? {} : { backoffMs: options.cleanerBackoffMs }),
       ...(options.cleanerDedupeBufferBytes === undefined
         ? {}
         : { dedupeBufferBytes: options.cleanerDedupeBufferBytes }),
+    });
+    this.futures = new FutureLogs({
+      directories: this.#directories,
+      cleaner: this.cleaner,
+      onMoved: (home, log) => {
+        this.#checkpointSoon(this.#logs.get(log.topicPartition)?.home);
+        this.#adopt(home, log);
+      },
     });
   }
 
@@ -143,18 +114,19 @@ export class LogManager {
     const { fileSystem, logger } = environment;
     const configs = new Map<string, LogConfig>();
     for (const name of fileSystem.list(directory.path)) {
-      const path = `${directory.path}/${name}`;
+      const recoveredName = this.futures.recover(directory, name);
+      const path = `${directory.path}/${recoveredName ?? name}`;
       if (isDeleteDirectory(name)) {
         removeLater(environment, path, this.#options.configOf('').fileDeleteDelayMs);
         continue;
       }
-      if (isFutureOrStrayDirectory(name)) continue;
-      const found = topicPartitionOfDirectory(name);
+      const found = topicPartitionOfDirectory(recoveredName ?? name);
       if (found === undefined || found.topic === METADATA_TOPIC || !isPartitionFolder(fileSystem, path)) continue;
       const { topic, partition } = found;
       const config = configs.get(topic) ?? this.#options.configOf(topic);
       configs.set(topic, config);
-      const log = this.#openLog(directory, topic, partition, undefined, directory.hadCleanShutdown, config);
+      const isClean = directory.hadCleanShutdown && recoveredName === undefined;
+      const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
       const highWatermark = directory.found.highWatermarks.get(log.topicPartition);
       if (highWatermark !== undefined) log.updateHighWatermark(highWatermark);
       const other = this.#logs.get(log.topicPartition);
@@ -203,14 +175,10 @@ export class LogManager {
       logStartOffset: directory.found.logStartOffsets.get(name) ?? 0,
       highWatermark: directory.found.highWatermarks.get(name) ?? 0,
       cleanedOffset: directory.found.cleanerOffsets.get(name) ?? 0,
-      onRecoveryPointLowered: () => this.#checkpointSoon(directory),
+      onRecoveryPointLowered: () => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory),
       environment: this.#environment,
-      ...(this.#options.producerIdExpirationMs === undefined
-        ? {}
-        : { producerIdExpirationMs: this.#options.producerIdExpirationMs }),
-      ...(this.#options.verifyTransactions === undefined
-        ? {}
-        : { verifyTransactions: this.#options.verifyTransactions }),
+      producerIdExpirationMs: this.#options.producerIdExpirationMs,
+      verifyTransactions: this.#options.verifyTransactions,
     };
     return PartitionLog.open(options);
   }
@@ -228,11 +196,7 @@ export class LogManager {
     this.#environment.clock.schedule(0, () => {
       this.#mustCheckpoint.delete(home);
       if (this.#isClosed || home.hasFailed) return;
-      this.#attempt(`checkpoint of ${home.path}`, () => {
-        home.checkpointOffsets();
-        home.checkpointHighWatermarks();
-        home.checkpointCleaner((log) => this.cleaner.checkpointOf(log));
-      });
+      this.#attempt(`checkpoint of ${home.path}`, () => home.checkpointAll((log) => this.cleaner.checkpointOf(log)));
     });
   }
 
@@ -242,7 +206,10 @@ export class LogManager {
     this.#logs.delete(topicPartition);
     this.cleaner.forget(topicPartition);
     home?.logs.delete(topicPartition);
-    for (const offsets of Object.values(home?.found ?? {})) offsets.delete(topicPartition);
+    this.futures.forget(log);
+    for (const { found } of this.#directories.online) {
+      for (const offsets of Object.values(found)) offsets.delete(topicPartition);
+    }
     this.#checkpointSoon(home);
   }
 
@@ -312,8 +279,14 @@ export class LogManager {
     return log;
   }
 
+  isCordoned(path: string): boolean {
+    return this.#options.isCordoned?.(path) === true;
+  }
+
   #homeFor(path: string | undefined): DataDirectory {
-    const candidates = this.#directories.online.filter((directory) => path === undefined || directory.path === path);
+    const usable = this.#directories.forPartitions.filter((directory) => path === undefined || directory.path === path);
+    const open = usable.filter((directory) => !this.isCordoned(directory.path));
+    const candidates = open.length > 0 ? open : usable;
     const home = candidates.reduce<DataDirectory | undefined>((least, candidate) => {
       return least === undefined || candidate.logs.size < least.logs.size ? candidate : least;
     }, undefined);
@@ -326,6 +299,7 @@ export class LogManager {
     const log = this.get(topic, partition);
     if (log === undefined) return false;
     this.cleaner.giveUp(log);
+    this.#attempt(`ending the move of ${log.topicPartition}`, () => this.futures.cancel(log));
     log.deleteDirectory();
     this.#forget(log);
     return true;
@@ -334,6 +308,7 @@ export class LogManager {
   /** Renames a log's directory to `…-stray` and forgets the log. Its files are kept, but never loaded again. */
   setAside(log: PartitionLog): void {
     this.cleaner.giveUp(log);
+    this.#attempt(`ending the move of ${log.topicPartition}`, () => this.futures.cancel(log));
     log.retireDirectory('stray');
     this.#forget(log);
   }
@@ -353,6 +328,10 @@ export class LogManager {
     const initialMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
     const retentionMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
     this.#repeat(initialMs, retentionMs, () => this.#applyRetention());
+    const producersMs = options.producerIdCheckIntervalMs ?? retentionMs;
+    this.#repeat(producersMs, producersMs, () => {
+      for (const log of this.logs()) log.removeExpiredProducers();
+    });
     const checkpointMs = options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
     this.#repeat(initialMs, checkpointMs, () => this.#forEachDirectory((directory) => directory.checkpointOffsets()));
     const watermarkMs = options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS;
@@ -364,7 +343,7 @@ export class LogManager {
       for (const log of this.logs()) if (log.unflushedMs >= log.config.flushMs) log.flushInBackground();
     };
     if (Number.isFinite(flushMs)) this.#repeat(initialMs, flushMs, flushOld);
-    this.cleaner.start();
+    if (options.isCleanerEnabled !== false) this.cleaner.start();
   }
 
   #repeat(delayMs: number, intervalMs: number, run: () => void): void {
@@ -378,10 +357,7 @@ export class LogManager {
 
   #applyRetention(): void {
     for (const log of [...this.logs()]) {
-      this.#attempt(`cleaning up ${log.topicPartition}`, () => {
-        log.removeExpiredProducers();
-        log.applyRetention();
-      });
+      this.#attempt(`cleaning up ${log.topicPartition}`, () => log.applyRetention());
     }
   }
 

@@ -161,8 +161,11 @@ export function collectAborted(
 ): AbortedTransaction[] {
   const found: AbortedTransaction[] = [];
   for (let i = first; i < segments.length; i++) {
-    for (const entry of segments[i]?.transactionIndex.entries ?? []) {
-      if (entry.lastOffset >= fetchOffset && entry.firstOffset < upperBoundOffset) {
+    const index = segments[i]?.transactionIndex;
+    for (let position = index?.positionOf(fetchOffset) ?? 0; ; position++) {
+      const entry = index?.entries[position];
+      if (entry === undefined) break;
+      if (entry.firstOffset < upperBoundOffset) {
         found.push({ producerId: entry.producerId, firstOffset: entry.firstOffset });
       }
       if (entry.lastStableOffset >= upperBoundOffset) return found;

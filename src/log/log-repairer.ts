@@ -1,17 +1,21 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import * as batch from '../records/record-batch.ts';
 import { headAt } from './batch-search.ts';
 import { CleanedWriter, createCleanedSegment, discardUnused } from './cleaned-segment.ts';
 import type { LogCore } from './log-core.ts';
-import type { LogDamage } from './log-damage.ts';
+import type { DoubtfulRange, LogDamage } from './log-damage.ts';
 import type { LogSegment } from './log-segment.ts';
 import { noteLostEnd } from './lost-end.ts';
-import { replayBatch } from './producer-replay.ts';
+import { rebuildAborted, replayBatch, replayUpTo } from './producer-replay.ts';
+import type { ProducerStates } from './producer-state.ts';
 import type { DamagedStretch } from './segment-health.ts';
 
 /** Knows the damaged parts of a log, and replaces them with batches from other replicas. */
 export class LogRepairer {
   readonly #core: LogCore;
+  /** The starts of the doubtful ranges by the offsets of their damage, for one generation of the log. */
+  #doubts: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
 
   constructor(core: LogCore) {
     this.#core = core;
@@ -21,6 +25,39 @@ export class LogRepairer {
   get damage(): readonly LogDamage[] {
     const { segments, logEndOffset } = this.#core;
     return segments.damage.map((damage) => ({ ...damage, nextOffset: Math.min(damage.nextOffset, logEndOffset) }));
+  }
+
+  /** The ranges in which the outcome of transactions is not certain, in ascending order. */
+  get doubtfulRanges(): readonly DoubtfulRange[] {
+    const { segments, generation } = this.#core;
+    if (segments.all.every(({ health }) => health.stretches.length === 0) || !this.#core.hasTransactions) return [];
+    if (this.#doubts?.generation !== generation) this.#doubts = { generation, starts: new Map() };
+    const { starts } = this.#doubts;
+    return this.damage.map((damage) => {
+      const findStart = (): number => this.#producersAt(damage.firstOffset).firstUnstableOffset ?? damage.firstOffset;
+      return {
+        firstOffset: getOrInsert(starts, damage.firstOffset, () => this.#core.guarded('reading', findStart)),
+        damage,
+      };
+    });
+  }
+
+  /** See {@link PartitionLog.stableEndFrom}. */
+  stableEndFrom(fetchOffset: number): number {
+    let endOffset = this.#core.lastStableOffset;
+    for (const { firstOffset, damage } of this.doubtfulRanges) {
+      const isSkipped = damage.kind === 'missing' && this.#core.config.cleanupPolicy.includes('compact');
+      if (isSkipped || fetchOffset >= damage.firstOffset || fetchOffset < this.#core.logStartOffset) continue;
+      if (fetchOffset >= firstOffset) {
+        const where = `${damage.path}, byte ${damage.position}`;
+        throw new KafkaError(
+          'CORRUPT_MESSAGE',
+          `The end of the transaction at offset ${firstOffset} may be damaged: ${where}`,
+        );
+      }
+      if (firstOffset < damage.firstOffset) endOffset = Math.min(endOffset, firstOffset);
+    }
+    return endOffset;
   }
 
   /** The offset at which readable records continue after damage at `offset`; undefined when `offset` is readable. */
@@ -39,6 +76,7 @@ export class LogRepairer {
     this.#core.guarded('repairing the log', () => {
       // A running compaction must stop: it may have copied the damage already, and would bring it back.
       this.#core.generation++;
+      this.#core.onRewrite?.(segment.baseOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
       const rest = endOffset < damage.nextOffset ? endOffset : undefined;
@@ -73,7 +111,7 @@ export class LogRepairer {
         writer.add(Buffer.from(scanner.buffer.subarray(scanner.at, scanner.at + scanner.sizeBytes)));
       }
       writer.flush();
-      for (const entry of segment.transactionIndex.entries) repaired.transactionIndex.append(entry);
+      repaired.transactionIndex.replace(segment.transactionIndex.entries);
       repaired.seal();
       repaired.sync(true);
       segments.replace([segment], repaired, config.fileDeleteDelayMs);
@@ -85,18 +123,45 @@ export class LogRepairer {
 
   // If a recovery found the damage, epochs and producers were built without these batches.
   #restoreState(damaged: LogSegment, batches: readonly Buffer[]): void {
-    const { producers, epochs, replication, segments } = this.#core;
-    const segment = segments.all[segments.floorIndex(damaged.baseOffset)] ?? damaged;
-    for (const bytes of batches) {
-      epochs.restore(batch.partitionLeaderEpoch(bytes, 0), batch.baseOffset(bytes, 0));
-      const known = producers.get(batch.producerId(bytes, 0));
-      const isOlder = known !== undefined && batch.producerEpoch(bytes, 0) < known.producerEpoch;
-      if (isOlder || (known?.batches.at(-1)?.lastOffset ?? -1) >= batch.lastOffset(bytes, 0)) continue;
-      const aborted = replayBatch(producers, replication, bytes, 0);
-      if (aborted !== undefined) segment.transactionIndex.restore(aborted);
-    }
-    this.#core.producers.onHighWatermark(this.#core.highWatermark);
+    const { producers, epochs } = this.#core;
+    for (const bytes of batches) epochs.restore(batch.partitionLeaderEpoch(bytes, 0), batch.baseOffset(bytes, 0));
+    if (batches.some((bytes) => batch.isTransactional(bytes, 0))) this.#replayFrom(damaged.baseOffset);
+    else for (const bytes of batches) this.#restoreSequence(bytes);
+    producers.onHighWatermark(this.#core.highWatermark);
     this.#core.firstUnstableOffset = producers.firstUnstableOffset;
+  }
+
+  #restoreSequence(bytes: Buffer): void {
+    const { producers, replication } = this.#core;
+    const known = producers.get(batch.producerId(bytes, 0));
+    const isOlder = known !== undefined && batch.producerEpoch(bytes, 0) < known.producerEpoch;
+    if (isOlder || (known?.batches.at(-1)?.lastOffset ?? -1) >= batch.lastOffset(bytes, 0)) return;
+    replayBatch(producers, replication, bytes, 0);
+  }
+
+  // A batch of a transaction changes the meaning of later markers, so all that follows it is read again. The state of
+  // the log is replaced only after that, because a disk error must not leave it in the past.
+  #replayFrom(baseOffset: number): void {
+    const { producers, replication, segments, logEndOffset } = this.#core;
+    const replayed = this.#producersAt(baseOffset);
+    const aborts = segments.all.slice(segments.floorIndex(baseOffset)).map((segment) => {
+      const endOffset = segment.following?.baseOffset ?? logEndOffset;
+      return { segment, entries: replayUpTo([segment], replayed, replication, endOffset) };
+    });
+    for (const { segment, entries } of aborts) {
+      rebuildAborted(segments.all, segment, segment.transactionIndex.entries, entries);
+      if (!segment.transactionIndex.isEmpty) segment.transactionIndex.file.handle().sync();
+    }
+    producers.replaceFrom(baseOffset, replayed);
+    this.#core.environment.fileSystem.syncDirectory(this.#core.directory);
+  }
+
+  #producersAt(offset: number): ProducerStates {
+    const { producers, replication, segments, logStartOffset, environment } = this.#core;
+    const earlier = producers.snapshotBefore(offset, logStartOffset, environment.clock.nowMs());
+    replayUpTo(segments.all, earlier, replication, offset);
+    earlier.onHighWatermark(offset);
+    return earlier;
   }
 }
 

@@ -99,6 +99,10 @@ export class LogSegment implements ScannedSegment {
     return [this.file, this.offsetIndex.entries.file, this.timeIndex.entries.file, this.transactionIndex.file];
   }
 
+  get isBeingSynced(): boolean {
+    return this.#allFiles.some((file) => file.isPinned);
+  }
+
   moveTo(directory: string): void {
     for (const file of this.#allFiles) {
       file.close();
@@ -380,6 +384,7 @@ export class LogSegment implements ScannedSegment {
 
   /** Completes the index files, with a last entry for the largest timestamp. Done on a roll and on a clean stop. */
   seal(): void {
+    this.transactionIndex.write();
     if (this.maxTimestamp >= 0) {
       this.timeIndex.entries.prepare();
       this.timeIndex.append(this.maxTimestamp, this.#offsetOfMaxTimestamp);

@@ -34,8 +34,7 @@ export class LogTrimmer {
     this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
     this.#core.producers.onLogStartOffset(offset);
     this.#core.isChanged = true;
-    const first = this.#core.producers.firstUnstableOffset;
-    this.#core.firstUnstableOffset = first === undefined ? undefined : Math.max(first, offset);
+    this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
     return true;
   }
 
@@ -51,6 +50,7 @@ export class LogTrimmer {
       this.truncateFullyAndStartAt(offset);
       return true;
     }
+    this.#core.onRewrite?.(offset);
     const hadNone = this.#core.producers.isEmpty;
     this.#core.guarded('truncating', () => {
       const { endOffset, removed } = this.#core.segments.truncateTo(offset, this.#core.config.fileDeleteDelayMs);
@@ -61,7 +61,8 @@ export class LogTrimmer {
       this.#afterTruncation();
       this.#rebuildProducers(hadNone);
     });
-    if (this.#core.highWatermark > this.#core.logEndOffset) this.updateHighWatermark(this.#core.logEndOffset);
+    // This also tells the replayed transactions that their markers are replicated.
+    this.updateHighWatermark(this.#core.highWatermark);
     return true;
   }
 

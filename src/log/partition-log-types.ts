@@ -131,10 +131,10 @@ export interface OpenLogOptions {
    * are, and the log must not be appended to.
    */
   readonly mayCutAt?: (endOffset: number) => boolean;
-  /** `producer.id.expiration.ms`; default 24 h. */
-  readonly producerIdExpirationMs?: number;
-  /** `transaction.partition.verification.enable`; default true. */
-  readonly verifyTransactions?: boolean;
+  /** The current `producer.id.expiration.ms`; default 24 h. */
+  readonly producerIdExpirationMs?: (() => number) | undefined;
+  /** The current `transaction.partition.verification.enable`; default true. */
+  readonly verifyTransactions?: (() => boolean) | undefined;
   /** Called when a truncation has lowered the recovery point. The checkpoint file is wrong until it is written again. */
   readonly onRecoveryPointLowered?: () => void;
   readonly environment: LogEnvironment;

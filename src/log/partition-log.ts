@@ -1,15 +1,15 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
-import type { CleanableLog } from './compaction.ts';
+import { type CleanableLog, cleanableLog } from './compaction.ts';
 import { LogAppender } from './log-appender.ts';
 import { guarded, LogCore } from './log-core.ts';
 import type { LogDamage } from './log-damage.ts';
-import { LEADER_EPOCH_CHECKPOINT, retiredDirectoryName } from './log-files.ts';
 import { LogLoader } from './log-loader.ts';
 import { collectAborted, emptyRead } from './log-reader.ts';
 import { LogRepairer } from './log-repairer.ts';
 import { LogTrimmer } from './log-trimmer.ts';
+import { LogCopy } from './moves/log-copy.ts';
 import { lookUpOffset } from './offset-lookup.ts';
 import type {
   AbortedTransaction,
@@ -24,7 +24,7 @@ import type {
   VerificationGuard,
 } from './partition-log-types.ts';
 import { PartitionMetadata } from './partition-metadata.ts';
-import { removeLater } from './retired-directory.ts';
+import { markedPath, removeLater } from './retired-directory.ts';
 
 /**
  * One partition's log on the disk, in Apache Kafka's file format. All calls are synchronous. Errors are KafkaErrors with
@@ -76,7 +76,7 @@ export class PartitionLog {
     return this.#core.metadata.topicId;
   }
 
-  /** The path of the log's directory. It changes when the log is deleted. */
+  /** The path of the log's directory. It changes when the log is moved or deleted. */
   get directory(): string {
     return this.#core.directory;
   }
@@ -261,6 +261,11 @@ export class PartitionLog {
     );
   }
 
+  /** The limit for a read_committed read. Throws CORRUPT_MESSAGE within a transaction whose marker may be damaged. */
+  stableEndFrom(fetchOffset: number): number {
+    return this.#repairer.stableEndFrom(fetchOffset);
+  }
+
   /** Finds the aborted transactions for a read of [fetchOffset, upperBoundOffset). */
   abortedTransactions(fetchOffset: number, upperBoundOffset: number): AbortedTransaction[] {
     const first = this.#core.segments.floorIndex(fetchOffset);
@@ -344,27 +349,7 @@ export class PartitionLog {
 
   /** Returns the log for the cleaner. It becomes invalid when the log is truncated, deleted or closed. */
   cleanable(): CleanableLog {
-    const generation = this.#core.generation;
-    return {
-      topicPartition: this.#core.topicPartition,
-      environment: this.#core.environment,
-      directory: this.#core.directory,
-      config: this.#core.config,
-      segments: [...this.#core.segments.all],
-      logStartOffset: this.#core.logStartOffset,
-      firstUncleanableOffset: Math.min(this.lastStableOffset, this.#core.segments.active.baseOffset),
-      lastRecords: this.#core.producers.lastRecords(this.#core.highWatermark),
-      isValid: () => !this.#core.isClosed && generation === this.#core.generation,
-      replace: (former, cleaned) => {
-        this.#core.guarded('replacing compacted segments', () => {
-          const delayMs = this.#core.config.fileDeleteDelayMs;
-          this.#core.segments.replace(former, cleaned, delayMs);
-          this.#core.retireSnapshots(former.slice(1));
-        });
-        this.#core.flusher.filesChanged();
-        this.#core.reader.reset();
-      },
-    };
+    return cleanableLog(this.#core, this.#repairer);
   }
 
   // ---- producers ----
@@ -434,16 +419,16 @@ export class PartitionLog {
 
   /** Renames the directory, so that the next start does not load it as a log, and closes the log. */
   retireDirectory(kind: 'delete' | 'stray'): void {
-    const { random, fileSystem } = this.#core.environment;
-    const name = retiredDirectoryName(this.topic, this.partition, random.bytes(16).toString('hex'), kind);
-    const directory = `${this.#core.directory.slice(0, this.#core.directory.lastIndexOf('/'))}/${name}`;
-    this.#core.guarded(`renaming the directory to ${name}`, () => {
+    const { environment, directory: former } = this.#core;
+    const directory = markedPath(environment, former.slice(0, former.lastIndexOf('/')), this, kind);
+    this.#core.guarded(`renaming the directory to ${directory}`, () => {
       this.close(kind !== 'delete');
-      fileSystem.rename(this.#core.directory, directory);
-      this.#core.directory = directory;
-      this.#core.segments.moveTo(directory);
-      this.#core.epochs.moveTo(`${directory}/${LEADER_EPOCH_CHECKPOINT}`);
-      this.#core.producers.moveTo(directory);
+      environment.fileSystem.rename(former, directory);
+      this.#core.moveTo(directory);
     });
+  }
+
+  copyTo(folder: string): LogCopy {
+    return this.#core.guarded(`creating ${folder}`, () => new LogCopy(this.#core, folder));
   }
 }

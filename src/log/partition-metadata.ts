@@ -33,7 +33,7 @@ function isDamagedCopy(found: Buffer, whole: Buffer): boolean {
  */
 export class PartitionMetadata {
   readonly #fileSystem: FileSystem;
-  readonly #directory: string;
+  #directory: string;
   #topicId: Uuid | undefined;
   /** False only while the log has never had a record. */
   #isSynced: boolean;
@@ -63,6 +63,10 @@ export class PartitionMetadata {
     const path = `${directory}/${PARTITION_METADATA}`;
     const topicId = fileSystem.exists(path) ? idIn(fileSystem.readFile(path).toString()) : undefined;
     return new PartitionMetadata(fileSystem, directory, topicId, !isUnused);
+  }
+
+  moveTo(directory: string): void {
+    this.#directory = directory;
   }
 
   get topicId(): Uuid | undefined {

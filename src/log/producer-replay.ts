@@ -46,30 +46,60 @@ export function rebuildProducers(
 ): void {
   const { logStartOffset, logEndOffset, nowMs } = range;
   producers.truncateAndReload(logStartOffset, logEndOffset, nowMs);
-  if (producers.mapEndOffset < logEndOffset && range.hadNone !== true) {
-    for (const [i, segment] of segments.entries()) {
-      const nextBase = segments[i + 1]?.baseOffset ?? Number.POSITIVE_INFINITY;
-      if (nextBase <= producers.mapEndOffset || segment.baseOffset >= logEndOffset) continue;
-      replaySegment(segment, producers, context, logEndOffset);
-    }
-  }
+  if (range.hadNone !== true) replayUpTo(segments, producers, context, logEndOffset);
   producers.mapEndOffset = logEndOffset;
   producers.takeSnapshot();
 }
 
-function replaySegment(
-  segment: LogSegment,
+/** Applies the batches from the offset of `producers` up to `endOffset`. Returns the transactions that they abort. */
+export function replayUpTo(
+  segments: readonly LogSegment[],
   producers: ProducerStates,
   context: ProducerAppendContext,
   endOffset: number,
+): AbortedTransactionEntry[] {
+  const entries: AbortedTransactionEntry[] = [];
+  for (const [i, segment] of segments.entries()) {
+    const from = Math.max(producers.mapEndOffset, segment.baseOffset);
+    if (from >= Math.min(endOffset, segments[i + 1]?.baseOffset ?? endOffset)) continue;
+    const scanner = segment.findBatch(from, 'whole');
+    if (scanner === undefined) continue;
+    do {
+      if (batch.baseOffset(scanner.buffer, scanner.at) >= endOffset) break;
+      const aborted = replayBatch(producers, context, scanner.buffer, scanner.at);
+      if (aborted !== undefined) entries.push(aborted);
+    } while (scanner.next());
+  }
+  producers.mapEndOffset = endOffset;
+  return entries;
+}
+
+/**
+ * Rewrites a segment's index with the aborted transactions that a replay has found. A replay cannot see into damage, so
+ * the former entries of transactions that touch damage stay.
+ */
+export function rebuildAborted(
+  segments: readonly LogSegment[],
+  segment: LogSegment,
+  former: readonly AbortedTransactionEntry[],
+  replayed: readonly AbortedTransactionEntry[],
 ): void {
-  const from = Math.max(producers.mapEndOffset, segment.baseOffset);
-  const scanner = segment.findBatch(from, 'whole');
-  if (scanner === undefined) return;
-  do {
-    if (batch.baseOffset(scanner.buffer, scanner.at) >= endOffset) return;
-    if (batch.baseOffset(scanner.buffer, scanner.at) >= from) {
-      replayBatch(producers, context, scanner.buffer, scanner.at);
-    }
-  } while (scanner.next());
+  // Damage at the end of the log is left out, because it is cut off.
+  const damage = segments.flatMap(({ health }, i) =>
+    health.stretches.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
+      firstOffset,
+      nextOffset,
+    })),
+  );
+  const byMarker = new Map(replayed.map((entry) => [entry.lastOffset, entry]));
+  for (const entry of former) {
+    const found = byMarker.get(entry.lastOffset);
+    // Without a replayed entry, the marker itself must be damaged: it may have been cut off instead.
+    const from = found?.producerId === entry.producerId ? found.firstOffset : entry.lastOffset;
+    const touchesDamage = damage.some(
+      ({ firstOffset, nextOffset }) => firstOffset <= entry.lastOffset && from < nextOffset,
+    );
+    if (touchesDamage) byMarker.set(entry.lastOffset, entry);
+  }
+  segment.transactionIndex.replace([...byMarker.values()].sort((a, b) => a.lastOffset - b.lastOffset));
 }

@@ -31,11 +31,13 @@ export interface LastRecord {
 export class ProducerStates {
   readonly #fileSystem: FileSystem;
   readonly #logger: Logger;
-  readonly #expirationMs: number;
+  readonly #expirationMs: () => number;
   #directory: string;
   #producers = new Map<number, ProducerStateEntry>();
-  // Sorted by first offset.
+  // Open transactions by first offset.
   #ongoing = new Map<number, OpenTransaction>();
+  #isSorted = true;
+  #previousFirstOffset = -1;
   // Ended transactions whose markers are not below the high watermark yet.
   #unreplicated = new Map<number, OpenTransaction>();
   #verifications: Map<number, VerificationState> | undefined;
@@ -51,7 +53,7 @@ export class ProducerStates {
     logger: Logger,
     directory: string,
     snapshotOffsets: readonly number[],
-    expirationMs: number,
+    expirationMs: () => number,
   ) {
     this.#fileSystem = fileSystem;
     this.#logger = logger;
@@ -66,6 +68,13 @@ export class ProducerStates {
 
   get isEmpty(): boolean {
     return this.#producers.size === 0 && this.#unreplicated.size === 0;
+  }
+
+  /** True when one of the producers has used transactions. */
+  get hasTransactions(): boolean {
+    return (
+      this.#ongoing.size > 0 || [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
+    );
   }
 
   get snapshotOffsets(): readonly number[] {
@@ -104,13 +113,22 @@ export class ProducerStates {
     else current.apply(updated);
     for (const firstOffset of append.startedTransactions) {
       this.#ongoing.set(firstOffset, { producerId: updated.producerId, firstOffset, lastOffset: undefined });
+      // One append of a follower can have many transactions, and they are applied producer by producer.
+      this.#isSorted &&= firstOffset > this.#previousFirstOffset;
+      this.#previousFirstOffset = firstOffset;
     }
+  }
+
+  #sortedOngoing(): Iterable<OpenTransaction> {
+    if (!this.#isSorted) this.#ongoing = new Map([...this.#ongoing].sort(([a], [b]) => a - b));
+    this.#isSorted = true;
+    return this.#ongoing.values();
   }
 
   /** The last stable offset after the end of the transaction `completed`. */
   lastStableOffsetAfter(completed: CompletedTransaction): number {
-    for (const open of this.#ongoing.values()) {
-      if (open.producerId !== completed.producerId) return open.firstOffset;
+    for (const open of this.#sortedOngoing()) {
+      if (open.producerId !== completed.producerId) return Math.min(open.firstOffset, completed.lastOffset + 1);
     }
     return completed.lastOffset + 1;
   }
@@ -126,7 +144,7 @@ export class ProducerStates {
   /** The first offset of all transactions that are open, or whose markers are not replicated yet. */
   get firstUnstableOffset(): number | undefined {
     let first: number | undefined;
-    for (const firstOffset of this.#ongoing.keys()) {
+    for (const { firstOffset } of this.#sortedOngoing()) {
       first = firstOffset;
       break;
     }
@@ -219,7 +237,7 @@ export class ProducerStates {
   }
 
   #isExpired(entry: ProducerStateEntry, nowMs: number): boolean {
-    return entry.transactionFirstOffset === undefined && nowMs - entry.lastTimestamp >= this.#expirationMs;
+    return entry.transactionFirstOffset === undefined && nowMs - entry.lastTimestamp >= this.#expirationMs();
   }
 
   removeExpired(nowMs: number): void {
@@ -227,7 +245,7 @@ export class ProducerStates {
       if (this.#isExpired(entry, nowMs)) this.#producers.delete(producerId);
     }
     for (const [producerId, state] of this.#verifications ?? []) {
-      if (nowMs - state.timestamp >= this.#expirationMs) this.#verifications?.delete(producerId);
+      if (nowMs - state.timestamp >= this.#expirationMs()) this.#verifications?.delete(producerId);
     }
   }
 
@@ -285,6 +303,28 @@ export class ProducerStates {
     }
     this.#forget();
     this.#load(logStartOffset, nowMs);
+  }
+
+  /** Makes a separate state from the newest snapshot at or below `offset`. Later batches must be replayed. */
+  snapshotBefore(offset: number, logStartOffset: number, nowMs: number): ProducerStates {
+    const snapshots = this.#snapshots.filter((other) => other > logStartOffset && other <= offset);
+    const earlier = new ProducerStates(this.#fileSystem, this.#logger, this.#directory, snapshots, this.#expirationMs);
+    earlier.#load(logStartOffset, nowMs);
+    // Loading removes corrupt files.
+    this.#snapshots = this.#snapshots.filter(
+      (other) => !snapshots.includes(other) || earlier.#snapshots.includes(other),
+    );
+    return earlier;
+  }
+
+  /** Takes over a state that was replayed from `offset` to the end of the log. Later snapshots were wrong. */
+  replaceFrom(offset: number, replayed: ProducerStates): void {
+    this.#forget();
+    this.#adopt([...replayed.#producers.values()]);
+    this.#unreplicated = replayed.#unreplicated;
+    this.#lastSnapshotOffset = offset;
+    this.#removeSnapshots((other) => other > offset);
+    this.takeSnapshot();
   }
 
   #forget(): void {

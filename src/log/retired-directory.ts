@@ -1,4 +1,5 @@
 import { leftAlone, PARTITION_FILES, removeOwnFiles } from '../base/own-files.ts';
+import { type DirectoryMark, retiredDirectoryName } from './log-files.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 
 /** Removes the directory of a deleted partition after `delayMs`. If this process ends before, the next start does it. */
@@ -18,4 +19,14 @@ export function removeLater(environment: LogEnvironment, directory: string, dela
     }
   };
   clock.schedule(delayMs, remove, true);
+}
+
+/** A new path in a data directory for a folder that is not the current log of its partition. */
+export function markedPath(
+  { random }: LogEnvironment,
+  dataDirectory: string,
+  { topic, partition }: { readonly topic: string; readonly partition: number },
+  mark: DirectoryMark,
+): string {
+  return `${dataDirectory}/${retiredDirectoryName(topic, partition, random.bytes(16).toString('hex'), mark)}`;
 }

@@ -139,7 +139,7 @@ export class SegmentList {
 
   /** Removes the first `count` segments, but never the active one. Their files are removed after `delayMs`. */
   removeFirst(count: number, delayMs: number): LogSegment[] {
-    this.#finishSwap();
+    this.finishSwap();
     const removed = this.#segments.splice(0, Math.min(count, this.#segments.length - 1));
     this.#recount();
     this.#retire(removed, delayMs);
@@ -169,7 +169,7 @@ export class SegmentList {
 
   /** Replaces segments with a compacted one, whose files end with `.cleaned`. */
   replace(former: readonly LogSegment[], cleaned: LogSegment, delayMs: number): void {
-    this.#finishSwap();
+    this.finishSwap();
     const [first] = former;
     const at = first === undefined ? -1 : this.#segments.indexOf(first);
     if (at < 0) throw new RangeError('the segments that were compacted no longer exist');
@@ -179,12 +179,12 @@ export class SegmentList {
     this.#watch(cleaned);
     this.#recount();
     this.#swap = { former, cleaned, delayMs };
-    this.#finishSwap();
+    this.finishSwap();
   }
 
   // Completes a replacement that a full disk has interrupted. Until then the files differ from the segments here, and another
   // change would confuse old and new files.
-  #finishSwap(): void {
+  finishSwap(): void {
     if (this.#swap === undefined) return;
     const { former, cleaned, delayMs } = this.#swap;
     this.#retire(former, delayMs);
@@ -197,7 +197,7 @@ export class SegmentList {
    * the new end of the log and the removed segments.
    */
   truncateTo(offset: number, delayMs: number): { readonly endOffset: number; readonly removed: LogSegment[] } {
-    this.#finishSwap();
+    this.finishSwap();
     const keep = this.floorIndex(offset) + 1;
     // A segment that starts exactly at `offset` is kept, but becomes empty.
     const removed = this.#segments.splice(keep);
@@ -210,7 +210,7 @@ export class SegmentList {
 
   /** Replaces all segments with an empty one at `offset`. */
   replaceAll(offset: number, config: LogConfig, delayMs: number): void {
-    this.#finishSwap();
+    this.finishSwap();
     const removed = this.#segments;
     this.#segments = [];
     this.#retire(removed, delayMs);

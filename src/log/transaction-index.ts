@@ -21,6 +21,7 @@ export class TransactionIndex {
   readonly isFound: boolean;
   readonly #pool: FilePool;
   #entries: AbortedTransactionEntry[] | undefined;
+  #unwrittenCount = 0;
 
   /** @param exists true when the file exists */
   constructor(pool: FilePool, path: string, exists: boolean) {
@@ -68,23 +69,60 @@ export class TransactionIndex {
     });
   }
 
-  append(entry: AbortedTransactionEntry): void {
-    const entries = this.#entries ?? this.#read();
-    const bytes = Buffer.alloc(ENTRY_BYTES);
-    writeInt64(bytes, entry.producerId, 2);
-    writeInt64(bytes, entry.firstOffset, 10);
-    writeInt64(bytes, entry.lastOffset, 18);
-    writeInt64(bytes, entry.lastStableOffset, 26);
-    this.file.handle().write([bytes], entries.length * ENTRY_BYTES);
-    entries.push(entry);
-    this.#entries = entries;
+  /** The entries of the file that was found at the start; none when it is not well-formed. */
+  get foundEntries(): readonly AbortedTransactionEntry[] {
+    return this.isFound && this.#pool.fileSystem.exists(this.file.path) && this.isWellFormed ? this.entries : [];
   }
 
-  /** Adds a transaction whose marker was recovered in the middle of the segment. */
-  restore(entry: AbortedTransactionEntry): void {
-    const later = this.entries.filter((other) => other.lastOffset >= entry.lastOffset);
-    this.truncateTo(entry.lastOffset);
-    for (const next of [entry, ...later.filter((other) => other.lastOffset > entry.lastOffset)]) this.append(next);
+  /** The position of the first entry whose marker is at or above `offset`. */
+  positionOf(offset: number): number {
+    const { entries } = this;
+    let low = 0;
+    for (let high = entries.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if ((entries[middle]?.lastOffset ?? offset) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Adds a transaction whose marker is in the log. Readers get it even when the disk is full. */
+  append(entry: AbortedTransactionEntry): void {
+    this.#entries ??= this.#read();
+    this.#entries.push(entry);
+    this.#unwrittenCount++;
+    try {
+      this.write();
+    } catch {
+      // The segment cannot be sealed before the entry is written. Until then, a recovery rebuilds the file.
+    }
+  }
+
+  /** Writes the entries that are not in the file yet. */
+  write(): void {
+    if (this.#unwrittenCount === 0) return;
+    const writtenCount = this.entries.length - this.#unwrittenCount;
+    const bytes = Buffer.alloc(this.#unwrittenCount * ENTRY_BYTES);
+    for (const [i, entry] of this.entries.slice(writtenCount).entries()) {
+      const at = i * ENTRY_BYTES + 2;
+      writeInt64(bytes, entry.producerId, at);
+      writeInt64(bytes, entry.firstOffset, at + 8);
+      writeInt64(bytes, entry.lastOffset, at + 16);
+      writeInt64(bytes, entry.lastStableOffset, at + 24);
+    }
+    this.file.handle().write([bytes], writtenCount * ENTRY_BYTES);
+    this.#unwrittenCount = 0;
+  }
+
+  replace(entries: readonly AbortedTransactionEntry[]): void {
+    if (entries.length === 0) {
+      if (!this.isEmpty) this.reset();
+      return;
+    }
+    this.#entries = [...entries];
+    this.#unwrittenCount = entries.length;
+    this.write();
+    this.file.handle().truncate(entries.length * ENTRY_BYTES);
   }
 
   /** Removes the transactions whose marker is at or above `offset`. */
@@ -96,6 +134,7 @@ export class TransactionIndex {
       return;
     }
     this.file.handle().truncate(kept.length * ENTRY_BYTES);
+    this.#unwrittenCount = Math.min(this.#unwrittenCount, kept.length);
     this.#entries = kept;
   }
 
@@ -104,5 +143,6 @@ export class TransactionIndex {
     this.file.close();
     this.#pool.fileSystem.remove(this.file.path);
     this.#entries = [];
+    this.#unwrittenCount = 0;
   }
 }

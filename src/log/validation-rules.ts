@@ -31,6 +31,7 @@ export function validationRules(config: LogConfig, topicPartition: string, isFro
     timestampAfterMaxMs: config.messageTimestampAfterMaxMs,
     targetCodec: targetCodec(config.compressionType),
     targetLevel: targetLevel(config),
+    maxDecompressedRecordBytes: config.maxDecompressedMessageBytes,
     maxMessageBytes: config.maxMessageBytes,
   };
 }

@@ -31,7 +31,7 @@ async function hasSchemasTopic(context: PageContext): Promise<boolean> {
   return topics.some(({ name }) => name === '_schemas');
 }
 
-function otherPages({ broker, clusterDirectory }: PageContext): Hello['otherPages'] {
+export function otherPages({ broker, clusterDirectory }: PageContext): Hello['otherPages'] {
   if (broker === undefined || clusterDirectory === undefined) return [];
   const { listeners, nodeId } = broker.node;
   const name = listeners.find(({ type }) => type === 'broker')?.name;

@@ -43,9 +43,8 @@ export class Writer {
 
   /** Returns everything that was written in one buffer. The writer must not be used afterwards. */
   finishWhole(): Buffer {
-    const chunks = this.finish();
-    const chunk = chunks.length === 1 ? chunks[0] : undefined;
-    return chunk === undefined ? Buffer.concat(chunks) : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+    if (this.#chunks.length > 0) return Buffer.concat(this.finish());
+    return this.#buffer.subarray(this.#chunkStart, this.#position);
   }
 
   #closeChunk(): void {

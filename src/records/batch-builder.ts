@@ -57,7 +57,7 @@ export class BatchBuilder {
   #sourceView: DataView | undefined;
 
   /** @param initialBytes the first size of the buffer, e.g. the producer's batch size; it grows as needed */
-  constructor(initialBytes = 1024) {
+  constructor(initialBytes = 512) {
     this.#initialBytes = Math.max(initialBytes, batch.BATCH_HEADER_SIZE + 64);
     this.#buffer = EMPTY_BUFFER;
     this.#view = EMPTY_VIEW;
@@ -191,7 +191,7 @@ export class BatchBuilder {
     if (this.#buffer.length - this.#end >= bytes) return;
     const needed = this.#end + bytes;
     const capacity = Math.max(this.#initialBytes, needed, this.#buffer.length * 2);
-    const larger = Buffer.allocUnsafeSlow(capacity);
+    const larger = Buffer.allocUnsafe(capacity);
     if (this.#recordCount > 0) this.#buffer.copy(larger, 0, 0, this.#end);
     this.#buffer = larger;
     this.#view = new DataView(larger.buffer, larger.byteOffset, larger.length);
@@ -200,8 +200,9 @@ export class BatchBuilder {
   // Little-endian order avoids swapping the bytes, because all common machines are little-endian.
   #copy(source: Uint8Array, start: number, end: number): void {
     const length = end - start;
-    if (length > SMALL_COPY_BYTES) {
-      if (source instanceof Buffer) source.copy(this.#buffer, this.#end, start, end);
+    if (length > SMALL_COPY_BYTES || length === source.length) {
+      if (length === source.length) this.#buffer.set(source, this.#end);
+      else if (source instanceof Buffer) source.copy(this.#buffer, this.#end, start, end);
       else this.#buffer.set(source.subarray(start, end), this.#end);
       this.#end += length;
       return;

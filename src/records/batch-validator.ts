@@ -21,6 +21,8 @@ export interface ValidationRules {
   readonly targetCodec: CodecName | undefined;
   readonly targetLevel: number | undefined;
   readonly maxMessageBytes: number;
+  /** The limit for each record of a compressed batch. */
+  readonly maxDecompressedRecordBytes: number;
 }
 
 /** A batch that is ready to be written to the log. */
@@ -207,7 +209,11 @@ function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number): Scan
   const latest = nowMs + rules.timestampAfterMaxMs;
   cursor.open(bytes, 0, Math.max(MIN_DECOMPRESSED_LIMIT_BYTES, rules.maxMessageBytes));
   const baseTimestamp = batch.baseTimestamp(bytes, 0);
-  if (batch.timestampType(bytes, 0) === 'CreateTime' && cursor.areAllOrdinary(rules.isCompacted)) {
+  if (
+    !mayHaveTooLargeRecord(bytes, rules) &&
+    batch.timestampType(bytes, 0) === 'CreateTime' &&
+    cursor.areAllOrdinary(rules.isCompacted)
+  ) {
     const least = baseTimestamp + ordinary.minTimestampDelta;
     const maxTimestamp = baseTimestamp + ordinary.maxTimestampDelta;
     const isInRange = least >= Math.max(earliest, 0) && maxTimestamp <= latest;
@@ -219,6 +225,16 @@ function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number): Scan
   return scanCarefully(bytes, rules, earliest, latest);
 }
 
+function mayHaveTooLargeRecord(bytes: Buffer, rules: ValidationRules): boolean {
+  return cursor.buffer !== bytes && cursor.buffer.length > rules.maxDecompressedRecordBytes;
+}
+
+function checkRecordSize(maxBytes: number): void {
+  if (cursor.bodySizeBytes <= maxBytes) return;
+  const problem = `${cursor.bodySizeBytes} exceeds the configured maximum record size of ${maxBytes}`;
+  throw new KafkaError('INVALID_RECORD', `Invalid record size: ${problem}.`);
+}
+
 // The cursor must be before the first record. Memory is allocated only for invalid records.
 function scanCarefully(bytes: Buffer, rules: ValidationRules, earliest: number, latest: number): Scan {
   const isCreateTime = rules.timestampType === 'CreateTime';
@@ -228,7 +244,9 @@ function scanCarefully(bytes: Buffer, rules: ValidationRules, earliest: number, 
   let hasExpectedDeltas = true;
   let index = 0;
   let headerCount = 0;
+  const checksSizes = mayHaveTooLargeRecord(bytes, rules);
   while (cursor.next()) {
+    if (checksSizes) checkRecordSize(rules.maxDecompressedRecordBytes);
     headerCount += cursor.headerCount;
     if (headerCount > MAX_HEADERS) throw new KafkaError('INVALID_RECORD', 'The batch has too many record headers.');
     cursor.checkHeaders();

@@ -119,6 +119,11 @@ export class RecordCursor {
     }
   }
 
+  /** The size of the current record without the varint that states it. */
+  get bodySizeBytes(): number {
+    return readVarint(this.buffer, this.start, this.end);
+  }
+
   /** True when all records are ordinary ({@link scanOrdinaryRecords}). May only be called before the first record. */
   areAllOrdinary(needKeys: boolean): boolean {
     return scanOrdinaryRecords(this.buffer, this.end, this.#recordsEnd, this.#remaining, needKeys);

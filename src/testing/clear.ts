@@ -3,9 +3,11 @@ import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '
 import { deleteGroups, listGroups } from '../client/admin/groups.ts';
 import { deleteRecords } from '../client/admin/offsets.ts';
 import { deleteTopics, describeTopics, listTopics } from '../client/admin/topics.ts';
+import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';
 import type { ClearOptions } from './options.ts';
+import { transactionalIds } from './transactions.ts';
 
 const UP_TO_THE_END = -1;
 /** The topic of schema registries. By default it stays, because serializers remember the ids of their schemas. */
@@ -15,7 +17,14 @@ const GONE = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'NON_E
 
 /** Removes the records of all topics except Kafka's internal ones and the schemas, and all groups without members. */
 export async function clearRecords(client: KafkaClient, { schemas = false }: ClearOptions): Promise<void> {
+  await abortTransactions(client);
   await Promise.all([clearTopics(client), clearGroups(client), schemas ? clearSchemas(client) : undefined]);
+}
+
+// A transaction that a test has left open would hide all records of the next test from read_committed consumers.
+async function abortTransactions(client: KafkaClient): Promise<void> {
+  const openIds = await transactionalIds(client, ['Ongoing']);
+  if (openIds.length > 0) throwFirst([...(await fenceProducers(client, openIds)).values()]);
 }
 
 // A registry notices that the topic is a new one, and starts again without schemas.

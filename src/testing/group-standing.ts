@@ -2,10 +2,12 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { listConsumerGroupOffsets } from '../client/admin/group-offsets.ts';
 import { describeConsumerGroups } from '../client/admin/groups.ts';
 import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
+import { describeShareGroups, listShareGroupOffsets } from '../client/admin/share-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type TopicPartition } from '../client/types.ts';
+import { type Backlog, countRecords, transactionalIds } from './transactions.ts';
 
-/** The expected state of a consumer group. */
+/** The expected state of a consumer group or share group. */
 export interface GroupExpectation {
   /** The expected number of members. */
   readonly members?: number;
@@ -13,7 +15,7 @@ export interface GroupExpectation {
   readonly lag?: number;
 }
 
-/** The present state of a consumer group. */
+/** The present state of a group. */
 export interface GroupStanding {
   /** The state by Kafka's name, e.g. `Stable`. */
   readonly state: string;
@@ -22,32 +24,73 @@ export interface GroupStanding {
   readonly lag: number | undefined;
 }
 
+const NO_SHARE_GROUP = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
 const NO_GROUP: GroupStanding = { state: 'Dead', members: 0, lag: undefined };
 
 /** Reads the state of a group. A missing group has no members. */
-export async function groupStanding(client: KafkaClient, groupId: string, withLag: boolean): Promise<GroupStanding> {
+export async function groupStanding(
+  client: KafkaClient,
+  properties: ReadonlyMap<string, string>,
+  groupId: string,
+  expected: GroupExpectation,
+): Promise<GroupStanding> {
   const group = (await describeConsumerGroups(client, [groupId])).get(groupId);
   if (group === undefined) return NO_GROUP;
   if (group instanceof KafkaError) {
-    if (group.errorName === 'GROUP_ID_NOT_FOUND') return NO_GROUP;
+    if (group.errorName === 'GROUP_ID_NOT_FOUND')
+      return shareGroupStanding(client, groupId, expected.lag !== undefined);
     throw group;
   }
   const { state, members } = group;
   const assigned = members.flatMap(({ assignment }) => assignment);
-  return { state, members: members.length, lag: withLag ? await lagOf(client, groupId, assigned) : undefined };
+  const standing = { state, members: members.length, lag: undefined };
+  if (expected.lag === undefined) return standing;
+  const backlogs = await uncommittedBacklogs(client, groupId, assigned);
+  if (backlogs === undefined) return standing;
+  const lag = totalLag(backlogs);
+  if (lag <= expected.lag || (await transactionalIds(client)).length === 0) return { ...standing, lag };
+  return { ...standing, lag: await countRecords(client, properties, backlogs, expected.lag) };
 }
 
-async function lagOf(
+async function uncommittedBacklogs(
   client: KafkaClient,
   groupId: string,
   assigned: readonly TopicPartition[],
-): Promise<number | undefined> {
+): Promise<Backlog[] | undefined> {
   const committed = (await listConsumerGroupOffsets(client, new Map([[groupId, undefined]]))).get(groupId);
   if (committed === undefined || committed instanceof KafkaError)
     throw committed ?? new KafkaError('GROUP_ID_NOT_FOUND');
-  const partitions = new Map(
-    [...assigned, ...committed.values()].map((found) => [partitionName(found.topic, found.partition), found]),
+  return backlogsOf(
+    client,
+    [...assigned, ...committed.values()],
+    (name) => committed.get(name)?.committed?.offset ?? 0,
   );
+}
+
+async function shareGroupStanding(client: KafkaClient, groupId: string, withLag: boolean): Promise<GroupStanding> {
+  const group = (await describeShareGroups(client, [groupId])).get(groupId);
+  if (group instanceof KafkaError && !NO_SHARE_GROUP.has(group.errorName)) throw group;
+  if (group === undefined || group instanceof KafkaError) return NO_GROUP;
+  const { members } = group;
+  // A share group is Stable from its first member on. Every member gets partitions, but a little later.
+  const state = members.every(({ assignment }) => assignment.length > 0) ? group.state : 'Assigning';
+  const offsets = withLag ? await listShareGroupOffsets(client, groupId) : [];
+  const lags = new Map(offsets.map(({ topic, partition, lag }) => [partitionName(topic, partition), lag]));
+  const backlogs = await backlogsOf(client, offsets, (name, endOffset) => endOffset - (lags.get(name) ?? endOffset));
+  return { state, members: members.length, lag: backlogs && totalLag(backlogs) };
+}
+
+function totalLag(backlogs: readonly Backlog[]): number {
+  return backlogs.reduce((sum, { offset, endOffset }) => sum + endOffset - offset, 0);
+}
+
+/** The records after the group's position in each partition, without deleted ones. */
+async function backlogsOf(
+  client: KafkaClient,
+  ofGroup: readonly TopicPartition[],
+  positionIn: (name: string, endOffset: number) => number,
+): Promise<Backlog[] | undefined> {
+  const partitions = new Map(ofGroup.map((found) => [partitionName(found.topic, found.partition), found]));
   if (partitions.size === 0) return undefined;
   const offsetsAt = (timestamp: number) =>
     listOffsets(
@@ -55,14 +98,15 @@ async function lagOf(
       [...partitions.values()].map(({ topic, partition }) => ({ topic, partition, timestamp })),
     );
   const [starts, ends] = await Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
-  let lag = 0;
-  for (const name of partitions.keys()) {
+  const backlogs: Backlog[] = [];
+  for (const [name, { topic, partition }] of partitions) {
     const [start, end] = [starts.get(name), ends.get(name)];
     // The topic was deleted.
     if (start === undefined || end === undefined || start instanceof KafkaError || end instanceof KafkaError) continue;
-    lag += end.offset - Math.max(start.offset, committed.get(name)?.committed?.offset ?? 0);
+    const offset = Math.max(start.offset, positionIn(name, end.offset));
+    backlogs.push({ topic, partition, offset, endOffset: end.offset });
   }
-  return lag;
+  return backlogs;
 }
 
 /** True when a group is in the expected state. */

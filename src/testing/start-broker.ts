@@ -327,9 +327,12 @@ function brokerProperties(options: StartBrokerOptions, dataDir: string): Map<str
     ['listeners', `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${port}`],
     ['log.dirs', dataDir],
   ]);
-  // The first consumer group waits until these partitions exist, so a temporary broker has only one. A permanent folder needs
+  // The first group or transaction waits until these partitions exist, so a temporary broker has only one. A permanent folder needs
   // the full number, because the partition of a group's offsets depends on it.
-  if (options.dataDir === undefined) properties.set('offsets.topic.num.partitions', '1');
+  if (options.dataDir === undefined) {
+    for (const prefix of ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'])
+      properties.set(`${prefix}.num.partitions`, '1');
+  }
   for (const [name, value] of Object.entries(config)) properties.set(name, String(value));
   return properties;
 }

@@ -26,13 +26,14 @@ export interface SuiteHelpers {
    */
   waitForRecords(topic: string, count?: number, options?: WaitOptions): Promise<StoredRecord[]>;
   /**
-   * Waits until a consumer group has `members` members with partitions (default: one or more) and at most `lag` uncommitted
+   * Waits until a consumer or share group has `members` members with partitions (default: one or more) and at most `lag` uncommitted
    * records. Without `lag` only the members count.
    */
   waitForGroup(groupId: string, expected?: GroupExpectation & WaitOptions): Promise<void>;
   /**
    * Removes all records, and all groups without members. Topics and client connections stay; offsets are not reset. Clients
-   * continue with the next new records. The schemas of the registry stay, too, unless `schemas` is true.
+   * continue with the next new records. The schemas of the registry stay, too, unless `schemas` is true. Open
+   * transactions are aborted, and their producers are fenced.
    */
   clear(options?: ClearOptions): Promise<void>;
 }
@@ -211,7 +212,7 @@ class NetworkHelpers implements SuiteHelpers {
     const describeResult = () => `${found ?? `no broker answered about the group ${groupId}`} after ${timeoutMs} ms`;
     await this.#withClient((client) => {
       const attempt = async (): Promise<true | undefined> => {
-        const standing = await groupStanding(client, groupId, expected.lag !== undefined);
+        const standing = await groupStanding(client, this.#properties, groupId, expected);
         if (isExpected(standing, expected)) return true;
         found = standingText(groupId, standing, expected);
         await client.sleep(POLL_MS);

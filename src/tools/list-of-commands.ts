@@ -33,7 +33,7 @@ export const COMMAND_GROUPS: readonly {
       'kafka-topics': 'create, list, describe, extend and delete topics',
       'kafka-console-producer': 'send each line of the input as a record',
       'kafka-console-consumer': 'print the records of topics',
-      'kafka-console-share-consumer': 'read records in a share group (not available yet)',
+      'kafka-console-share-consumer': 'print records as a member of a share group, like from a queue',
       'kafka-get-offsets': 'print the offsets of partitions',
       'kafka-delete-records': 'delete the oldest records of partitions',
     },
@@ -43,9 +43,9 @@ export const COMMAND_GROUPS: readonly {
     commands: {
       'kafka-groups': 'list groups of every type',
       'kafka-consumer-groups': 'list, describe and delete consumer groups, reset or delete their offsets',
-      'kafka-share-groups': 'list and describe share groups (not available yet)',
-      'kafka-streams-groups': 'list and describe streams groups (not available yet)',
-      'kafka-streams-application-reset': 'reset a streams application (not available yet)',
+      'kafka-share-groups': 'list, describe and delete share groups, reset or delete their offsets',
+      'kafka-streams-groups': 'list, describe and delete streams groups, reset or delete their offsets',
+      'kafka-streams-application-reset': 'reset a streams application, so that it processes its input again',
     },
   },
   {
@@ -89,11 +89,11 @@ export const COMMAND_GROUPS: readonly {
     commands: {
       'kafka-producer-perf-test': 'measure how fast records can be produced',
       'kafka-consumer-perf-test': 'measure how fast records can be consumed',
-      'kafka-share-consumer-perf-test': 'measure a share consumer (not available yet)',
+      'kafka-share-consumer-perf-test': 'measure how fast a share group consumes records',
       'kafka-e2e-latency': 'measure how long a record takes from producer to consumer',
       'kafka-verifiable-producer': 'send increasing numbers and report on each',
       'kafka-verifiable-consumer': 'consume and report on what happens',
-      'kafka-verifiable-share-consumer': 'a share consumer for system tests (not available yet)',
+      'kafka-verifiable-share-consumer': 'consume in a share group and report on what happens',
     },
   },
 ];

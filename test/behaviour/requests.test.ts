@@ -31,10 +31,11 @@ test(
   `${FRAMES} generated requests (seed ${SEED}) do no harm`,
   async () => {
     const before = residentBytes(target.broker);
-    const { findings, answered } = await new Campaign(target, SEED).run(FRAMES);
+    const { findings, answered, prepared } = await new Campaign(target, SEED).run(FRAMES);
     expect(findings.join('\n\n')).toBe('');
     // If the broker refused nearly all requests at once, the test would find nothing.
     expect(answered).toBeGreaterThan(FRAMES / 2);
+    for (const [kind, count] of Object.entries(prepared)) expect(count, kind).toBeGreaterThan(0);
     await until('memory is back within bounds', () => residentBytes(target.broker) - before < MAX_GROWTH_BYTES);
   },
   120_000 + FRAMES * 100,

@@ -1,13 +1,20 @@
 /** Goal: the broker checks what it can, sends the rest to the controller, and answers in the order of the request. */
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
+import { silentLogger } from '../../src/base/logger.ts';
 import { alterConfigs } from '../../src/broker/handlers/alter-configs.ts';
 import type { ListenerInfo } from '../../src/broker/listeners/connection-info.ts';
+import { Loggers } from '../../src/configs/loggers.ts';
 import { BrokerConfig } from '../../src/metadata/configs/broker-config.ts';
 import type { AlterResult } from '../../src/metadata/controller/config-changes.ts';
 import { MetadataImage } from '../../src/metadata/metadata-image.ts';
 
-const services = { image: new MetadataImage(), config: new BrokerConfig(new Map()), nodeId: 1 };
+const services = {
+  image: new MetadataImage(),
+  config: new BrokerConfig(new Map()),
+  nodeId: 1,
+  loggers: new Loggers(silentLogger),
+};
 const listener: ListenerInfo = { name: 'PLAINTEXT', type: 'broker', securityProtocol: 'PLAINTEXT', boundHost: '' };
 
 function resource(resourceType: number, resourceName: string, name = 'segment.ms') {
@@ -24,7 +31,7 @@ function run(resources: ReturnType<typeof resource>[], isForwarded = false, answ
   };
   alterConfigs(
     services,
-    resources,
+    { resources, validateOnly: false },
     { listener, isForwarded },
     false,
     (passed, done) => {
@@ -69,4 +76,10 @@ test('configs of another broker are refused, unless that broker has forwarded th
 test('an error of the controller fails the request', () => {
   const error = new KafkaError('NOT_CONTROLLER');
   expect(run([resource(2, 'a')], false, error).failure).toBe(error);
+});
+
+test('a read-only config is refused, and ignored when a controller of Apache Kafka has stored it', () => {
+  expect(run([resource(4, '1', 'num.partitions')]).responses).toEqual([['1', 42]]);
+  const stored = new Map([['num.partitions', '5']]);
+  expect(services.config.withDynamic(stored, stored).number('num.partitions')).toBe(1);
 });

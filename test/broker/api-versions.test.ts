@@ -45,7 +45,7 @@ function header(apiKey: number, apiVersion: number, isFlexible = false): Buffer 
 
 describe('ApiVersions', () => {
   test('lists exactly the requests that have a handler, in ascending order, and Produce from version 0', async () => {
-    const connection = await connectTo(await start());
+    const connection = await connectTo(await start({ config: { 'metric.reporters': 'ottla' } }));
     for (const version of [0, 1, 2, 3, 4, 5]) {
       const response = await connection.send(apiVersionsRequest, apiVersionsResponse, version, {
         clientSoftwareName: 'x',
@@ -79,7 +79,8 @@ describe('ApiVersions', () => {
         return ours === theirs ? [] : [`${type} ${apiKey}: ${ours}, Kafka ${theirs}`];
       }),
     );
-    expect(differing).toEqual([]);
+    // The reference is of a Kafka without a receiver of client metrics.
+    expect(differing).toEqual(['broker 71: 0, Kafka -', 'broker 72: 0, Kafka -']);
   });
 
   test('in an unknown version is answered in the layout of version 0', async () => {

@@ -13,15 +13,19 @@ test.each([3, 4])('the first group of a broker has a coordinator at once (versio
   expect(version < 4 ? answer : answer.coordinators[0]).toMatchObject({ errorCode: 0, nodeId: 1 });
 });
 
-test('a client that wants transactions gets a final error, and the broker logs a warning', async () => {
-  const warnings: string[] = [];
-  const logger = { info: () => {}, error: () => {}, warn: (message: string) => void warnings.push(message) };
-  const connection = await connect(await start({ logger }));
-  const body = { key: 'tx', keyType: 1 };
-  const answer = await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, body);
-  expect(answer).toMatchObject({
-    errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-    errorMessage: 'ottla has no transactions yet',
-  });
-  expect(warnings).toEqual(['a client wants transactions (transactional.id "tx"): ottla has no transactions yet']);
+test.each([
+  ['transactional id', 1, 'tx'],
+  ['share partition', 2, 'a:group:WlpaWlpaWlpaWlpaAAAAAQ:0'],
+])('the first %s has a coordinator at once', async (_what, keyType, key) => {
+  const connection = await connect(await start());
+  const body = { coordinatorKeys: [key], keyType };
+  const answer = await connection.send(findCoordinatorRequest, findCoordinatorResponse, 6, body);
+  expect(answer.coordinators).toMatchObject([{ errorCode: 0, nodeId: 1 }]);
+});
+
+test('the key of a share partition must name a topic id and a partition', async () => {
+  const connection = await connect(await start());
+  const body = { coordinatorKeys: ['group'], keyType: 2 };
+  const answer = await connection.send(findCoordinatorRequest, findCoordinatorResponse, 6, body);
+  expect(answer.coordinators).toMatchObject([{ errorCode: ErrorCode.INVALID_REQUEST }]);
 });

@@ -75,7 +75,7 @@ describe('Metadata', () => {
     const asked = names.map((name) => ({ name }));
     await metadata(connection, 12, asked, true);
     expect((await metadata(connection, 12, asked)).topics.map(({ partitions }) => partitions.length)).toEqual([
-      1, 50, 50,
+      1, 1, 1,
     ]);
     const { results } = await connection.send(describeConfigsRequest, describeConfigsResponse, 4, {
       resources: names.map((resourceName) => ({ resourceType: 2, resourceName, configurationKeys: null })),

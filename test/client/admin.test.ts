@@ -357,6 +357,7 @@ describe('calls to coordinators', () => {
     const results = await describeConsumerGroups(client, ['new', 'old', 'none']);
     expect(results.get('new')).toMatchObject({ groupType: 'consumer', state: 'Stable', groupEpoch: 3 });
     expect(results.get('old')).toMatchObject({ groupType: 'classic', state: 'Empty', isSimpleConsumerGroup: false });
-    expect(results.get('none')).toMatchObject({ errorName: 'GROUP_ID_NOT_FOUND', message: 'Group none not found.' });
+    // When both requests fail, the text of the first counts.
+    expect(results.get('none')).toMatchObject({ errorName: 'GROUP_ID_NOT_FOUND', message: 'no' });
   });
 });

@@ -24,9 +24,42 @@ import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
 } from '../../src/protocol/messages/69-consumer-group-describe.ts';
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../../src/protocol/messages/76-share-group-heartbeat.ts';
+import {
+  shareGroupDescribeRequest,
+  shareGroupDescribeResponse,
+} from '../../src/protocol/messages/77-share-group-describe.ts';
+import {
+  streamsGroupHeartbeatRequest,
+  streamsGroupHeartbeatResponse,
+} from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
+import {
+  streamsGroupDescribeRequest,
+  streamsGroupDescribeResponse,
+} from '../../src/protocol/messages/89-streams-group-describe.ts';
+import {
+  describeShareGroupOffsetsRequest,
+  describeShareGroupOffsetsResponse,
+} from '../../src/protocol/messages/90-describe-share-group-offsets.ts';
+import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from '../../src/protocol/messages/91-alter-share-group-offsets.ts';
+import {
+  deleteShareGroupOffsetsRequest,
+  deleteShareGroupOffsetsResponse,
+} from '../../src/protocol/messages/92-delete-share-group-offsets.ts';
+import {
+  streamsGroupTopologyDescriptionUpdateRequest,
+  streamsGroupTopologyDescriptionUpdateResponse,
+} from '../../src/protocol/messages/93-streams-group-topology-description-update.ts';
 import { Reader } from '../../src/protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
 import { Writer } from '../../src/protocol/writer.ts';
+import { ShareStateHarness } from '../share/state/harness.ts';
 import { ManualClock } from '../support/clock.ts';
 
 /** A response that may not have arrived yet. */
@@ -86,6 +119,9 @@ export class GroupHarness {
   readonly topics = new Topics();
   /** Configs by group id. */
   readonly groupConfigs = new Map<string, ReadonlyMap<string, string>>();
+  readonly shareState = new ShareStateHarness();
+  /** The high watermark of every partition. */
+  endOffset = 0;
   readonly coordinator: GroupCoordinator;
   /** False: appended records stay uncommitted until {@link commit}. */
   commitsAtOnce = true;
@@ -121,6 +157,8 @@ export class GroupHarness {
       logger: silentLogger,
       config: { ...defaultGroupCoordinatorConfig, offsetsTopicNumPartitions: 3, ...config },
       metadata,
+      persister: this.shareState.coordinator,
+      endOffsets: (_topic, partitions, done) => done(new Map(partitions.map((index) => [index, this.endOffset]))),
       append: (partition, records, onCommitted, transaction) => {
         if (this.appendError !== undefined) throw this.appendError;
         const sizeBytes = buildCoordinatorBatch(records, this.clock.nowMs(), transaction).length;
@@ -166,11 +204,38 @@ export class GroupHarness {
   list = this.#call(listGroupsRequest, listGroupsResponse, (c) => c.listGroups.bind(c));
   deleteGroups = this.#call(deleteGroupsRequest, deleteGroupsResponse, (c) => c.deleteGroups.bind(c));
 
+  shareHeartbeat = this.#call(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, ({ share }) =>
+    share.heartbeat.bind(share),
+  );
+  describeShare = this.#call(shareGroupDescribeRequest, shareGroupDescribeResponse, ({ share }) =>
+    share.describe.bind(share),
+  );
+  describeShareOffsets = this.#call(describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse, ({ share }) =>
+    share.describeOffsets.bind(share),
+  );
+  alterShareOffsets = this.#call(alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse, ({ share }) =>
+    share.alterOffsets.bind(share),
+  );
+  deleteShareOffsets = this.#call(deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse, ({ share }) =>
+    share.deleteOffsets.bind(share),
+  );
   consumerHeartbeat = this.#call(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, (c) =>
     c.consumerGroupHeartbeat.bind(c),
   );
   describeConsumer = this.#call(consumerGroupDescribeRequest, consumerGroupDescribeResponse, (c) =>
     c.consumerGroupDescribe.bind(c),
+  );
+
+  streamsHeartbeat = this.#call(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse, (c) =>
+    c.streams.heartbeat.bind(c.streams),
+  );
+  describeStreams = this.#call(streamsGroupDescribeRequest, streamsGroupDescribeResponse, (c) =>
+    c.streams.describe.bind(c.streams),
+  );
+  updateDescription = this.#call(
+    streamsGroupTopologyDescriptionUpdateRequest,
+    streamsGroupTopologyDescriptionUpdateResponse,
+    (c) => c.streams.updateDescription.bind(c.streams),
   );
 
   /** Makes a function that sends a request, encoded in a given version, and decodes the response. */

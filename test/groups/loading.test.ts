@@ -3,10 +3,13 @@
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { buildCoordinatorBatch } from '../../src/coordinator/batch.ts';
+import { encodeKey, encodeValue } from '../../src/coordinator/record-codec.ts';
 import type { CoordinatorRecord } from '../../src/coordinator/types.ts';
 import { newOffsetCommitRecord } from '../../src/groups/group-records.ts';
+import * as share from '../../src/groups/records/share.ts';
+import * as streams from '../../src/groups/records/streams.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
-import { Writer } from '../../src/protocol/writer.ts';
+import type { Fields, MessageSchema } from '../../src/protocol/schema.ts';
 import { buildEndTransactionMarker } from '../../src/records/control-record.ts';
 import { GroupHarness } from './harness.ts';
 import { joinRequest, joinWithId, stableGroup, stateOf } from './members.ts';
@@ -30,13 +33,9 @@ function loadRecords(harness: GroupHarness, groupId: string, ...batches: Buffer[
   loader.finish();
 }
 
-/** A record of another kind of group. Its key has a type, a group id and, for some types, a member id. */
-function foreignRecord(recordType: number, groupId: string, memberId?: string, value: Buffer | null = Buffer.alloc(3)) {
-  const writer = new Writer();
-  writer.int16(recordType);
-  writer.string(groupId);
-  if (memberId !== undefined) writer.string(memberId);
-  return { key: writer.finishWhole(), value };
+/** A record of another kind of group, with default values. */
+function recordOf(key: MessageSchema<Fields>, value: MessageSchema<Fields>): CoordinatorRecord {
+  return { key: encodeKey(key, { groupId: 'group', memberId: 'member' }), value: encodeValue(value, {}) };
 }
 
 function offsetOf(harness: GroupHarness, groupId: string, requireStable = false) {
@@ -149,17 +148,17 @@ test('offsets of a transaction apply after its commit marker, in the order in wh
   expect(offsetOf(harness, 'group', true)).toMatchObject({ committedOffset: 2, errorCode: 0 });
 });
 
-test('groups of other kinds that Apache Kafka has written are listed, protected, and deleted when empty', () => {
+test('loaded groups of other kinds are listed, protected, and deleted when empty', () => {
   const harness = new GroupHarness();
   const records: CoordinatorRecord[] = [
     newOffsetCommitRecord('group', 'orders', 0, { ...OFFSET, offset: 5 }),
-    foreignRecord(19, 'group', 'member'),
-    foreignRecord(17, 'group'),
-    foreignRecord(22, 'group', 'member'),
+    recordOf(streams.streamsGroupMemberMetadataKey, streams.streamsGroupMemberMetadataValue),
+    recordOf(streams.streamsGroupMetadataKey, streams.streamsGroupMetadataValue),
+    recordOf(streams.streamsGroupCurrentMemberAssignmentKey, streams.streamsGroupCurrentMemberAssignmentValue),
   ];
   loadRecords(harness, 'group', buildCoordinatorBatch(records, 1));
   expect(harness.list(5, {}).now().groups).toMatchObject([
-    { groupId: 'group', protocolType: 'streams', groupState: 'Stable', groupType: 'streams' },
+    { groupId: 'group', protocolType: 'streams', groupState: 'NotReady', groupType: 'streams' },
   ]);
   expect(harness.join(9, joinRequest()).now().errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   expect(offsetOf(harness, 'group')?.committedOffset).toBe(5);
@@ -167,7 +166,6 @@ test('groups of other kinds that Apache Kafka has written are listed, protected,
   expect(described?.errorMessage).toBe('Group group is not a classic group.');
   const remove = () => harness.deleteGroups(3, { groupsNames: ['group'] }).now().results[0]?.errorCode;
   expect(remove()).toBe(ErrorCode.NON_EMPTY_GROUP);
-  // Its members cannot send heartbeats here, so their sessions end.
   harness.clock.advance(45_000);
   expect(harness.list(5, { statesFilter: ['empty'] }).now().groups).toHaveLength(1);
   expect(remove()).toBe(0);
@@ -177,7 +175,11 @@ test('groups of other kinds that Apache Kafka has written are listed, protected,
 
 test('an empty group of another kind becomes a classic group when a member joins, a share group does not', () => {
   const harness = new GroupHarness();
-  loadRecords(harness, 'group', buildCoordinatorBatch([foreignRecord(17, 'group')], 1));
+  loadRecords(
+    harness,
+    'group',
+    buildCoordinatorBatch([recordOf(streams.streamsGroupMetadataKey, streams.streamsGroupMetadataValue)], 1),
+  );
   expect(harness.join(9, joinRequest()).now().errorCode).toBe(ErrorCode.MEMBER_ID_REQUIRED);
   expect(stateOf(harness)).toBe('Empty');
   loadRecords(
@@ -189,7 +191,11 @@ test('an empty group of another kind becomes a classic group when a member joins
     ),
   );
   expect(stateOf(harness)).toBe('Empty');
-  loadRecords(harness, 'group', buildCoordinatorBatch([foreignRecord(11, 'group')], 1));
+  loadRecords(
+    harness,
+    'group',
+    buildCoordinatorBatch([recordOf(share.shareGroupMetadataKey, share.shareGroupMetadataValue)], 1),
+  );
   expect(harness.join(9, joinRequest()).now().errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
 });
 

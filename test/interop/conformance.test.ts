@@ -29,14 +29,8 @@ const isWhole = process.env['OTTLA_CONFORMANCE'] === 'whole';
 /** Cases that fail, each with its reason; docs/compatibility.md lists them for users. */
 type Known = Readonly<Record<string, string>>;
 
-const NO_TRANSACTIONAL_PRODUCER: Known = {
-  'admin/transactions': "our perf test's producer has no transactions yet",
-};
-
 const BROKER_DIFFERENCES: Known = {
-  'admin/api-versions-all': 'transactions, share and streams groups are not advertised',
-  'admin/features': 'nor are their features',
-  'admin/transactions': 'there are no transactions yet',
+  'admin/api-versions-all': 'delegation tokens are not advertised',
 };
 
 /**
@@ -71,6 +65,9 @@ const CHOICE = [
   'groups/two-members',
   'configs/topic',
   'admin/get-offsets',
+  'transactions/committed',
+  'share-consumers/perf',
+  'streams/running',
 ];
 
 /** Half of the cases today, the other half tomorrow, for pairings with few differences; all with OTTLA_CONFORMANCE=whole. */
@@ -169,7 +166,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
         60_000,
       );
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(folder, 'data') };
-      await expectPasses(kit, halfOf(names), NO_TRANSACTIONAL_PRODUCER);
+      await expectPasses(kit, halfOf(names), {});
     },
     HOUR_MS,
   );

@@ -1,11 +1,13 @@
 /**
  * Goal: the data folder has Kafka's format. Apache Kafka starts on a folder written by ottla and serves all of it,
- * ottla starts on a folder written by Apache Kafka, and kafka-dump-log finds no error in any file.
+ * ottla starts on a folder written by Apache Kafka, and kafka-dump-log finds no error in any file. Both continue the
+ * states in the folder `states` on copies of one folder, and give the same responses.
  */
 
-import { existsSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import type { FolderState, WrittenState } from '../support/folder-state.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -14,12 +16,24 @@ import {
   ottla,
   removeFolder,
   run,
+  type ServedBroker,
   serve,
   temporaryFolder,
 } from '../support/processes.ts';
+import { expectSameNotes } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
+import { shareGroupState } from './states/share-groups.ts';
+import { streamsState } from './states/streams.ts';
+import { transactionState } from './states/transactions.ts';
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+const STATES: readonly FolderState[] = [shareGroupState, streamsState, transactionState];
+const CONFIG = [
+  'share.coordinator.snapshot.update.records.per.snapshot=1',
+  'group.initial.rebalance.delay.ms=0',
+  'transaction.state.log.num.partitions=3',
+  'share.coordinator.state.topic.num.partitions=3',
+];
 
 describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () => {
   const folders: string[] = [];
@@ -38,12 +52,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
 
   async function startApacheKafka(directory: string): Promise<{ bootstrap: string; process: BackgroundProcess }> {
     const port = await freePort();
-    const process = new BackgroundProcess(apacheKafka, [
-      'broker',
-      directory,
-      String(port),
-      'group.initial.rebalance.delay.ms=0',
-    ]);
+    const process = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...CONFIG]);
     processes.push(process);
     const bootstrap = `localhost:${port}`;
     await until(
@@ -56,6 +65,31 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       150_000,
     );
     return { bootstrap, process };
+  }
+
+  async function startOttla(dataDir: string): Promise<ServedBroker> {
+    const broker = await serve(
+      CONFIG.flatMap((line) => ['--override', line]),
+      { dataDir },
+    );
+    processes.push(broker.process);
+    return broker;
+  }
+
+  function writeStates(bootstrap: string): Promise<WrittenState[]> {
+    return Promise.all(STATES.map((write) => write(bootstrap)));
+  }
+
+  /** Starts Apache Kafka on the folder of a stopped broker, and ottla on a copy of it. */
+  async function startBoth(directory: string, states: readonly WrittenState[]) {
+    const copy = join(folder(), 'data');
+    for (const state of states) state.whileStopped?.(join(directory, 'data'));
+    cpSync(join(directory, 'data'), copy, { recursive: true, preserveTimestamps: true });
+    const theirs = await startApacheKafka(directory);
+    const ours = await startOttla(copy);
+    const pair = { ours: ours.bootstrap, theirs: theirs.bootstrap };
+    const goOn = () => Promise.all(states.map((state) => expectSameNotes(pair, state.goOn, state.hidden)));
+    return { ours, theirs, goOn };
   }
 
   /** Fills a broker with topics, records in all codecs, configs and a group's offsets; returns the contents. */
@@ -154,14 +188,16 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
   test('Apache Kafka serves every record, offset, topic id and config of a folder that ottla wrote', async () => {
     const directory = folder();
     const dataDir = join(directory, 'data');
-    const ours = await serve([], { dataDir });
+    const ours = await startOttla(dataDir);
+    const states = await writeStates(ours.bootstrap);
     const { contents, topics } = await fill(ours.bootstrap);
     const offsets = await committed(ours.bootstrap);
     expect(contents.split('\n')).toHaveLength(5 * 5000 + 1);
     expect((await ours.stop()).code).toBe(0);
     await dumpEveryFile(dataDir);
 
-    const { bootstrap, process } = await startApacheKafka(directory);
+    const { theirs, goOn } = await startBoth(directory, states);
+    const { bootstrap, process } = theirs;
     expect(await contentsOf(bootstrap)).toBe(contents);
     expect(await describeTopics(bootstrap)).toBe(topics);
     expect(await committed(bootstrap)).toBe(offsets);
@@ -169,6 +205,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       .split('\n')
       .filter((line) => / ERROR |Exception|Found invalid|Corruption/.test(line));
     expect(complaints).toEqual([]);
+    await goOn();
     await process.stop('SIGTERM');
 
     const back = await serve([], { dataDir });
@@ -179,13 +216,15 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
   test('ottla serves every record, offset, topic id and config of a folder that Apache Kafka wrote', async () => {
     const directory = folder();
     const { bootstrap, process } = await startApacheKafka(directory);
+    const states = await writeStates(bootstrap);
     const { contents, topics } = await fill(bootstrap);
     const offsets = await committed(bootstrap);
     await process.stop('SIGTERM');
-    const ours = await serve([], { dataDir: join(directory, 'data') });
+    const { ours, goOn } = await startBoth(directory, states);
     expect(await contentsOf(ours.bootstrap)).toBe(contents);
     expect(await describeTopics(ours.bootstrap)).toBe(topics);
     expect(await committed(ours.bootstrap)).toBe(offsets);
+    await goOn();
     expect((await ours.stop()).code).toBe(0);
   }, 300_000);
 

@@ -1,7 +1,7 @@
 /**
  * Goal: franz-go's own integration tests pass on one broker and on a cluster with three replicas. They test ordered
  * produce; consume by name, partition and pattern; deleted topics; and a chain of groups whose members join and leave,
- * with every balancer and with KIP-848. The tests skip features that the broker does not advertise (share groups).
+ * with every balancer, with KIP-848 and in transactions. Share groups have a chain of their own.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -11,8 +11,8 @@ import { isMissing, repository, run, type ServedBroker, serve } from '../support
 /** The Go module that pins the version of franz-go. */
 const module = join(repository, 'test/interop/franz-go');
 const program = join(repository, 'node_modules/.cache/ottla-franz-go/kgo.test');
-/** The tests that need a broker. TestTxnEtl is left out because it needs transactions. */
-const PATTERN = '^Test(AddRemove|Client_|Consume|Direct|Group|HookPoll|Issue|Pause|Ping|Pooling|ShareGroup)';
+/** The tests that need a broker. */
+const PATTERN = '^Test(AddRemove|Client_|Consume|Direct|Group|HookPoll|Issue|Pause|Ping|Pooling|ShareGroup|Txn)';
 
 describe.skipIf(isMissing('go'))('franz-go', () => {
   beforeAll(async () => {
@@ -41,6 +41,10 @@ describe.skipIf(isMissing('go'))('franz-go', () => {
       'TestGroupETL/cooperative-sticky',
       'TestGroupETL/range',
       'TestGroupETL/range/848',
+      'TestTxnEtl',
+      'TestShareGroupETL',
+      'TestShareGroupAckOnClose',
+      'TestShareGroupOffsetsAdmin',
       'TestIssue523',
       'TestClient_Produce',
     ]) {

@@ -1,6 +1,6 @@
 /**
  * Goal: an ottla broker works in an Apache Kafka cluster. Each follows partitions that the other leads, the logs are
- * equal byte for byte, leadership moves both ways, and a reassignment respects its throttle.
+ * equal byte for byte, leadership moves both ways, transactions span both, and a reassignment respects its throttle.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -17,13 +17,19 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
+import { untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
+
+const INTERNAL_TOPICS = ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'];
 
 describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an Apache Kafka controller', () => {
   let folder: string;
   let kafka: BackgroundProcess;
   let ours: BackgroundProcess | undefined;
   let bootstrap: string;
+  let ownAddress: string;
+  const openTransactions: RawProducer[] = [];
   const properties = () => join(folder, 'ours.properties');
 
   beforeAll(async () => {
@@ -31,7 +37,8 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     const port = await freePort();
     const ownPort = await freePort();
     bootstrap = `localhost:${port}`;
-    kafka = new BackgroundProcess(apacheKafka, ['broker', join(folder, 'kafka'), String(port)], {
+    ownAddress = `localhost:${ownPort}`;
+    kafka = new BackgroundProcess(apacheKafka, ['broker', join(folder, 'kafka'), String(port), ...INTERNAL_TOPICS], {
       env: { HEAP: '-Xmx512m' },
     });
     await until('Kafka is up', () => /Kafka Server started/.test(kafka.stdout + kafka.stderr), 120_000);
@@ -106,17 +113,78 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     }
   }, 120_000);
 
+  test('the coordinator of each broker runs transactions over partitions and groups of both', async () => {
+    const assignments = [
+      [1, 2],
+      [2, 1],
+    ].map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
+    for (const name of ['__transaction_state', '__consumer_offsets', 'both']) {
+      const topic = { name, numPartitions: -1, replicationFactor: -1, assignments };
+      await untilAnswered(bootstrap, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
+    }
+    // The names `0` and `1` belong to the partitions with these numbers.
+    const leaders = [...[bootstrap, ownAddress].entries()];
+    const committed: string[] = [];
+    for (const [id, coordinator] of leaders) {
+      const producer = await RawProducer.start(bootstrap, String(id));
+      expect(producer.address).toBe(coordinator);
+      for (const [version, isCommit] of [
+        [4, true],
+        [4, false],
+        [5, true],
+        [5, false],
+      ] as const) {
+        const value = `${id} v${version} ${isCommit}`;
+        await producer.init();
+        for (const [index, leader] of leaders) {
+          await Promise.all([readCommitted(leader, 'both', index), stableOffset(leader, String(index), 'both')]);
+          if (version < 5) await producer.add('both', [index]).then(() => producer.addOffsets(String(index)));
+          await producer.untilWritten('both', value, { index, leader, version: version < 5 ? 11 : 12 });
+          await producer.commitOffset(String(index), 'both', committed.length + 1, version);
+        }
+        await producer.end(isCommit, version);
+        if (isCommit) committed.push(value);
+        for (const [index, leader] of leaders) {
+          expect((await readCommitted(leader, 'both', index)).values).toEqual(committed);
+          expect(await stableOffset(leader, String(index), 'both')).toBe(committed.length);
+        }
+      }
+      openTransactions.push(producer);
+    }
+    for (const producer of openTransactions)
+      await producer.untilWritten('both', 'open', { index: 1, leader: ownAddress });
+  }, 120_000);
+
   test('after kill -9 of ottla, Kafka leads; ottla comes back, catches up and leads again', async () => {
     await ours?.stop('SIGKILL');
     await untilState('led-by-us', /Leader: 1\b.*Isr: 1\s/);
     await produce('led-by-us', 20_000, 20_100, '1');
+    // Kafka commits what was open on ottla, and ottla later commits what is opened here.
+    for (const producer of openTransactions) {
+      producer.address = bootstrap;
+      await producer.settled();
+      await producer.end(true);
+      await producer.untilWritten('both', 'reopened', { index: 1 });
+    }
     await startOurs();
     await untilState('led-by-us', /Isr: 1,2\b/);
+    for (const topic of ['both', '__transaction_state']) await untilState(topic, /Partition: 1\b.*Isr: 1,2\b/);
     const election = ['--election-type', 'preferred', '--all-topic-partitions'];
     expect((await ottla('kafka-leader-election', ['--bootstrap-server', bootstrap, ...election])).code).toBe(0);
     await untilState('led-by-us', /Leader: 2\b/);
     await produce('led-by-us', 20_100, 20_200, 'all');
     await untilSame('led-by-us');
+    for (const producer of openTransactions) {
+      if (producer.transactionalId === '1') producer.address = ownAddress;
+      await producer.settled();
+      await producer.end(true);
+    }
+    expect((await readCommitted(ownAddress, 'both', 1)).values.slice(4)).toEqual([
+      'open',
+      'open',
+      'reopened',
+      'reopened',
+    ]);
     const { stdout } = await run('kcat', ['-C', '-b', bootstrap, '-t', 'led-by-us', '-o', 'beginning', '-e', '-q']);
     expect(stdout.trim().split('\n').map(Number)).toEqual(Array.from({ length: 20_200 }, (_value, i) => i));
   }, 180_000);

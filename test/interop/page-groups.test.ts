@@ -1,4 +1,5 @@
 /** Goal: a person watches a group in the browser: members join, read and leave; then moves its offsets and deletes it. */
+
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -6,6 +7,7 @@ import { type Broker, startBroker } from '../../src/index.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../src/protocol/messages/13-leave-group.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
 import { connectTo } from '../support/raw-client.ts';
+import { busyQueue } from '../support/share-queue.ts';
 
 const PATIENCE_MS = 60_000;
 
@@ -90,5 +92,17 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await see(page, /--group first-group$/);
       expect(page.errors).toEqual([]);
     }, 180_000);
+
+    test('a share group shows its locks until the member has gone', async () => {
+      const queue = await busyQueue(broker.bootstrapServers);
+      const page = await openPage(browser, `${broker.url}/groups/jobs`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      await see(page, /^Share group, .*1 member, 104 records behind/);
+      await page.getByRole('row', { name: 'jobs 0 1 104 98 6' }).waitFor();
+      await page.getByRole('row', { name: /^jobs 0 2-99 1 of 5 times locked by raw/ }).waitFor();
+      queue.close();
+      await page.getByRole('region', { name: 'Records in flight' }).waitFor({ state: 'detached' });
+      expect(page.errors).toEqual([]);
+    });
   },
 );

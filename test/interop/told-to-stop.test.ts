@@ -95,10 +95,13 @@ const CASES: readonly Case[] = [
   admin('kafka-features', 'describe'),
   admin('kafka-get-offsets', '--topic', 't'),
   admin('kafka-groups', '--list'),
+  admin('kafka-streams-groups', '--list'),
+  admin('kafka-streams-application-reset', '--application-id', 'app'),
   admin('kafka-leader-election', '--election-type', 'preferred', '--all-topic-partitions'),
   admin('kafka-log-dirs', '--describe'),
   admin('kafka-metadata-quorum', 'describe', '--status'),
   admin('kafka-reassign-partitions', '--list'),
+  admin('kafka-share-groups', '--list'),
   admin('kafka-topics', '--list'),
   admin('kafka-transactions', 'list'),
   {
@@ -149,6 +152,28 @@ const CASES: readonly Case[] = [
       ...'--num-records 1000000 --record-size 10 --throughput 100 --reporting-interval 100'.split(' '),
     ],
     works: /records sent/,
+  },
+  {
+    tool: 'kafka-producer-perf-test',
+    args: '--topic t --num-records 1000000 --record-size 10 --throughput 100 --transaction-duration-ms 50'.split(' '),
+    limit: (ms) => ['--command-property', `max.block.ms=${ms}`],
+  },
+  {
+    tool: 'kafka-console-share-consumer',
+    args: ['--topic', 't'],
+    limit: (ms) => ['--timeout-ms', String(ms)],
+    works: /^\d+$/m,
+  },
+  {
+    tool: 'kafka-share-consumer-perf-test',
+    args: '--topic t --num-records 1000000 --threads 2 --show-detailed-stats --reporting-interval 1'.split(' '),
+    limit: (ms) => ['--timeout', String(ms)],
+    works: /for share consumer/,
+  },
+  {
+    tool: 'kafka-verifiable-share-consumer',
+    args: '--topic t --group-id shared --offset-reset-strategy earliest --acknowledgement-mode sync'.split(' '),
+    works: /offsets_acknowledged/,
   },
   {
     tool: 'kafka-verifiable-consumer',

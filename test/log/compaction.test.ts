@@ -20,7 +20,7 @@ import { T0 } from '../support/batches.ts';
 import { setUp, temporaryFolder } from './harness.ts';
 
 const CONFIG = { cleanupPolicy: ['compact'] as const, deleteRetentionMs: 1000 };
-const UNVERIFIED = { verifyTransactions: false };
+const UNVERIFIED = { verifyTransactions: () => false };
 
 type Row = readonly [key: string, value: string | null];
 

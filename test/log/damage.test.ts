@@ -154,7 +154,7 @@ function start(files: Files) {
     directories: [FOLDER],
     configOf: () => CONFIG,
     environment: { ...setUp({ fileSystem: disk }).environment, logger: { info: () => {}, warn: note, error: note } },
-    verifyTransactions: false,
+    verifyTransactions: () => false,
   });
   running = manager;
   return { disk, manager, log: manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg'), lines };

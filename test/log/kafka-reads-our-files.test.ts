@@ -15,7 +15,7 @@ const run = promisify(execFile);
 describe.runIf(existsSync(KAFKA))('Apache Kafka’s kafka-dump-log', () => {
   test('finds nothing wrong with segments, indexes, snapshots and transactions', { timeout: 60_000 }, async () => {
     const { open, directory } = setUp();
-    const log = open({ segmentBytes: 20_000, indexIntervalBytes: 500 }, { verifyTransactions: false });
+    const log = open({ segmentBytes: 20_000, indexIntervalBytes: 500 }, { verifyTransactions: () => false });
     let sequence = 0;
     for (let round = 0; round < 10; round++) {
       for (const codec of ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const) {

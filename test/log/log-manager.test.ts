@@ -8,7 +8,8 @@ import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom } from '../../src/configs/topic-configs.ts';
-import { LogManager, type LogManagerOptions } from '../../src/log/log-manager.ts';
+import { LogManager } from '../../src/log/log-manager.ts';
+import type { LogManagerOptions } from '../../src/log/log-manager-options.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { keyedBatchOf } from '../support/batches.ts';
@@ -425,4 +426,27 @@ describe('configuration', () => {
       /segment.bytes: Not a number of type INT/,
     );
   });
+});
+
+test.each([
+  ['by default', {}, [true, true]],
+  ['slowly with log.cleaner.io.max.bytes.per.second', { cleanerBytesPerSecond: () => 100_000 }, [false, true]],
+  ['never without log.cleaner.enable', { isCleanerEnabled: false }, [false, false]],
+])('a log is compacted %s', (_what, options, expected) => {
+  const { environment, clock } = setUp();
+  const fileSystem = new SimulatedFileSystem(environment);
+  fileSystem.makeDirectory('/data');
+  fileSystem.writeFileAtomically('/data/meta.properties', `directory.id=${OTHER_ID}\n`);
+  const more = { ...options, cleanerBackoffMs: 100, environment: { ...environment, fileSystem } };
+  const { manager } = open(['/data'], more, { cleanupPolicy: ['compact'] });
+  const log = manager.getOrCreate('topic', 0, TOPIC_ID);
+  for (const value of values(4, 300_000)) log.appendAsLeader(keyedBatchOf([value]), 0);
+  log.updateHighWatermark(4);
+  log.roll();
+  manager.start();
+  const isCompactedAfter = (delayMs: number): boolean => {
+    clock.advance(delayMs);
+    return log.sizeBytes < 400_000;
+  };
+  expect([isCompactedAfter(10_000), isCompactedAfter(15_000)]).toEqual(expected);
 });

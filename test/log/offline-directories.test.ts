@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/configs/topic-configs.ts';
 import { DataDirectories } from '../../src/log/data-directories.ts';
-import { type FailedDirectory, LogManager } from '../../src/log/log-manager.ts';
+import { LogManager } from '../../src/log/log-manager.ts';
+import type { FailedDirectory } from '../../src/log/log-manager-options.ts';
 import { keyedBatchOf } from '../support/batches.ts';
 import { failingDisk } from '../support/failing-disk.ts';
 import { setUp, temporaryFolder, values } from './harness.ts';
@@ -107,7 +108,7 @@ test('a missing folder is logged, unless the broker has deleted the log itself',
   const { environment, clock, open } = setUp();
   const errors: string[] = [];
   const logger = { ...environment.logger, error: (message: string) => void errors.push(message) };
-  const directories = new DataDirectories({ ...environment, logger }, [], () => {});
+  const directories = new DataDirectories({ environment: { ...environment, logger } }, () => {});
   directories.open(folder);
   const readMissingFile = (): void => {
     expect(() => directories.environment.fileSystem.fileSizeBytes(join(folder, 't-0/x'))).toThrow('ENOENT');

@@ -111,7 +111,7 @@ describe('idempotent producers', () => {
 });
 
 describe('transactions', () => {
-  const unverified = { verifyTransactions: false };
+  const unverified = { verifyTransactions: () => false };
 
   test('the last stable offset moves past a transaction when its marker is below the high watermark', () => {
     const log = setUp().open({}, unverified);

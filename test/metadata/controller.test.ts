@@ -13,12 +13,15 @@ test('the first active controller writes the bootstrap transaction, later ones d
     { type: 'FeatureLevelRecord', body: { name: 'metadata.version', featureLevel: 33 } },
     { type: 'FeatureLevelRecord', body: { name: 'eligible.leader.replicas.version', featureLevel: 1 } },
     { type: 'FeatureLevelRecord', body: { name: 'group.version', featureLevel: 1 } },
+    { type: 'FeatureLevelRecord', body: { name: 'share.version', featureLevel: 2 } },
+    { type: 'FeatureLevelRecord', body: { name: 'streams.version', featureLevel: 1 } },
+    { type: 'FeatureLevelRecord', body: { name: 'transaction.version', featureLevel: 2 } },
     { type: 'ConfigRecord', body: { resourceType: 4, resourceName: '', name: 'min.insync.replicas', value: '2' } },
     { type: 'EndTransactionRecord' },
   ]);
   harness.commit();
   harness.controller.activate(2, harness.loader.image);
-  expect(harness.log.length).toBe(6);
+  expect(harness.log.length).toBe(9);
 });
 
 test('without ELR the bootstrap records do not set min.insync.replicas', () => {

@@ -293,7 +293,7 @@ test('ACLs are stored once and removed by filters', () => {
   expect(harness.image.security.acls.size).toBe(1);
 });
 
-test('a cluster with the feature levels of Apache Kafka can be led, with a warning; unknown levels cannot', () => {
+test('a cluster with the feature levels of Apache Kafka can be led; unknown levels cannot', () => {
   const harness = new ControllerHarness();
   const image = new MetadataImage();
   const finalise = (name: string, featureLevel: number) =>
@@ -302,9 +302,7 @@ test('a cluster with the feature levels of Apache Kafka can be led, with a warni
   finalise('group.version', 1);
   finalise('transaction.version', 2);
   harness.controller.activate(1, image);
-  expect(harness.warnings).toEqual([
-    'the cluster has feature levels whose requests are not served here: ' + 'transaction.version=2 (supported: 0-0)',
-  ]);
+  expect(harness.warnings).toEqual([]);
   finalise('group.version', 2);
   expect(() => harness.controller.activate(2, image)).toThrow('group.version=2 (supported: 0-1)');
 });

@@ -1,13 +1,13 @@
 import * as consumer from '../../src/groups/records/consumer.ts';
 import * as classic from '../../src/groups/records/offset-and-classic.ts';
 import * as share from '../../src/groups/records/share.ts';
-import * as shareState from '../../src/groups/records/share-state.ts';
 import * as streams from '../../src/groups/records/streams.ts';
 import * as metadata from '../../src/metadata/record-schemas.ts';
 import * as consumerProtocol from '../../src/protocol/consumer-protocol.ts';
 import * as control from '../../src/protocol/control-records.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
 import { MessageSchema } from '../../src/protocol/schema.ts';
+import * as shareState from '../../src/share/state/record-schemas.ts';
 import * as transactions from '../../src/transactions/record-schemas.ts';
 
 const modules = [classic, consumer, share, shareState, streams, metadata, transactions, consumerProtocol, control];

@@ -19,6 +19,7 @@ const RULES: ValidationRules = {
   timestampAfterMaxMs: 3_600_000,
   targetCodec: undefined,
   targetLevel: undefined,
+  maxDecompressedRecordBytes: 2_147_483_639,
   maxMessageBytes: 1_048_588,
 };
 

@@ -1,8 +1,11 @@
+import { NO_SHARE_COUNTS } from './share/load.ts';
+import { NO_TRANSACTION_COUNTS } from './transactions/ledger.ts';
+
 /**
  * Counts of everything that happened in one run or in several runs. They show people and tests that no part of the
  * simulation was idle.
  */
-export interface Coverage {
+export interface Coverage extends Readonly<typeof NO_TRANSACTION_COUNTS & typeof NO_SHARE_COUNTS> {
   readonly events: number;
   readonly simulatedMs: number;
   readonly faults: number;
@@ -38,6 +41,9 @@ export interface Coverage {
   readonly compactions: number;
   readonly mergedSegments: number;
   readonly removedTombstones: number;
+  readonly removedMarkers: number;
+  /** Records of aborted transactions that compaction removed. */
+  readonly removedAborted: number;
   /** The number of times a bit of a record was flipped on a disk. */
   readonly flippedBits: number;
   /** The number of times damaged records were restored from another replica. */
@@ -77,11 +83,15 @@ export const NO_COVERAGE: Coverage = {
   compactions: 0,
   mergedSegments: 0,
   removedTombstones: 0,
+  removedMarkers: 0,
+  removedAborted: 0,
   flippedBits: 0,
   repairs: 0,
   recoveredCompactedLogs: 0,
   snapshots: 0,
   changedPolicies: 0,
+  ...NO_TRANSACTION_COUNTS,
+  ...NO_SHARE_COUNTS,
 };
 
 export function sumOf(one: Coverage, other: Coverage): Coverage {

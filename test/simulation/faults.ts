@@ -1,6 +1,6 @@
 import type { PartitionRegistration } from '../../src/metadata/partition-registration.ts';
+import type { PartitionOracle } from './checks/oracle.ts';
 import { flipBitOf } from './flipped-bit.ts';
-import type { PartitionOracle } from './oracle.ts';
 import type { SimulatedCluster, SimulatedNode } from './simulated-cluster.ts';
 import { CALM_LINKS } from './simulated-internet.ts';
 
@@ -39,6 +39,7 @@ export class Faults {
   /** A node whose disk lost data. Until it has all records again, no other node may fail. */
   #forgetful: { readonly node: SimulatedNode; readonly life: number } | undefined;
   #isOver = false;
+  #maxSkewMs = 0;
   /** The number of faults that happened. */
   count = 0;
   /** The number of times a machine lost its power, or a process died in the middle of a write. */
@@ -104,6 +105,11 @@ export class Faults {
     }
   }
 
+  /** Sets all wall clocks to the latest time that a node has seen. A transaction from the future would not time out. */
+  levelClocks(): void {
+    for (const { clock } of this.#cluster.nodes) clock.skewMs = this.#maxSkewMs;
+  }
+
   /** Causes a fault; returns false when none is possible. */
   happen(): boolean {
     for (let i = 0; i < MAX_TRIES; i++) {
@@ -112,6 +118,11 @@ export class Faults {
       return true;
     }
     return false;
+  }
+
+  /** Flips a bit on a leader. Random faults seldom do so, because all nodes must be well. */
+  damageLeader(): void {
+    if (this.#end(this.#leader(), (node) => this.#flipBit(node, true))) this.count++;
   }
 
   /** True while no process may be stopped, because other nodes must still restore the data that a disk lost. */
@@ -329,12 +340,12 @@ export class Faults {
   }
 
   // Damages an old record on the node's disk. Nobody notices before the next start of the process.
-  #flipBit(node: SimulatedNode): boolean {
+  #flipBit(node: SimulatedNode, isAnyLog = false): boolean {
     const partitions = [...(node.server?.internals.replicaManager.partitions() ?? [])];
     // A start reads only the active segment. Damage in a sealed segment must be found later, above all by the cleaner.
     const sealed = partitions.filter(({ log }) => log.hasSealedSegments);
     const compacted = sealed.filter(({ log }) => log.config.cleanupPolicy.includes('compact'));
-    const mayBeAny = this.#cluster.random.int(4) === 0;
+    const mayBeAny = isAnyLog || this.#cluster.random.int(4) === 0;
     const partition = mayBeAny ? this.#pick(partitions) : (this.#pick(compacted) ?? this.#pick(sealed));
     if (partition === undefined || !this.#canBeReplaced(node) || this.#options.oracle.hasDamage) return false;
     const { life } = node;
@@ -358,6 +369,7 @@ export class Faults {
     const node = this.#any();
     if (node === undefined) return false;
     node.clock.skewMs = this.#pick([-3_600_000, -5000, 0, 5000, 3_600_000]) ?? 0;
+    this.#maxSkewMs = Math.max(this.#maxSkewMs, node.clock.skewMs);
     this.#cluster.trace(`${node.host} has a clock that is ${node.clock.skewMs} ms off`);
     return true;
   }

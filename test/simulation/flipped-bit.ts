@@ -1,7 +1,7 @@
 import type { Random } from '../../src/base/random.ts';
 import type { PartitionLog } from '../../src/log/partition-log.ts';
 import * as batch from '../../src/records/record-batch.ts';
-import type { DamagedRecords } from './committed-partition.ts';
+import type { DamagedRecords } from './checks/committed-partition.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
 
 /** The CRC of a batch does not cover its base offset and leader epoch. A change of these may stay unnoticed. */
@@ -32,7 +32,10 @@ export function flipBitOf(
       }
     }
   }
-  const index = random.int(Math.max(1, sealedCount || found.length));
+  // A recovery that misses a marker takes two transactions for one.
+  const markers = found.flatMap(({ bytes, at }, i) => (batch.isControl(bytes, at) ? [i] : []));
+  const marker = markers.length > 0 && random.int(2) === 0 ? markers.at(-1 - random.int(2)) : undefined;
+  const index = marker ?? random.int(Math.max(1, sealedCount || found.length));
   const hit = found[index];
   if (hit === undefined) return undefined;
   const { path, at, bytes } = hit;

@@ -2,14 +2,15 @@
  * `npm run simulate -- --seeds 10000 [--from N] [--workers N] [--nodes N] [--seconds N] [--stop-after N] [--trace]
  * [--json]`: runs scenarios in several processes. Prints the failed seeds, the command that repeats each of them, and how
  * often each thing happened. Ends with exit code 1 when a seed failed. --seconds and --stop-after end the run after that
- * time or that many failures; seeds that have begun are finished.
+ * time or that many failures; seeds that have begun are finished. `--load transactions` and `--load share` skip the seeds
+ * without such clients.
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { describeCoverage } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
-import { runScenario } from './scenario.ts';
+import { type Load, loadsOf, runScenario } from './scenario.ts';
 
 const DEFAULT_SEEDS = 100;
 const PROGRESS_MS = 10_000;
@@ -29,6 +30,13 @@ function numberOption(name: string, otherwise: number): number {
   return value;
 }
 
+function loadOption(): Load | undefined {
+  const text = option('load');
+  if (text === undefined || text === 'transactions' || text === 'share') return text;
+  throw new Error(`--load must be transactions or share, received ${JSON.stringify(text)}`);
+}
+
+const load = loadOption();
 const nodeCount = option('nodes') === undefined ? {} : { nodeCount: numberOption('nodes', 3) };
 const isTraced = process.argv.includes('--trace') || process.env.OTTLA_SIM_TRACE === '1';
 
@@ -62,7 +70,11 @@ async function runSeed(seed: number): Promise<SeedReport> {
 }
 
 function* numbers(from: number, count: number, isOver: () => boolean = () => false): Generator<number> {
-  for (let i = 0; i < count && !isOver(); i++) yield from + i;
+  for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
+    if (load !== undefined && !loadsOf(seed).includes(load)) continue;
+    left--;
+    yield seed;
+  }
 }
 
 async function runAll(from: number, count: number): Promise<PoolResult> {

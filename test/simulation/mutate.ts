@@ -1,7 +1,7 @@
 /**
- * `npm run mutate -- [--only TEXT] [--seeds N] [--stop-after N] [--workers N]`: checks that the simulation finds bugs. It
- * builds a bundle of ottla with one deliberate mistake at a time, and prints after how many seeds the simulation fails.
- * Ends with exit code 1 when the simulation misses a mistake.
+ * `npm run mutate -- [--only TEXT] [--load NAME] [--seeds N] [--stop-after N] [--workers N]`: checks that the simulation
+ * finds bugs. It builds a bundle of ottla with one deliberate mistake at a time, and prints after how many seeds the
+ * simulation fails. Ends with exit code 1 when the simulation misses a mistake.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -53,6 +53,7 @@ async function run(mutation: Mutation): Promise<boolean> {
     option('stop-after') ?? '3',
     '--workers',
     option('workers') ?? '2',
+    ...(mutation.load === undefined ? [] : ['--load', mutation.load]),
   ];
   const { stdout, stderr } = spawnSync(process.execPath, [outfile, '--from', option('from') ?? '1', ...options], {
     encoding: 'utf8',
@@ -74,6 +75,7 @@ async function run(mutation: Mutation): Promise<boolean> {
 let missed = 0;
 for (const mutation of MUTATIONS) {
   if (!mutation.name.includes(option('only') ?? '')) continue;
+  if (option('load') !== undefined && mutation.load !== option('load')) continue;
   if (!(await run(mutation))) missed++;
 }
 process.exitCode = missed > 0 ? 1 : 0;

@@ -1,3 +1,7 @@
+import type { Load } from './scenario.ts';
+import { SHARE_MUTATIONS } from './share/mutations.ts';
+import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts';
+
 /** A deliberate mistake in ottla. The simulation must find each of them. */
 export interface Mutation {
   readonly name: string;
@@ -5,6 +9,8 @@ export interface Mutation {
   /** The source text to replace; the file must have it exactly once. */
   readonly from: string;
   readonly to: string;
+  /** Only seeds with these clients can find the mistake. */
+  readonly load?: Load;
 }
 
 /** Mistakes that break a promise of the cluster, but only under faults. */
@@ -257,15 +263,15 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'compaction goes on above the high watermark',
-    file: 'src/log/partition-log.ts',
-    from: 'firstUncleanableOffset: Math.min(this.lastStableOffset, this.#core.segments.active.baseOffset),',
-    to: 'firstUncleanableOffset: this.#core.segments.active.baseOffset,',
+    file: 'src/log/compaction.ts',
+    from: 'firstUncleanableOffset: Math.min(core.lastStableOffset, core.segments.active.baseOffset),',
+    to: 'firstUncleanableOffset: core.segments.active.baseOffset,',
   },
   {
     name: 'compaction goes on although the log was truncated',
-    file: 'src/log/partition-log.ts',
-    from: 'isValid: () => !this.#core.isClosed && generation === this.#core.generation,',
-    to: 'isValid: () => !this.#core.isClosed,',
+    file: 'src/log/compaction.ts',
+    from: '!core.isClosed && generation === core.generation',
+    to: '!core.isClosed',
   },
   {
     name: 'a start undoes a swap although the old segments are gone',
@@ -333,4 +339,6 @@ export const MUTATIONS: readonly Mutation[] = [
     from: "skipsMissing: this.#core.config.cleanupPolicy.includes('compact'),",
     to: 'skipsMissing: false,',
   },
+  ...TRANSACTION_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'transactions' })),
+  ...SHARE_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'share' })),
 ];

@@ -1,11 +1,14 @@
-import type { ActorContext } from './actors.ts';
-import { Administrator } from './administrator.ts';
+import { MetadataOracle } from './checks/metadata-oracle.ts';
+import { PartitionOracle } from './checks/oracle.ts';
+import type { ActorContext } from './clients/actors.ts';
+import { Administrator } from './clients/administrator.ts';
+import { Workload } from './clients/workload.ts';
 import type { Coverage } from './coverage.ts';
 import { Faults, newestPartitions } from './faults.ts';
-import { MetadataOracle } from './metadata-oracle.ts';
-import { PartitionOracle } from './oracle.ts';
+import { NO_SHARE_COUNTS, shareProperties } from './share/load.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
-import { Workload } from './workload.ts';
+import { checkCoordinator } from './transactions/coordinator-check.ts';
+import { transactionProperties } from './transactions/load.ts';
 
 const TOPIC = 'events';
 const START_LIMIT_MS = 60_000;
@@ -66,7 +69,17 @@ const POLICIES = [
   ['compact,delete', 'delete'],
 ];
 
+export type Load = 'transactions' | 'share';
+
+/** The clients that work beside the ordinary ones, by seed. */
+const LOADS: readonly (readonly Load[])[] = [[], ['transactions'], ['share'], [], ['transactions', 'share']];
+
+export function loadsOf(seed: number): readonly Load[] {
+  return LOADS[seed % LOADS.length] ?? [];
+}
+
 class Scenario {
+  readonly #loads: readonly Load[];
   readonly #cluster: SimulatedCluster;
   readonly #options: ScenarioOptions;
   readonly #faults: Faults;
@@ -85,19 +98,23 @@ class Scenario {
     // A single broker must sync before it acknowledges; otherwise it would lose records. When all brokers do so, all disks
     // may lose their unsynced data at once.
     const flushesEach = nodeCount === 1 || options.seed % 4 === 1;
+    const loads = loadsOf(options.seed);
+    this.#loads = loads;
     this.#cluster = new SimulatedCluster({
       seed: options.seed,
       nodeCount,
       properties: {
         ...(flushesEach ? { 'log.flush.interval.messages': '1' } : {}),
         ...(options.seed % 3 === 0 ? { 'log.roll.ms': '800' } : {}),
+        ...(loads.includes('transactions') ? transactionProperties(nodeCount) : {}),
+        ...(loads.includes('share') ? shareProperties(nodeCount) : {}),
       },
       trace: options.trace,
     });
     this.#partitions = new PartitionOracle(this.#cluster);
     this.#cluster.observer = this.#partitions;
     this.#metadata = new MetadataOracle(this.#cluster);
-    this.#partitionCount = 1 + this.#cluster.random.int(2);
+    this.#partitionCount = loads.includes('transactions') ? 2 : 1 + this.#cluster.random.int(2);
     const context: ActorContext = { cluster: this.#cluster, oracle: this.#partitions };
     const workload = new Workload(context, TOPIC);
     this.#workload = workload;
@@ -105,13 +122,17 @@ class Scenario {
       cluster: this.#cluster,
       oracle: this.#partitions,
       flushesEach,
-      clientHosts: () => workload.producerNames,
+      clientHosts: () => workload.hosts,
     });
     this.#administrator = new Administrator({
       ...context,
       workload,
       topic: TOPIC,
       partitionCount: this.#partitionCount,
+      internalTopics: [
+        '__consumer_offsets',
+        ...loads.map((load) => (load === 'share' ? '__share_group_state' : '__transaction_state')),
+      ],
       policies: POLICIES[options.seed % POLICIES.length] ?? [],
     });
   }
@@ -121,17 +142,37 @@ class Scenario {
     for (const node of nodes) this.#cluster.start(node);
     await turn();
     await this.#until(() => nodes.every(({ isReady }) => isReady), START_LIMIT_MS, 'the cluster does not start');
-    let isCreated = false;
-    this.#administrator.create(TOPIC, this.#partitionCount, () => {
-      isCreated = true;
-    });
-    await this.#until(() => isCreated, START_LIMIT_MS, 'no topic can be created');
-    this.#workload.addTopic(TOPIC, 'main', this.#partitionCount, 2);
-    this.#workload.startMembers();
-    if (this.#options.seed % 6 === 2) this.#administrator.createAnother();
+    await this.#startClients();
     await this.#chaos();
     await this.#settle();
     return this.#coverage();
+  }
+
+  async #startClients(): Promise<void> {
+    let topicId = '';
+    this.#administrator.create(TOPIC, this.#partitionCount, (id) => {
+      topicId = id;
+    });
+    await this.#until(() => topicId !== '', START_LIMIT_MS, 'no topic can be created');
+    const context = {
+      cluster: this.#cluster,
+      oracle: this.#partitions,
+      topic: TOPIC,
+      topicId,
+      partitionCount: this.#partitionCount,
+    };
+    if (this.#loads.includes('share')) this.#workload.startShareGroup(context);
+    await this.#until(
+      () => this.#workload.share?.hasStarted ?? true,
+      START_LIMIT_MS,
+      'the share group gets no configs',
+    );
+    if (this.#loads.includes('transactions')) this.#workload.startTransactions(context);
+    this.#workload.addTopic(TOPIC, 'main', this.#partitionCount, this.#loads.includes('transactions') ? 1 : 2);
+    this.#workload.startMembers();
+    if (this.#options.seed % 6 === 2) this.#administrator.createAnother();
+    // Coordinators need a while to create their topics. Most faults should meet them at work.
+    if (this.#loads.length > 0) await this.#runFor(this.#cluster.random.int(2500));
   }
 
   #coverage(): Coverage {
@@ -146,6 +187,8 @@ class Scenario {
       flippedBits: this.#faults.flippedBitCount,
       starts: this.#cluster.startCount,
       ...this.#partitions.counts,
+      ...this.#partitions.transactions.counts,
+      ...(this.#workload.share?.group.counts ?? NO_SHARE_COUNTS),
       recoveredCompactedLogs: this.#partitions.recoveredCompactedLogs,
       leaderEpochs: this.#partitions.epochCount,
       quorumEpochs: this.#metadata.epochCount,
@@ -178,6 +221,7 @@ class Scenario {
     for (const node of touched) node.clock.hasRun = false;
     this.#partitions.check(touched);
     this.#metadata.check(touched);
+    if (this.#loads.includes('transactions')) for (const node of touched) checkCoordinator(node, this.#partitions);
     if (clock.monotonicMs() >= this.#nextImageCheckMs) {
       this.#nextImageCheckMs = clock.monotonicMs() + IMAGE_CHECK_INTERVAL_MS;
       this.#metadata.checkImages();
@@ -207,7 +251,7 @@ class Scenario {
       const leader = server?.internals.raft.leaderAndEpoch;
       const partitions = [...(server?.internals.replicaManager.partitions() ?? [])].map((partition) => {
         const { log, isLeader, leaderEpoch, isr } = partition;
-        return `${partition}${isLeader ? '*' : ''} epoch ${leaderEpoch} isr ${isr} end ${log.logEndOffset} hw ${log.highWatermark}`;
+        return `${partition}${isLeader ? '*' : ''} epoch ${leaderEpoch} isr ${isr} end ${log.logEndOffset} hw ${log.highWatermark} stable ${log.lastStableOffset}`;
       });
       return `${host} running ${isRunning} ready ${isReady} leader ${leader?.leaderId} epoch ${leader?.epoch}; ${partitions.join('; ')}`;
     });
@@ -230,6 +274,7 @@ class Scenario {
     const actionCount = this.#options.actionCount ?? MIN_ACTIONS + random.int(MAX_ACTIONS - MIN_ACTIONS);
     const pauseMs = [100, 400, 1400][random.int(3)] ?? 400;
     await this.#runFor(random.int(800));
+    if (this.#loads.length > 0 && random.int(3) === 0) this.#faults.damageLeader();
     for (let i = 0; i < actionCount; i++) {
       if (random.int(3) === 0) this.#administrator.act();
       else this.#faults.happen();
@@ -245,7 +290,8 @@ class Scenario {
     const { nodes } = this.#cluster;
     this.#cluster.trace('all faults end');
     this.#faults.stop();
-    this.#workload.stopProducers();
+    if (this.#loads.length > 0) this.#faults.levelClocks();
+    this.#workload.calmDown();
     const isSettled = (): boolean => {
       for (const node of nodes) {
         if (!node.isRunning) this.#cluster.start(node);

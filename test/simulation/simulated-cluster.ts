@@ -3,6 +3,7 @@ import type { Logger } from '../../src/base/logger.ts';
 import { type Random, randomUuid, seededRandom } from '../../src/base/random.ts';
 import type { Uuid } from '../../src/base/uuid.ts';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
+import type { Partition } from '../../src/broker/partitions/partition.ts';
 import { ProcessClock, SimulatedClock } from './simulated-clock.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
 import { SimulatedInternet } from './simulated-internet.ts';
@@ -108,6 +109,12 @@ export class SimulatedCluster {
 
   get hosts(): string[] {
     return this.nodes.map(({ host }) => host);
+  }
+
+  /** The node's replica of a partition, if the node believes that it leads. */
+  leaderOn(nodeId: number, topic: string, index: number): Partition | undefined {
+    const partition = this.nodes[nodeId - 1]?.server?.internals.replicaManager.get(topic, index);
+    return partition?.isLeader === true ? partition : undefined;
   }
 
   trace(what: string): void {

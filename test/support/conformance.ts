@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { apacheKafka, conformanceKit, run } from './processes.ts';
+import { basename, dirname, join } from 'node:path';
+import { apacheKafka, conformanceKit, repository, run } from './processes.ts';
+import { startStreamsFixtures } from './streams-fixtures.ts';
 
 /** The result of a set of cases. */
 export interface KitResult {
@@ -18,13 +19,15 @@ export interface KitRun {
   readonly dataDir?: string;
   /** The cases to run, by name or part of the name. Without it, all cases run. */
   readonly only?: readonly string[];
-  /** Case files to run instead of the kit's own. */
+  /** Case files to run instead of the kit's and ours. */
   readonly cases?: string;
   /** The factor by which the kit waits longer than usual. */
   readonly slow?: number;
   readonly env?: NodeJS.ProcessEnv;
 }
 
+/** The kit's cases and our own. All of them are recorded from Apache Kafka's tools on Apache Kafka. */
+const CASE_FOLDERS = [join(dirname(conformanceKit), 'cases'), join(repository, 'test/interop/cases')];
 const KIT_TIMEOUT_MS = 3_000_000;
 
 /** Runs the conformance kit. */
@@ -39,11 +42,13 @@ export async function runKit({
 }: KitRun): Promise<KitResult> {
   const args = ['check', '--tools', tools, '--bootstrap', bootstrap, '--slow', String(slow)];
   if (dataDir !== undefined) args.push('--set', `DATA_DIR=${dataDir}`);
-  args.push(...only.flatMap((name) => ['--only', name]), ...(cases === undefined ? [] : [cases]));
+  args.push(...only.flatMap((name) => ['--only', name]), ...(cases === undefined ? CASE_FOLDERS : [cases]));
+  const needsGroups = only.length === 0 || only.some((name) => name.startsWith('streams/'));
+  const stopGroups = needsGroups ? await startStreamsFixtures(bootstrap) : undefined;
   const { stdout } = await run(conformanceKit, args, {
     timeoutMs: KIT_TIMEOUT_MS,
     ...(env === undefined ? {} : { env }),
-  });
+  }).finally(stopGroups);
   return {
     failed: [...stdout.matchAll(/^FAIL\s+(\S+)/gm)].flatMap((match) => match[1] ?? []),
     passed: Number(/(\d+) passed/.exec(stdout)?.[1] ?? 0),
@@ -67,7 +72,7 @@ export async function quickJavaTools(folder: string, bootstrap: string): Promise
 
 /** The names of all cases, as `file/name`. */
 export async function caseNames(): Promise<string[]> {
-  const { stdout } = await run(conformanceKit, ['list']);
+  const { stdout } = await run(conformanceKit, ['list', ...CASE_FOLDERS]);
   return stdout.split('\n').flatMap((line) => /^(\S+\/\S+)/.exec(line)?.[1] ?? []);
 }
 
@@ -81,20 +86,19 @@ const PLACES: readonly (readonly [pattern: string, text: string])[] = [
   ['(?:\\$BOOTSTRAP|\\$CONTROLLER|localhost:\\d{5})  \\(\\d\\)', '<COORDINATOR>'],
 ];
 
-/** Copies the kit's cases to a folder, and changes their expected output so that it is correct for any number of brokers. */
+/** Copies all cases to a folder, and changes their expected output so that it is correct for any number of brokers. */
 export function casesForSeveralBrokers(folder: string): string {
-  const own = join(dirname(conformanceKit), 'cases');
   const target = join(folder, 'cases');
   mkdirSync(target);
   const subs = PLACES.map(([pattern, text]) => `@ sub #${pattern}#${text}#`);
-  for (const file of readdirSync(own)) {
-    const lines = readFileSync(join(own, file), 'utf8').split('\n');
+  for (const file of CASE_FOLDERS.flatMap((cases) => readdirSync(cases).map((name) => join(cases, name)))) {
+    const lines = readFileSync(file, 'utf8').split('\n');
     const adapted = lines.flatMap((line) => {
       if (line.startsWith('$ ')) return [...subs, line];
       if (!/^[>!] /.test(line)) return [line];
       return [PLACES.reduce((text, [pattern, put]) => text.replaceAll(new RegExp(pattern, 'g'), put), line)];
     });
-    writeFileSync(join(target, file), adapted.join('\n'));
+    writeFileSync(join(target, basename(file)), adapted.join('\n'));
   }
   return target;
 }

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { Producer } from '../../src/client/producer.ts';
 import { type Broker, startBroker, type TopicDefinition } from '../../src/index.ts';
 import type { Tool } from '../../src/tools/shared/tool.ts';
-import { type CapturedOptions, runCaptured, type ToolResult } from './tool-io.ts';
+import { type CapturedOptions, runCaptured, runTool, type ToolResult, TypingIo } from './tool-io.ts';
+import { until } from './wait.ts';
 
 /** A broker in this process, for tests that run tools against it, and a folder for their files. */
 export class ToolBench {
@@ -27,6 +28,14 @@ export class ToolBench {
   /** Runs a tool with `--bootstrap-server` in front of its arguments. */
   run(tool: Tool, argv: readonly string[], options: CapturedOptions = {}): Promise<ToolResult> {
     return runCaptured(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], options);
+  }
+
+  /** Runs a tool at a terminal, and presses Ctrl-C when its stderr matches `told`. */
+  async runUntilTold(tool: Tool, argv: readonly string[], told: RegExp): Promise<ToolResult> {
+    const io = new TypingIo();
+    const result = runTool(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], io);
+    await until(`the tool says ${told}`, () => told.test(io.stderr.text)).finally(() => io.interrupt('SIGINT'));
+    return result;
   }
 
   /** Writes a file into the folder; returns its path. */

@@ -39,7 +39,8 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   raft: ['log', 'protocol', 'records', 'configs', 'base'],
   metadata: ['protocol', 'records', 'configs', 'base'],
   coordinator: ['protocol', 'records', 'base'],
-  groups: ['coordinator', 'protocol', 'records', 'base'],
+  share: ['coordinator', 'protocol', 'records', 'base'],
+  groups: ['share', 'coordinator', 'protocol', 'records', 'base'],
   transactions: ['coordinator', 'protocol', 'records', 'base'],
   security: ['protocol', 'records', 'base'],
   broker: [
@@ -47,6 +48,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'network',
     'transactions',
     'groups',
+    'share',
     'coordinator',
     'metadata',
     'raft',
@@ -85,7 +87,7 @@ const TYPES_ONLY: Record<string, readonly string[]> = { page: ['broker', 'groups
  * The folders of src/broker. Each may import itself and those before it in this list. The files directly in src/broker
  * come last.
  */
-const BROKER_LAYERS = ['listeners', 'controller-link', 'partitions', 'requests', 'handlers', ''];
+const BROKER_LAYERS = ['listeners', 'controller-link', 'partitions', 'delivery', 'requests', 'handlers', ''];
 
 /** Tools that may import the broker's code: they run a broker, read its files, or print the records of its internal topics. */
 const TOOLS_WITH_BROKER = /^tools\/(?:(?:serve|storage|dump-log)\/|console-consumer\/coordinator-formatters\.ts$)/;
@@ -96,6 +98,7 @@ const BROKER_FOLDERS = [
   'raft',
   'records',
   'groups',
+  'share',
   'transactions',
   'coordinator',
   'protocol',

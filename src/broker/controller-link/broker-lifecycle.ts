@@ -16,13 +16,16 @@ export interface BrokerLifecycleOptions {
   readonly heartbeatIntervalMs: number;
   /** `initial.broker.registration.timeout.ms`. */
   readonly registrationTimeoutMs: number;
+  /** `log.dir.failure.timeout.ms`. */
+  readonly directoryFailureTimeoutMs: number;
+  cordonedDirectories(): Uuid[];
   /** The offset of the last metadata record that was applied. */
   metadataOffset(): number;
   /** Called once when the broker knows all metadata up to its registration, and may load its logs. */
   readonly onCaughtUp: () => void;
   /** Called once when the controller unfences the broker, so that it may serve clients. */
   readonly onUnfenced: () => void;
-  /** Called at most once, when the broker can never join the cluster. */
+  /** Called when the broker can never join the cluster, or must leave it. */
   readonly onFatal: (error: KafkaError) => void;
 }
 
@@ -52,6 +55,7 @@ export class BrokerLifecycle {
   #needsHeartbeat = false;
   #timer: Timer | undefined;
   #shutDownTimer: Timer | undefined;
+  #directoryTimer: Timer | undefined;
   #isClosed = false;
   #lastAnswerMs = 0;
   #registrationDeadlineMs = 0;
@@ -133,8 +137,19 @@ export class BrokerLifecycle {
 
   /** Reports at once to the controller that the disk of a data dir has failed. */
   directoryFailed(directoryId: Uuid): void {
+    const { clock, directoryFailureTimeoutMs, onFatal } = this.#options;
     this.#offlineDirectories.push(directoryId);
+    // The partitions get no other leader until the controller knows about the failure, or this broker is gone.
+    this.#directoryTimer ??= clock.schedule(directoryFailureTimeoutMs, () => {
+      const why = `the controller could not be told within log.dir.failure.timeout.ms (${directoryFailureTimeoutMs} ms)`;
+      onFatal(new KafkaError('KAFKA_STORAGE_ERROR', `a data folder has failed, and ${why}`));
+    });
     this.#heartbeatSoon(0);
+  }
+
+  /** Reports the cordoned data dirs at once. */
+  configsChanged(): void {
+    if (this.#isCaughtUp) this.#heartbeatSoon(1);
   }
 
   /** Asks the controller for a controlled shutdown. Calls `done` when the leaderships have moved, or after `timeoutMs`. */
@@ -158,6 +173,7 @@ export class BrokerLifecycle {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#directoryTimer?.cancel();
     this.#shutDownTimer?.cancel();
   }
 
@@ -181,6 +197,7 @@ export class BrokerLifecycle {
     this.#isHeartbeatPending = true;
     this.#needsHeartbeat = false;
     const { channel, registration } = this.#options;
+    const offlineLogDirs = [...this.#offlineDirectories];
     channel.heartbeat(
       {
         brokerId: registration().brokerId,
@@ -188,9 +205,9 @@ export class BrokerLifecycle {
         currentMetadataOffset: this.#options.metadataOffset(),
         wantFence: this.#wantsFence,
         wantShutDown: this.#wantsShutDown,
-        offlineLogDirs: [...this.#offlineDirectories],
+        offlineLogDirs,
         // A broker that has not caught up knows nothing about its folders yet.
-        cordonedLogDirs: this.#isCaughtUp ? [] : null,
+        cordonedLogDirs: this.#isCaughtUp ? this.#options.cordonedDirectories() : null,
       },
       (answer) => {
         this.#isHeartbeatPending = false;
@@ -198,6 +215,10 @@ export class BrokerLifecycle {
           if (!this.#isClosed) this.#options.logger.warn(`heartbeat failed: ${answer.errorName}`);
           this.#scheduleNext(RETRY_MS);
           return;
+        }
+        if (offlineLogDirs.length === this.#offlineDirectories.length) {
+          this.#directoryTimer?.cancel();
+          this.#directoryTimer = undefined;
         }
         this.#handleResponse(answer);
         this.#scheduleNext();

@@ -1,5 +1,6 @@
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import type { ActiveControllerChannel } from './controller-channel.ts';
 
 /** A range of producer ids that the controller assigned to this broker. */
 export interface ProducerIdBlock {
@@ -10,6 +11,8 @@ export interface ProducerIdBlock {
 // Kafka's PREFETCH_THRESHOLD.
 const PREFETCH_AT = 0.9;
 const MAX_WAITING = 10_000;
+/** The client asks again after this time. */
+const ALLOCATION_TIMEOUT_MS = 5000;
 
 /** Hands out producer ids from blocks of the controller. Requests the next block when 90 % of a block are used. */
 export class ProducerIds {
@@ -69,4 +72,22 @@ export class ProducerIds {
       for (const reply of waiting) this.next(reply);
     });
   }
+}
+
+/** Makes the producer ids of a broker, which asks the active controller for its blocks. */
+export function producerIdsFrom(
+  channel: ActiveControllerChannel,
+  brokerId: number,
+  brokerEpoch: () => number,
+): ProducerIds {
+  return new ProducerIds((reply) => {
+    channel.allocateProducerIds(
+      { brokerId, brokerEpoch: brokerEpoch() },
+      (result) => {
+        if (result instanceof KafkaError) reply(result);
+        else reply({ firstId: result.producerIdStart ?? 0, size: result.producerIdLen ?? 0 });
+      },
+      ALLOCATION_TIMEOUT_MS,
+    );
+  });
 }

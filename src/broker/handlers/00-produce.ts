@@ -1,19 +1,20 @@
 /**
  * Produce, key 0, versions 3-13. Versions 0-2 are advertised but not served (KAFKA-18659). v7: zstd. v8: the response
- * lists refused records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v13: topics by
- * id.
+ * lists refused records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v11: TRANSACTION_ABORTABLE.
+ * v12: a transactional batch adds its partition to the transaction (KIP-890). v13: topics by id.
  *
- * The memory of the request is reused when `handle` returns. Records that are appended later would have to be copied.
+ * The memory of the request is reused when `handle` returns. So batches that wait for their verification are copied.
  *
- * A request with acks=0 gets no response; if it fails, the connection is closed. Transactional batches need a verified
- * transaction, and ottla has no transaction coordinator to verify one.
+ * A request with acks=0 gets no response; if it fails, the connection is closed.
  */
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { PartitionSet } from '../../base/partition-set.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
-import type { AppendResult } from '../../log/partition-log-types.ts';
-import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
+import type { TransactionProducer } from '../../coordinator/types.ts';
+import type { AppendOptions, AppendResult } from '../../log/partition-log-types.ts';
+import { ErrorCode, errorCodeOf, errorNameOf } from '../../protocol/error-codes.ts';
 import {
   type ProduceRequest,
   type ProduceResponseInput,
@@ -26,8 +27,8 @@ import { RecordValidationError } from '../../records/record-errors.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler, type Reply, type RequestContext } from '../requests/handler.ts';
 import type { BrokerServices } from '../requests/services.ts';
+import type { WriteToVerify } from '../requests/transaction-verifier.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
-import { PartitionSet } from './partition-set.ts';
 
 type TopicData = ProduceRequest['topicData'][number];
 type PartitionData = TopicData['partitionData'][number];
@@ -42,9 +43,17 @@ interface Pending {
   readonly answer: MutableAnswer;
 }
 
+/** A transactional batch. Its answer is filled in after the verification. */
+interface UnverifiedBatch extends WriteToVerify {
+  batch: Buffer;
+  readonly answer: MutableAnswer;
+}
+
 type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K] };
 
 const FIRST_VERSION_WITH_LEADER = 10;
+const FIRST_VERSION_WITH_ABORTABLE = 11;
+const FIRST_VERSION_WITH_IMPLICIT_ADD = 12;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 /** Errors that Kafka returns without the log start offset, and does not count as failed requests. */
 const ERRORS_WITHOUT_LOG_START: ReadonlySet<number> = new Set([
@@ -56,6 +65,13 @@ const ERRORS_WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.KAFKA_STORAGE_ERROR,
   ErrorCode.UNKNOWN_TOPIC_ID,
 ]);
+/** Errors of a verification that producers would not retry. They get NOT_ENOUGH_REPLICAS instead, as from Kafka. */
+const TEMPORARY_VERIFICATION_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.NOT_COORDINATOR,
+]);
 
 export const produce = defineHandler({
   request: produceRequest,
@@ -63,9 +79,6 @@ export const produce = defineHandler({
   advertisedVersions: { min: 0, max: 13 },
   listeners: ['broker'],
   handle(services, request, context, reply) {
-    if (hasTransactionalBatch(request) && request.transactionalId === null) {
-      throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED');
-    }
     new ProduceCall(services, request, context, reply).run();
   },
   errorResponse: (error, request) => ({
@@ -85,14 +98,29 @@ function failedAnswer(index: number, errorCode: number): MutableAnswer {
 }
 
 // firstBatchSize throws for an unknown batch format. The error then fails the whole request, not one partition.
-function hasTransactionalBatch(request: ProduceRequest): boolean {
+function transactionProducerOf(request: ProduceRequest): TransactionProducer | undefined {
+  let producer: TransactionProducer | undefined;
   for (const { partitionData } of request.topicData) {
     for (const { records } of partitionData) {
       if (records === null || firstBatchSize(records) < recordBatch.BATCH_HEADER_SIZE) continue;
-      if (recordBatch.hasProducerId(records, 0) && recordBatch.isTransactional(records, 0)) return true;
+      if (!isInTransaction(records)) continue;
+      if (request.transactionalId === null) throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED');
+      const producerId = recordBatch.producerId(records, 0);
+      const producerEpoch = recordBatch.producerEpoch(records, 0);
+      producer ??= { producerId, producerEpoch };
+      if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) {
+        throw new KafkaError(
+          'INVALID_PRODUCER_ID_MAPPING',
+          'Transactional records contained more than one producer ID',
+        );
+      }
     }
   }
-  return false;
+  return producer;
+}
+
+function isInTransaction(batch: Buffer): boolean {
+  return recordBatch.hasProducerId(batch, 0) && recordBatch.isTransactional(batch, 0);
 }
 
 class ProduceCall {
@@ -105,6 +133,7 @@ class ProduceCall {
   readonly #leaders = new LeaderHints();
   /** The partitions so far, unless there is only one. Each may have one batch: 50,000 would block other requests. */
   readonly #seenPartitions: PartitionSet | undefined;
+  #unverified: UnverifiedBatch[] | undefined;
   #hasError = false;
 
   constructor(
@@ -123,7 +152,46 @@ class ProduceCall {
   }
 
   run(): void {
+    const producer = transactionProducerOf(this.#request);
     for (const topic of this.#request.topicData) this.#appendTopic(topic);
+    if (producer === undefined || this.#unverified === undefined) this.#appended();
+    else this.#verifyAndAppend(producer, this.#unverified);
+  }
+
+  #verifyAndAppend({ producerId, producerEpoch }: TransactionProducer, writes: readonly UnverifiedBatch[]): void {
+    const { apiVersion, requestSizeBytes } = this.#context;
+    const sender = {
+      transactionalId: this.#request.transactionalId ?? '',
+      producerId,
+      producerEpoch,
+      addsPartitions: apiVersion >= FIRST_VERSION_WITH_IMPLICIT_ADD,
+      knowsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
+      sizeBytes: requestSizeBytes,
+    };
+    let isWaiting = true;
+    this.#services.transactionVerifier.verify(sender, writes, () => {
+      isWaiting = false;
+      for (const write of writes) {
+        if (write.errorCode !== 0) this.#refuseUnverified(write, sender.addsPartitions);
+        else this.#write(write.partition, write.batch, write.answer, { verificationGuard: write.guard });
+      }
+      this.#appended();
+    });
+    if (isWaiting) for (const write of writes) write.batch = Buffer.from(write.batch);
+  }
+
+  #refuseUnverified({ partition, answer, errorCode: code }: UnverifiedBatch, addsPartitions: boolean): void {
+    const name = errorNameOf(code);
+    const isTemporary =
+      TEMPORARY_VERIFICATION_ERRORS.has(code) || (name === 'CONCURRENT_TRANSACTIONS' && !addsPartitions);
+    this.#setError(answer, partition, isTemporary ? 'NOT_ENOUGH_REPLICAS' : name);
+    if (name === 'INVALID_TXN_STATE') answer.errorMessage = 'Partition was not added to the transaction';
+    else if (isTemporary) {
+      answer.errorMessage = `Unable to verify the partition has been added to the transaction. Underlying error: ${name}`;
+    }
+  }
+
+  #appended(): void {
     if (this.#pending.length === 0) this.#finish();
     else this.#awaitReplicas();
   }
@@ -156,34 +224,42 @@ class ProduceCall {
       throw new KafkaError('INVALID_TOPIC_EXCEPTION');
     }
     const partition = replicaManager.getOrThrow(topic, data.index);
-    const result = this.#appendTo(partition, batch, data.index);
-    if (!('baseOffset' in result)) return result.failure;
-    if (!result.isDuplicate) {
-      const { clientId, connection } = this.#context;
-      replicaManager.writers.note(partition, result.baseOffset, result.lastOffset + 1, clientId, connection);
-    }
-    const answer: MutableAnswer = {
-      index: data.index,
-      errorCode: 0,
-      baseOffset: result.baseOffset,
-      logAppendTimeMs: result.logAppendTimeMs,
-      logStartOffset: result.logStartOffset,
-    };
-    if (acks === -1) this.#checkReplicas(partition, result.lastOffset + 1, answer);
+    const answer = failedAnswer(data.index, ErrorCode.NONE);
+    if (isInTransaction(batch)) {
+      const firstSequence = recordBatch.baseSequence(batch, 0);
+      this.#unverified ??= [];
+      this.#unverified.push({ partition, firstSequence, guard: undefined, errorCode: 0, batch, answer });
+    } else this.#write(partition, batch, answer, {});
     return answer;
   }
 
-  #appendTo(partition: Partition, batch: Buffer, index: number): AppendResult | { readonly failure: MutableAnswer } {
+  /** Appends a batch and fills in its answer. */
+  #write(partition: Partition, batch: Buffer, answer: MutableAnswer, options: AppendOptions): void {
+    const { acks } = this.#request;
+    let result: AppendResult;
     try {
-      return partition.append([batch], this.#request.acks, {});
+      result = partition.append([batch], acks, options);
     } catch (error) {
-      const failure = this.#failed(partition.topic, index, error);
-      if (!ERRORS_WITHOUT_LOG_START.has(failure.errorCode ?? 0)) {
-        failure.logStartOffset = partition.log.logStartOffset;
-        partition.traffic.failedAppends++;
-      }
-      return { failure };
+      Object.assign(answer, this.#failed(partition.topic, partition.partition, error));
+      if (ERRORS_WITHOUT_LOG_START.has(answer.errorCode ?? 0)) return;
+      answer.logStartOffset = partition.log.logStartOffset;
+      partition.traffic.failedAppends++;
+      return;
     }
+    if (!result.isDuplicate) {
+      const { clientId, connection } = this.#context;
+      this.#services.replicaManager.writers.note(
+        partition,
+        result.baseOffset,
+        result.lastOffset + 1,
+        clientId,
+        connection,
+      );
+    }
+    answer.baseOffset = result.baseOffset;
+    answer.logAppendTimeMs = result.logAppendTimeMs;
+    answer.logStartOffset = result.logStartOffset;
+    if (acks === -1) this.#checkReplicas(partition, result.lastOffset + 1, answer);
   }
 
   #checkReplicas(partition: Partition, requiredOffset: number, answer: MutableAnswer): void {

@@ -5,6 +5,7 @@
  * LEADER_NOT_AVAILABLE.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
+import { PartitionSet } from '../../base/partition-set.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import {
   type ListOffsetsRequest,
@@ -14,7 +15,6 @@ import {
 import type { FetchIsolation } from '../partitions/partition.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { PartitionSet } from './partition-set.ts';
 
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];
 

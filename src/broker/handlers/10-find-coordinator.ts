@@ -1,13 +1,14 @@
 /**
- * FindCoordinator, key 10, versions 0-6: finds the broker that coordinates a group. The first request creates
- * __consumer_offsets and waits for it. The error is COORDINATOR_NOT_AVAILABLE while the group's partition has no
- * leader.
+ * FindCoordinator, key 10, versions 0-6: finds the broker that coordinates a group, a transactional id or a share
+ * partition. The first request creates the coordinator's topic and waits for it. The error is COORDINATOR_NOT_AVAILABLE
+ * while the key's partition has no leader.
  *
  * v1: key types (0 group, 1 transaction, 2 share). v4: several keys. v6: share coordinators (KIP-932); older versions
- * get INVALID_REQUEST. ottla has no share coordinators (COORDINATOR_NOT_AVAILABLE) and no transaction coordinators
- * (TRANSACTIONAL_ID_AUTHORIZATION_FAILED, because clients retry after every other error).
+ * get INVALID_REQUEST.
  */
-import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
+
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
+import { coordinatorPartition } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { isUuid } from '../../base/uuid.ts';
 import { ErrorCode, errorInfo, errorNameOf } from '../../protocol/error-codes.ts';
@@ -22,16 +23,14 @@ import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;
-const NO_TRANSACTIONS = 'ottla has no transactions yet';
 
-const CoordinatorType = { group: 0, transaction: 1, share: 2 } as const;
+const TOPIC_BY_KEY_TYPE = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC];
 
 interface Coordinator {
   readonly errorCode: number;
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  readonly errorMessage?: string;
 }
 
 export const findCoordinator = defineHandler({
@@ -40,9 +39,9 @@ export const findCoordinator = defineHandler({
   listeners: ['broker'],
   handle(services, request, context, reply) {
     const respond = (): void => reply(responseTo(services, request, context));
-    const isGroup = request.keyType === CoordinatorType.group;
-    if (!isGroup || services.image.topic(OFFSETS_TOPIC) !== undefined) respond();
-    else services.autoCreateTopics([OFFSETS_TOPIC], context.link, respond);
+    const topic = TOPIC_BY_KEY_TYPE[request.keyType];
+    if (topic === undefined || services.image.topic(topic) !== undefined) respond();
+    else services.autoCreateTopics([topic], context.link, respond);
   },
   errorResponse(error, request, context) {
     const failed = { ...noCoordinator(error.code), errorMessage: errorInfo(error.code).message };
@@ -72,34 +71,24 @@ function coordinatorOf(
   key: string,
   context: RequestContext,
 ): Coordinator {
-  switch (request.keyType) {
-    case CoordinatorType.group:
-      return groupCoordinator(services, key, context);
-    case CoordinatorType.transaction:
-      services.logger.warn(`a client wants transactions (transactional.id ${JSON.stringify(key)}): ${NO_TRANSACTIONS}`);
-      return { ...noCoordinator(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED), errorMessage: NO_TRANSACTIONS };
-    case CoordinatorType.share:
-      return noCoordinator(shareError(key, context.apiVersion));
-    default:
-      throw new KafkaError('INVALID_REQUEST', `Unknown coordinator type received: ${request.keyType}`);
+  const topic = TOPIC_BY_KEY_TYPE[request.keyType];
+  if (topic === undefined) {
+    throw new KafkaError('INVALID_REQUEST', `Unknown coordinator type received: ${request.keyType}`);
   }
-}
-
-// The key of a share coordinator is `group:topicId:partition`. The name of the group may contain colons.
-function shareError(key: string, apiVersion: number): number {
-  const [, topicId = '', partition = ''] = /^.+:([^:]+):(-?\d+)$/.exec(key) ?? [];
-  const isValidKey = isUuid(topicId) && Number.isSafeInteger(Number(partition));
-  return apiVersion >= FIRST_VERSION_WITH_SHARE_GROUPS && isValidKey
-    ? ErrorCode.COORDINATOR_NOT_AVAILABLE
-    : ErrorCode.INVALID_REQUEST;
-}
-
-function groupCoordinator(services: BrokerServices, groupId: string, context: RequestContext): Coordinator {
-  const topic = services.image.topic(OFFSETS_TOPIC);
-  const leader = topic?.partitions[services.groups.runtime.partitionFor(groupId)]?.leader ?? -1;
+  if (topic === SHARE_STATE_TOPIC && !(context.apiVersion >= FIRST_VERSION_WITH_SHARE_GROUPS && isShareKey(key))) {
+    return noCoordinator(ErrorCode.INVALID_REQUEST);
+  }
+  const partitions = services.image.topic(topic)?.partitions;
+  const leader = partitions?.[coordinatorPartition(key, partitions.length)]?.leader ?? -1;
   const node = leader === -1 ? undefined : services.cluster.aliveBroker(leader, context);
   if (node === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   return { errorCode: ErrorCode.NONE, nodeId: node.nodeId, host: node.host, port: node.port };
+}
+
+// The key of a share coordinator is `group:topicId:partition`. The name of the group may contain colons.
+function isShareKey(key: string): boolean {
+  const [, topicId = '', partition = ''] = /^.+:([^:]+):(-?\d+)$/.exec(key) ?? [];
+  return isUuid(topicId) && Number.isSafeInteger(Number(partition));
 }
 
 function noCoordinator(errorCode: number): Coordinator {

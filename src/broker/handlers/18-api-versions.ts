@@ -14,6 +14,8 @@ import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_CLIENT_SOFTWARE = 3;
 const FIRST_VERSION_WITH_LEVEL_0 = 4;
+/** GetTelemetrySubscriptions and PushTelemetry. Kafka always serves them, but lists them only when it has a receiver. */
+const TELEMETRY_KEYS = [71, 72];
 /** Ids of clusters have 22 characters. */
 const MAX_ID_LENGTH = 40;
 // The names and versions of clients appear in logs and metrics, so only these characters are allowed.
@@ -31,8 +33,9 @@ export const apiVersions = defineHandler({
       connection.clientSoftwareVersion = request.clientSoftwareVersion;
     }
     if (listener.type === 'broker') services.logger.debug?.(connectionLine(context));
+    const apis = services.advertisedApis(listener.type);
     reply({
-      apiKeys: services.advertisedApis(listener.type),
+      apiKeys: services.telemetry.isEnabled ? apis : apis.filter(({ apiKey }) => !TELEMETRY_KEYS.includes(apiKey)),
       supportedFeatures: supportedFeatures(apiVersion),
       finalizedFeaturesEpoch: services.metadataOffset(),
       finalizedFeatures: finalizedFeatures(services),

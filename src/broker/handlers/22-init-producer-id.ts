@@ -1,25 +1,36 @@
 /**
  * InitProducerId, key 22, versions 0-5 (6 is unstable): gives an idempotent producer an id from the block that the
- * controller assigned to this broker. Transactional ids are refused, because ottla has no transaction coordinator.
+ * controller assigned to this broker. A transactional id keeps its producer id and gets the next epoch.
+ *
+ * v3: a producer can continue after an error (KIP-360). v4: PRODUCER_FENCED.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
+import { fencedAs } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
 
 const NONE = -1;
+const FIRST_VERSION_WITH_PRODUCER_FENCED = 4;
 
 export const initProducerId = defineHandler({
   request: initProducerIdRequest,
   response: initProducerIdResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
-  handle(services, request, _context, reply) {
+  handle(services, request, context, reply) {
     const { transactionalId, producerId, producerEpoch } = request;
     if ((producerId === NONE) !== (producerEpoch === NONE) || transactionalId === '') {
       throw new KafkaError('INVALID_REQUEST');
     }
-    if (transactionalId !== null) throw new KafkaError('UNSUPPORTED_VERSION');
-    services.nextProducerId((id) => reply(id instanceof KafkaError ? id : { producerId: id, producerEpoch: 0 }));
+    if (transactionalId === null) {
+      services.nextProducerId((id) => reply(id instanceof KafkaError ? id : { producerId: id, producerEpoch: 0 }));
+      return;
+    }
+    const sender = { transactionalId, producerId, producerEpoch };
+    const knowsFenced = context.apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
+    services.transactions.initProducer(sender, request.transactionTimeoutMs, (answer) =>
+      reply({ ...answer, errorCode: fencedAs(answer.errorCode, knowsFenced) }),
+    );
   },
   errorResponse: (error) => ({ errorCode: error.code, producerId: NONE, producerEpoch: NONE }),
 });

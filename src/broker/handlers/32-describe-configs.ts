@@ -1,14 +1,18 @@
 /**
  * DescribeConfigs, key 32, versions 1-4: the configs of topics, groups, client metrics subscriptions, this broker, and
- * all brokers. Topics and groups inherit values from this broker. ottla has no loggers with a level to set.
+ * all brokers. Topics and groups inherit values from this broker. The configs of a node's loggers are their levels.
+ *
+ * v3: documentation, in ottla's own words.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
+import { type ConfigKind, documentationOf } from '../../configs/documentation/documentation.ts';
 import {
   type DescribedConfig,
   describeBrokerConfigs,
   describeClientMetricsConfigs,
   describeDefaultBrokerConfigs,
   describeGroupConfigs,
+  describeLoggers,
   describeTopicConfigs,
 } from '../../metadata/configs/describe.ts';
 import {
@@ -30,6 +34,13 @@ import type { BrokerServices } from '../requests/services.ts';
 /** The configs of 10,000 topics. A request that names one broker many times could otherwise fill the memory. */
 const MAX_CONFIGS = 500_000;
 
+const KIND_BY_TYPE: ReadonlyMap<number, ConfigKind> = new Map([
+  [RESOURCE_TOPIC, 'topic'],
+  [RESOURCE_BROKER, 'broker'],
+  [RESOURCE_GROUP, 'group'],
+  [RESOURCE_CLIENT_METRICS, 'clientMetrics'],
+]);
+
 type Resource = DescribeConfigsRequest['resources'][number];
 
 export const describeConfigs = defineHandler({
@@ -42,9 +53,14 @@ export const describeConfigs = defineHandler({
       const { resourceType, resourceName } = resource;
       if (configCount > MAX_CONFIGS) throw invalid(`Too many configs for one response: more than ${MAX_CONFIGS}`);
       try {
-        // The message of a success is empty, not null.
-        const configs = describe(services, resource, request.includeSynonyms);
+        const described = describe(services, resource, request.includeSynonyms);
+        const kind = request.includeDocumentation ? KIND_BY_TYPE.get(resourceType) : undefined;
+        const configs =
+          kind === undefined
+            ? described
+            : described.map((config) => ({ ...config, documentation: documentationOf(kind, config.name) }));
         configCount += configs.length;
+        // The message of a success is empty, not null.
         return { resourceType, resourceName, errorMessage: '', configs };
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
@@ -88,7 +104,7 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
     case RESOURCE_BROKER_LOGGER:
       if (resourceName === '') throw invalid('Broker id must not be empty');
       checkBrokerId(resourceName, services.nodeId, '');
-      return [];
+      return describeLoggers(services.loggers, names);
     default:
       throw invalid(`Unexpected resource type UNKNOWN for resource ${resourceName}`);
   }

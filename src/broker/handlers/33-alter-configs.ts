@@ -12,7 +12,7 @@ export const alterConfigs = defineHandler({
   handle(services, request, context, reply) {
     alterAll(
       services,
-      request.resources,
+      request,
       context,
       true,
       (resources, done) => {

@@ -1,9 +1,8 @@
 /**
- * DescribeLogDirs, key 35, versions 1-5: the size of each partition in each data folder. v4: the size of the disk. A
- * null topic list means all partitions.
+ * DescribeLogDirs, key 35, versions 1-5: the size of each partition in each data folder. v4: the size of the disk. v5:
+ * cordoned folders. A replica that moves is listed in both folders. A null topic list means all partitions.
  */
 
-import { dirname, resolve } from 'node:path';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
@@ -51,22 +50,43 @@ function requestedLogs(services: BrokerServices, request: DescribeLogDirsRequest
 function describeDirectory(services: BrokerServices, directory: string, logs: readonly PartitionLog[]) {
   try {
     const { totalBytes, usableBytes } = services.diskSpace(directory);
-    const logsByTopic = new Map<string, PartitionLog[]>();
+    const replicasByTopic = new Map<string, DescribedReplica[]>();
     for (const log of logs) {
-      if (resolve(dirname(log.directory)) !== directory) continue;
-      getOrInsert(logsByTopic, log.topic, () => []).push(log);
+      const replica = describeReplica(services, directory, log);
+      if (replica !== undefined) getOrInsert(replicasByTopic, log.topic, () => []).push(replica);
     }
-    const topics = [...logsByTopic].map(([name, partitions]) => ({
-      name,
-      partitions: partitions.map((log) => ({
-        partitionIndex: log.partition,
-        partitionSize: log.sizeBytes,
-        offsetLag: Math.max(0, log.highWatermark - log.logEndOffset),
-      })),
-    }));
-    return { logDir: directory, topics, totalBytes, usableBytes };
+    const topics = [...replicasByTopic].map(([name, partitions]) => ({ name, partitions }));
+    return {
+      logDir: directory,
+      topics,
+      totalBytes,
+      usableBytes,
+      isCordoned: services.logManager.isCordoned(directory),
+    };
   } catch (error) {
     services.logger.error(`the data folder ${directory} cannot be described`, error);
     return { logDir: directory, errorCode: errorCodeOf(error) };
   }
+}
+
+interface DescribedReplica {
+  readonly partitionIndex: number;
+  readonly partitionSize: number;
+  readonly offsetLag: number;
+  readonly isFutureKey: boolean;
+}
+
+function describeReplica(
+  { logManager, replicaManager }: BrokerServices,
+  directory: string,
+  log: PartitionLog,
+): DescribedReplica | undefined {
+  const { topic, partition: partitionIndex } = log;
+  if (logManager.directoryOf(topic, partitionIndex) === directory) {
+    return { partitionIndex, partitionSize: log.sizeBytes, offsetLag: 0, isFutureKey: false };
+  }
+  const partition = replicaManager.get(topic, partitionIndex);
+  if (partition === undefined || replicaManager.replication.moves.targetOf(partition) !== directory) return undefined;
+  const { sizeBytes = 0, offsetLag = log.logEndOffset } = logManager.futures.get(log)?.copy ?? {};
+  return { partitionIndex, partitionSize: sizeBytes, offsetLag, isFutureKey: true };
 }

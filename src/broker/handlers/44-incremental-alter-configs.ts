@@ -15,7 +15,7 @@ export const incrementalAlterConfigs = defineHandler({
   handle(services, request, context, reply) {
     alterConfigs(
       services,
-      request.resources,
+      request,
       context,
       false,
       (resources, done) => {

@@ -1,6 +1,13 @@
 /** AlterClientQuotas, key 49, versions 0-1 (KIP-546): sets and removes quotas. */
+
+import { isIP } from 'node:net';
 import { alterClientQuotasRequest, alterClientQuotasResponse } from '../../protocol/messages/49-alter-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+const HOST_NAME = /^[\w.-]{1,253}$/;
+/** A name counts as unknown when the lookups of its request take longer. */
+const LOOKUP_TIMEOUT_MS = 2000;
 
 export const alterClientQuotas = defineHandler({
   request: alterClientQuotasRequest,
@@ -8,9 +15,35 @@ export const alterClientQuotas = defineHandler({
   listeners: ['broker', 'controller'],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.alterClientQuotas(request, reply);
+    const addresses = request.entries.flatMap(({ entity }) => entity).filter(({ entityType }) => entityType === 'ip');
+    const names = new Set(addresses.map(({ entityName }) => entityName ?? ''));
+    const hosts = [...names].filter((name) => HOST_NAME.test(name) && isIP(name) === 0);
+    lookUp(services, hosts, (knownHosts) => services.controller.alterClientQuotas({ ...request, knownHosts }, reply));
   },
   errorResponse: (error, request) => ({
     entries: request.entries.map(({ entity }) => ({ errorCode: error.code, errorMessage: error.message, entity })),
   }),
 });
+
+// Looks up one name at a time, because a lookup takes one of the threads that also sync the disk.
+function lookUp({ clock, isKnownHost }: BrokerServices, hosts: string[], done: (known: Set<string>) => void): void {
+  const known = new Set<string>();
+  let isDone = false;
+  const finish = (): void => {
+    isDone = true;
+    timer.cancel();
+    done(known);
+  };
+  const timer = clock.schedule(LOOKUP_TIMEOUT_MS, finish, true);
+  const next = (): void => {
+    const host = hosts.pop();
+    if (host === undefined) finish();
+    else {
+      isKnownHost(host, (isKnown) => {
+        if (isKnown) known.add(host);
+        if (!isDone) next();
+      });
+    }
+  };
+  next();
+}

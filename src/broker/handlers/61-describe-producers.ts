@@ -1,4 +1,4 @@
-/** DescribeProducers, key 61, version 0 (KIP-664): the active producers of partitions that this broker leads. */
+/** DescribeProducers, key 61, version 0 (KIP-664): the active producers of this broker's replicas, leaders and followers. */
 import { oncePerKey } from '../../base/once-per-key.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { checkTopicName } from '../../metadata/topic-name.ts';
@@ -19,7 +19,7 @@ export const describeProducers = defineHandler({
         const partitions = partitionIndexes.map((partitionIndex) => {
           if (refused !== undefined) return { partitionIndex, ...refused };
           try {
-            const log = services.replicaManager.getOrThrow(name, partitionIndex).logFor(-1, true);
+            const { log } = services.replicaManager.getOrThrow(name, partitionIndex);
             return { partitionIndex, activeProducers: producersOf(log) };
           } catch (error) {
             return { partitionIndex, errorCode: errorCodeOf(error) };

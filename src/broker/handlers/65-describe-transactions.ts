@@ -1,5 +1,9 @@
-/** DescribeTransactions, key 65, version 0 (KIP-664): always NOT_COORDINATOR, as ottla coordinates no transactions. */
-import { ErrorCode } from '../../protocol/error-codes.ts';
+/** DescribeTransactions, key 65, version 0 (KIP-664): the states of transactional ids that this broker coordinates. */
+
+import { inHashOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { oncePerKey } from '../../base/once-per-key.ts';
+import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts';
+import { errorCodeOf } from '../../protocol/error-codes.ts';
 import {
   describeTransactionsRequest,
   describeTransactionsResponse,
@@ -10,15 +14,36 @@ export const describeTransactions = defineHandler({
   request: describeTransactionsRequest,
   response: describeTransactionsResponse,
   listeners: ['broker'],
-  handle(_services, request, _context, reply) {
-    reply({
-      transactionStates: request.transactionalIds.map((transactionalId) => ({
-        transactionalId,
-        errorCode: ErrorCode.NOT_COORDINATOR,
-      })),
+  handle({ transactions }, request, _context, reply) {
+    const describe = oncePerKey((transactionalId: string) => {
+      try {
+        const { state, timeoutMs, startTimeMs, producerId, producerEpoch, topics } =
+          transactions.describe(transactionalId);
+        return {
+          transactionalId,
+          transactionState: state,
+          transactionTimeoutMs: timeoutMs,
+          transactionStartTimeMs: startTimeMs,
+          producerId,
+          producerEpoch,
+          topics: inKafkasOrder(topics).map(({ name, partitions }) => ({ topic: name, partitions })),
+        };
+      } catch (error) {
+        return { transactionalId, errorCode: errorCodeOf(error) };
+      }
     });
+    reply({ transactionStates: request.transactionalIds.map(describe) });
   },
   errorResponse: (error, request) => ({
     transactionStates: request.transactionalIds.map((transactionalId) => ({ transactionalId, errorCode: error.code })),
   }),
 });
+
+// Kafka keeps the partitions of a transaction in one HashSet.
+function inKafkasOrder(topics: readonly TopicPartitions[]): TopicPartitions[] {
+  const all = topics.flatMap(({ name, partitions }) => partitions.map((index) => ({ name, index })));
+  const ordered = new PartitionSet();
+  for (const { name, index } of inHashOrder(all, (item) => topicPartitionHash(item.name, item.index)))
+    ordered.add(name, index);
+  return ordered.toTopics();
+}

@@ -1,16 +1,62 @@
-/** ListTransactions, key 66, versions 0-2 (KIP-664): always an empty list, as ottla coordinates no transactions. */
+/**
+ * ListTransactions, key 66, versions 0-2 (KIP-664): the transactional ids that this broker coordinates.
+ *
+ * v1: a filter by duration (KIP-994). v2: a pattern for the ids (KIP-1152).
+ */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import { compileTopicRegex } from '../../groups/consumer/topics/topic-regex.ts';
+import type { ListTransactionsRequest } from '../../protocol/messages/66-list-transactions.ts';
 import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
 import { TRANSACTION_STATES } from '../../transactions/record-schemas.ts';
 import { defineHandler } from '../requests/handler.ts';
+import type { BrokerServices } from '../requests/services.ts';
 
 const STATES: ReadonlySet<string> = new Set(TRANSACTION_STATES);
+/** Matching a pattern pauses after this time, so that other requests are served. */
+const SLICE_MS = 4;
 
 export const listTransactions = defineHandler({
   request: listTransactionsRequest,
   response: listTransactionsResponse,
   listeners: ['broker'],
-  handle(_services, request, _context, reply) {
-    reply({ unknownStateFilters: request.stateFilters.filter((state) => !STATES.has(state)) });
+  handle(services, request, { link }, reply) {
+    const { clock, transactions } = services;
+    if (transactions.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
+    if (transactions.runtime.isLoading) throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS');
+    const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !STATES.has(state));
+    const candidates = filteredTransactions(services, request);
+    const regex = request.transactionalIdPattern ?? '';
+    if (regex === '') {
+      reply({ unknownStateFilters, transactionStates: candidates });
+      return;
+    }
+    const longestId = candidates.reduce((longest, { transactionalId }) => Math.max(longest, transactionalId.length), 0);
+    const pattern = compileTopicRegex(regex, longestId);
+    const transactionStates: typeof candidates = [];
+    const remaining = candidates.values();
+    const matchSome = (): void => {
+      const endMs = clock.monotonicMs() + SLICE_MS;
+      for (const candidate of remaining) {
+        if (pattern.matches(candidate.transactionalId)) transactionStates.push(candidate);
+        if (clock.monotonicMs() < endMs) continue;
+        if (link.isConnected()) clock.schedule(0, matchSome);
+        return;
+      }
+      reply({ unknownStateFilters, transactionStates });
+    };
+    matchSome();
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });
+
+function filteredTransactions({ transactions, clock }: BrokerServices, request: ListTransactionsRequest) {
+  const states = new Set(request.stateFilters);
+  const producerIds = new Set(request.producerIdFilters);
+  const nowMs = clock.nowMs();
+  return [...transactions.list()]
+    .filter(([, { state }]) => states.size === 0 || states.has(state))
+    .filter(([, { producerId }]) => producerIds.size === 0 || producerIds.has(producerId))
+    .filter(([, { startTimeMs }]) => request.durationFilter < 0 || nowMs - startTimeMs > request.durationFilter)
+    .map(([transactionalId, { producerId, state }]) => ({ transactionalId, producerId, transactionState: state }));
+}

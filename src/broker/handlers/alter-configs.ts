@@ -1,8 +1,9 @@
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type AlteredResource, checkAlteredResource } from '../../metadata/configs/alter-checks.ts';
-import type { AlterResult } from '../../metadata/controller/config-changes.ts';
+import { type AlterResult, OP_DELETE } from '../../metadata/controller/config-changes.ts';
 import type { ControllerApi, RequestOrigin } from '../../metadata/controller/controller-api.ts';
+import { RESOURCE_BROKER_LOGGER } from '../../metadata/metadata-image.ts';
 import type { Fields } from '../../protocol/schema.ts';
 import type { PassedOn } from '../requests/forwarder.ts';
 import { type HandlerError, handlerError, type RequestContext } from '../requests/handler.ts';
@@ -10,12 +11,12 @@ import type { BrokerServices } from '../requests/services.ts';
 
 /**
  * The common part of AlterConfigs and IncrementalAlterConfigs: checks every resource on this broker, sends those that
- * pass to the controller, and responds with all results in the order of the request.
+ * pass to the controller, and responds with all results in the order of the request. Loggers are changed here.
  * @param alter sends the resources that passed to the controller
  */
 export function alterConfigs<R extends AlteredResource>(
-  services: Pick<BrokerServices, 'image' | 'config' | 'nodeId'>,
-  resources: readonly R[],
+  services: Pick<BrokerServices, 'image' | 'config' | 'nodeId' | 'loggers'>,
+  { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   context: Pick<RequestContext, 'listener' | 'isForwarded'>,
   isLegacy: boolean,
   alter: (passed: R[], reply: Callback<readonly AlterResult[]>) => void,
@@ -24,27 +25,33 @@ export function alterConfigs<R extends AlteredResource>(
   const { image, config } = services;
   // The broker that forwarded the request has already checked the broker id.
   const isForThisNode = context.listener.type === 'broker' && !context.isForwarded;
-  const nodeId = isForThisNode ? services.nodeId : undefined;
   const counts = new Map<string, number>();
   for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
-  const refused = new Map<R, AlterResult>();
+  const answered = new Map<R, AlterResult>();
   for (const resource of resources) {
+    const { resourceType, resourceName, configs } = resource;
+    const isLogger = resourceType === RESOURCE_BROKER_LOGGER;
+    const nodeId = isForThisNode || isLogger ? services.nodeId : undefined;
     try {
       if (counts.get(keyOf(resource)) !== 1) {
         throw new KafkaError('INVALID_REQUEST', 'Each resource must appear at most once.');
       }
       checkAlteredResource(resource, { image, config, nodeId, isLegacy });
+      if (!isLogger) continue;
+      for (const { name, configOperation, value } of validateOnly ? [] : configs) {
+        services.loggers.setLevel(name, configOperation === OP_DELETE ? null : value);
+      }
+      answered.set(resource, { resourceType, resourceName, errorMessage: null });
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       const { code, message } = handlerError(error);
-      const { resourceType, resourceName } = resource;
-      refused.set(resource, { resourceType, resourceName, errorCode: code, errorMessage: message });
+      answered.set(resource, { resourceType, resourceName, errorCode: code, errorMessage: message });
     }
   }
-  const passed = resources.filter((resource) => !refused.has(resource));
+  const passed = resources.filter((resource) => !answered.has(resource));
   const finish = (results: readonly AlterResult[]): void => {
     const answers = new Map(passed.map((resource, i) => [resource, results[i]]));
-    const responses = resources.flatMap((resource) => refused.get(resource) ?? answers.get(resource) ?? []);
+    const responses = resources.flatMap((resource) => answered.get(resource) ?? answers.get(resource) ?? []);
     reply({ responses });
   };
   if (passed.length === 0) {

@@ -66,6 +66,8 @@ export class FetchArrivals {
         return false;
       }
       const endOffset = partition.endOffset(isolation);
+      // A consumer beyond the last stable offset waits for the open transaction.
+      if (requested.fetchOffset > endOffset && requested.fetchOffset <= log.highWatermark) return false;
       if (requested.fetchOffset > endOffset || requested.fetchOffset < log.logStartOffset) return true;
       if (minBytes <= 1) return requested.fetchOffset < endOffset;
       if (partition.divergingEpoch(requested.fetchOffset, requested.lastFetchedEpoch) !== undefined) return true;

@@ -30,7 +30,7 @@ const FIRST_VERSION_WITH_STORAGE_ERROR = 6;
 /** A larger response may have to wait for a later turn of the event loop. */
 const LARGE_BYTES = 64 * 1024;
 /** The largest response while other requests wait for their turn. */
-const MAX_BYTES_PER_TURN = 1024 * 1024;
+export const MAX_BYTES_PER_TURN = 1024 * 1024;
 
 /** A connection remembers the partitions of its last fetch for the page. With more, idle clients would hold much memory. */
 const MAX_REMEMBERED_PARTITIONS = 1000;

@@ -310,7 +310,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       nothing: () => finish(() => {}),
       disconnect: (reason) => finish(() => this.close(reason)),
     };
-    // Produce appends before it returns and keeps nothing; other handlers may keep parts of the request.
+    // Produce appends or copies its records before it returns; other handlers may keep parts of the request.
     const isProduce = frame.length >= 2 && frame.readInt16BE(0) === PRODUCE;
     try {
       this.#options.handleFrame(isBorrowed(frame) && !isProduce ? Buffer.from(frame) : frame, this.info, sink, this);

@@ -3,12 +3,8 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { buildCoordinatorBatch } from '../../coordinator/batch.ts';
 import type { CoordinatorRuntime, PartitionLoader } from '../../coordinator/runtime.ts';
-import type {
-  AppendRecords,
-  CoordinatorRecord,
-  CoordinatorState,
-  TransactionProducer,
-} from '../../coordinator/types.ts';
+import type { AppendRecords, CoordinatorRecord, CoordinatorState, VerifiedProducer } from '../../coordinator/types.ts';
+import { codecName } from '../../records/compression.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 
@@ -16,6 +12,8 @@ import type { ReplicaManager } from './replica-manager.ts';
 const READ_BYTES = 1024 * 1024;
 const BYTES_PER_TURN = 4 * READ_BYTES;
 const RELOAD_MS = 1000;
+/** A coordinator waits this long for the repair of damaged records. Then it skips them, so that the others are available. */
+const REPAIR_WAIT_MS = 120_000;
 
 /** An append that is not yet committed. */
 interface Unconfirmed {
@@ -30,7 +28,20 @@ export interface CoordinatorHostOptions {
   replicaManager(): ReplicaManager;
 }
 
-type HostedRuntime = Pick<CoordinatorRuntime<CoordinatorState>, 'onElection' | 'onResignation' | 'shutdown'>;
+type HostedRuntime = Pick<
+  CoordinatorRuntime<CoordinatorState>,
+  'onElection' | 'onResignation' | 'onTransactionMarker' | 'shutdown'
+>;
+
+/** The way in which the partitions of a coordinator are loaded and written. */
+export interface LoadOptions {
+  /** The bytes per read. */
+  readonly readBytes?: number;
+  /** The compression of new batches; default: none. */
+  readonly codecId?: number;
+  /** True when loading ends only after the high watermark has reached the end of the log. */
+  readonly waitsForReplicas?: boolean;
+}
 
 /**
  * Runs the coordinators of the partitions that this broker leads: loads the partitions, appends records, and reports
@@ -39,6 +50,7 @@ type HostedRuntime = Pick<CoordinatorRuntime<CoordinatorState>, 'onElection' | '
 export class CoordinatorHost {
   readonly #options: CoordinatorHostOptions;
   readonly #runtimes = new Map<string, HostedRuntime>();
+  readonly #loadOptions = new Map<string, LoadOptions>();
   readonly #unconfirmed = new Map<Partition, Unconfirmed[]>();
   readonly #confirming = new Set<Partition>();
   readonly #stopWatching = new Map<Partition, () => void>();
@@ -48,7 +60,8 @@ export class CoordinatorHost {
   }
 
   /** Registers the coordinator of a topic. Must be called before this broker leads partitions. */
-  add(topic: string, runtime: HostedRuntime): void {
+  add(topic: string, runtime: HostedRuntime, loadOptions: LoadOptions = {}): void {
+    this.#loadOptions.set(topic, loadOptions);
     this.#runtimes.set(topic, runtime);
   }
 
@@ -58,31 +71,53 @@ export class CoordinatorHost {
       this.#append(this.#options.replicaManager().getOrThrow(topic, index), records, onCommitted, transaction);
   }
 
+  /** Deletes committed records that newer ones have replaced. The newer ones are synced first, to survive a power loss. */
+  deleteRecords(topic: string, index: number, offset: number): void {
+    try {
+      const partition = this.#options.replicaManager().getOrThrow(topic, index);
+      if (offset <= partition.log.logStartOffset) return;
+      partition.log.flush();
+      partition.deleteRecords(offset);
+    } catch (error) {
+      this.#options.logger.warn(`${topic}-${index} keeps its records below offset ${offset} for now: ${error}`);
+    }
+  }
+
   #append(
     partition: Partition,
     records: readonly CoordinatorRecord[],
     onCommitted: (error?: KafkaError) => void,
-    transaction: TransactionProducer | undefined,
+    transaction: VerifiedProducer | undefined,
   ): number {
     const replicaManager = this.#options.replicaManager();
-    const batch = buildCoordinatorBatch(records, this.#options.clock.nowMs(), transaction);
-    const { baseOffset, lastOffset } = replicaManager.appendOwn(partition, [batch]);
-    const requiredOffset = lastOffset + 1;
+    const codec = codecName(this.#loadOptions.get(partition.topic)?.codecId ?? 0);
+    const batch = buildCoordinatorBatch(records, this.#options.clock.nowMs(), transaction, codec);
+    const verificationGuard = transaction?.verificationGuard;
+    const { baseOffset, lastOffset } = replicaManager.appendOwn(partition, [batch], { verificationGuard });
+    this.#awaitReplicas(partition, lastOffset + 1, onCommitted);
+    return baseOffset;
+  }
+
+  #awaitReplicas(partition: Partition, requiredOffset: number, onCommitted: (error?: KafkaError) => void): void {
     const waiting = this.#unconfirmed.get(partition);
     if (waiting === undefined && partition.log.highWatermark >= requiredOffset) {
       onCommitted();
-      return baseOffset;
+      return;
     }
     if (waiting !== undefined) {
       waiting.push({ requiredOffset, onCommitted });
-      return baseOffset;
+      return;
     }
     this.#unconfirmed.set(partition, [{ requiredOffset, onCommitted }]);
     this.#stopWatching.set(
       partition,
-      replicaManager.watch(partition, () => this.#confirm(partition)),
+      this.#options.replicaManager().watch(partition, () => this.#confirm(partition)),
     );
-    return baseOffset;
+  }
+
+  /** Called when a transaction marker was appended to a partition of any topic. */
+  markerAppended({ topic, partition }: Partition, producerId: number, isCommit: boolean): void {
+    this.#runtimes.get(topic)?.onTransactionMarker(partition, producerId, isCommit);
   }
 
   #confirm(partition: Partition): void {
@@ -123,23 +158,34 @@ export class CoordinatorHost {
   }
 
   #load(partition: Partition, loader: PartitionLoader): void {
+    const { readBytes = READ_BYTES, waitsForReplicas = false } = this.#loadOptions.get(partition.topic) ?? {};
+    const finish = (error?: KafkaError): void => {
+      if (error === undefined) loader.finish();
+    };
+    const { clock } = this.#options;
+    const skipsDamageAtMs = clock.monotonicMs() + REPAIR_WAIT_MS;
     let offset = partition.log.logStartOffset;
     const loadChunk = (): void => {
       try {
         for (let bytes = 0; bytes < BYTES_PER_TURN && loader.isActive; ) {
           const { log } = partition;
           offset = Math.max(offset, log.logStartOffset);
-          // Damaged records are skipped, so that the intact ones stay available.
-          const read = log.readAcrossDamage(offset, READ_BYTES);
+          const read = log.readAcrossDamage(offset, readBytes);
+          // Without one of its records, a coordinator could abort a committed transaction or deliver accepted records again.
+          if (mayBeRepaired(partition, offset) && clock.monotonicMs() < skipsDamageAtMs) {
+            clock.schedule(RELOAD_MS, loadChunk, true);
+            return;
+          }
           if (read.sizeBytes === 0) {
-            loader.finish();
+            if (waitsForReplicas) this.#awaitReplicas(partition, log.logEndOffset, finish);
+            else finish();
             return;
           }
           for (const chunk of read.chunks) loader.replayBatches(chunk);
           bytes += read.sizeBytes;
           offset = read.nextOffset;
         }
-        if (loader.isActive) this.#options.clock.schedule(0, loadChunk);
+        if (loader.isActive) clock.schedule(0, loadChunk);
       } catch (error) {
         this.#options.logger.error(`${partition} cannot be loaded by its coordinator`, error);
         const isDiskError = error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR';
@@ -160,4 +206,9 @@ export class CoordinatorHost {
   shutdown(): void {
     for (const runtime of this.#runtimes.values()) runtime.shutdown();
   }
+}
+
+/** True when the log has damage from `offset` on, and another replica may have those records. */
+function mayBeRepaired({ log, registration }: Partition, offset: number): boolean {
+  return registration.replicas.length > 1 && log.damage.some(({ nextOffset }) => nextOffset > offset);
 }

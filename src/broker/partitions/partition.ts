@@ -223,10 +223,9 @@ export class Partition {
     this.traffic.reads++;
     const divergingEpoch = this.divergingEpoch(fetchOffset, lastFetchedEpoch);
     const { highWatermark, lastStableOffset, logStartOffset } = log;
+    const endOffset = isolation === 'lastStableOffset' ? log.stableEndFrom(fetchOffset) : this.endOffset(isolation);
     const records =
-      divergingEpoch === undefined
-        ? log.read(fetchOffset, maxBytes, this.endOffset(isolation), minOneMessage, allocate)
-        : undefined;
+      divergingEpoch === undefined ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate) : undefined;
     return { highWatermark, lastStableOffset, logStartOffset, divergingEpoch, records };
   }
 

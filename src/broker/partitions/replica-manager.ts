@@ -3,12 +3,12 @@ import type { FileSystem } from '../../base/file-system.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { UNASSIGNED_DIRECTORY, type Uuid } from '../../base/uuid.ts';
-import type { FailedDirectory, LogManager } from '../../log/log-manager.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { FailedDirectory } from '../../log/log-manager-options.ts';
 import type { AppendOptions, AppendResult } from '../../log/partition-log-types.ts';
 import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
-import { supportsDirectoryAssignment } from '../../metadata/record-versions.ts';
 import { DiskTrouble } from './disk-trouble.ts';
 import { FullDisk } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
@@ -184,20 +184,24 @@ export class ReplicaManager {
     if (this.#offline.has(`${id}-${index}`)) return true;
     const assigned = directories[replicas.indexOf(nodeId)] ?? UNASSIGNED_DIRECTORY;
     if (assigned === UNASSIGNED_DIRECTORY || logManager.get(name, index) !== undefined) return false;
+    if (logManager.futures.interruptedTarget(`${name}-${index}`) !== undefined) return true;
     return ![...logManager.directoryIds.values()].includes(assigned);
   }
 
   /** Removes the partitions of a data dir whose disk has failed. */
-  directoryFailed({ directoryId, logs }: FailedDirectory): void {
+  directoryFailed({ path, directoryId, logs }: FailedDirectory): void {
+    const { moves } = this.replication;
+    moves.directoryFailed(path);
     for (const { topic, partition: index } of logs) {
       const partition = this.get(topic, index);
       if (partition === undefined) continue;
       this.#partitions.get(topic)?.splice(index, 1, undefined);
       this.#offline.add(`${partition.topicId}-${index}`);
+      const wasMoving = moves.targetOf(partition) !== undefined;
       this.#stop(partition, false);
       // The controller may not know yet that the partition was in this directory.
       const { directories, replicas } = partition.registration;
-      if (directories[replicas.indexOf(this.#options.nodeId)] === directoryId) continue;
+      if (!wasMoving && directories[replicas.indexOf(this.#options.nodeId)] === directoryId) continue;
       this.replication.directories.assign(partition.topicId, index, directoryId);
     }
   }
@@ -282,7 +286,7 @@ export class ReplicaManager {
     } catch (error) {
       logger.error(`${partition} could not change its leader`, error);
     }
-    this.#checkDirectory(partition);
+    this.replication.moves.report(partition);
     this.replication.repair.consider(partition);
   }
 
@@ -303,23 +307,10 @@ export class ReplicaManager {
     else fetchers.follow(partition);
   }
 
-  // The controller selects the brokers of a partition. Each broker selects the data dir and reports it.
-  #checkDirectory(partition: Partition): void {
-    const { nodeId, logManager, image } = this.#options;
-    if (!supportsDirectoryAssignment(image.metadataVersion)) return;
-    const { topic, topicId, partition: index, registration } = partition;
-    const directoryId = logManager.directoryIds.get(logManager.directoryOf(topic, index) ?? '');
-    if (directoryId === undefined) return;
-    const { directories } = this.replication;
-    if (registration.directories[registration.replicas.indexOf(nodeId)] === directoryId) {
-      directories.forget(topicId, index);
-    } else directories.assign(topicId, index, directoryId);
-  }
-
   #create(topic: string, topicId: Uuid, index: number, registration: PartitionRegistration): Partition {
     const { nodeId, logManager, logger } = this.#options;
     const assigned = registration.directories[registration.replicas.indexOf(nodeId)];
-    const assignedDirectory = [...logManager.directoryIds].find(([, id]) => id === assigned)?.[0];
+    const assignedDirectory = this.replication.moves.pathForNewLog(`${topic}-${index}`, assigned);
     const found = logManager.get(topic, index);
     const hasOtherLeader = registration.leader >= 0 && registration.leader !== nodeId;
     if (found !== undefined && hasOtherLeader && found.isOf(topicId) !== true) {
@@ -336,13 +327,14 @@ export class ReplicaManager {
     this.#partitions.set(topic, topicPartitions);
     while (topicPartitions.length <= index) topicPartitions.push(undefined);
     topicPartitions[index] = partition;
+    this.replication.moves.resume(partition);
     return partition;
   }
 
   #stop(partition: Partition, deleteLog: boolean): void {
     this.replication.fetchers.unfollow(partition);
     this.replication.repair.forget(partition);
-    this.replication.directories.forget(partition.topicId, partition.partition);
+    this.replication.moves.forget(partition);
     this.#resign(partition);
     this.#highWatermarkListeners.delete(partition);
     if (!deleteLog) return;

@@ -2,28 +2,38 @@ import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
+import type { Loggers } from '../../configs/loggers.ts';
 import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
+import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
+import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
+import type { ShareDelivery } from '../delivery/share-delivery.ts';
 import type { ClientTroubles } from '../listeners/client-troubles.ts';
 import type { ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 import type { NetworkMemory } from '../listeners/network-memory.ts';
 import type { Turns } from '../listeners/turns.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { AutoTopics } from './auto-topics.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { AdvertisedApi } from './dispatch.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
 import type { Forwarder } from './forwarder.ts';
 import type { ForwardedClient, RequestContext } from './handler.ts';
+import type { ClientTelemetry } from './telemetry/client-telemetry.ts';
+import type { TransactionMarkers } from './transaction-markers.ts';
+import type { TransactionVerifier } from './transaction-verifier.ts';
 
 /** The parts of a broker that request handlers may use. */
 export interface BrokerServices {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly loggers: Loggers;
+  readonly telemetry: ClientTelemetry;
   readonly nodeId: number;
   readonly clusterId: string;
   readonly config: BrokerConfig;
@@ -50,7 +60,9 @@ export interface BrokerServices {
   readonly networkMemory: NetworkMemory;
   readonly turns: Turns;
   readonly troubles: ClientTroubles;
+  readonly shareCoordinator: ShareCoordinator;
   readonly groups: GroupCoordinator;
+  readonly shareDelivery: ShareDelivery;
   /** The entries of the ApiVersions response on a type of listener. */
   advertisedApis(listenerType: ListenerType): readonly AdvertisedApi[];
   /**
@@ -58,8 +70,15 @@ export interface BrokerServices {
    * they exist or cannot be created, or after a timeout.
    */
   autoCreateTopics(names: readonly string[], link: PeerLink, done: () => void): void;
+  /** Starts to create the internal topics of a Kafka Streams application. */
+  readonly createStreamsTopics: AutoTopics['createDefined'];
+  /** Asks the system whether a host name has an address. */
+  isKnownHost(name: string, done: (isKnown: boolean) => void): void;
   /** The total and free bytes of the disk that holds a folder. */
   diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };
   /** Returns a new producer id. Waits for a block of ids from the controller if necessary. */
   nextProducerId(reply: Callback<number>): void;
+  readonly transactions: TransactionCoordinator;
+  readonly transactionMarkers: TransactionMarkers;
+  readonly transactionVerifier: TransactionVerifier;
 }

@@ -79,10 +79,10 @@ function nodeFor(resource: ConfigResource): NodeChoice {
   return isOfOneBroker ? Number(resource.name) : 'any';
 }
 
-function byNode<T>(items: readonly T[], resourceOf: (item: T) => ConfigResource): Map<NodeChoice, T[]> {
+function byNode<T>(items: readonly T[], nodeOf: (item: T) => NodeChoice): Map<NodeChoice, T[]> {
   const nodes = new Map<NodeChoice, T[]>();
   for (const item of items) {
-    const node = nodeFor(resourceOf(item));
+    const node = nodeOf(item);
     nodes.set(node, [...(nodes.get(node) ?? []), item]);
   }
   return nodes;
@@ -106,7 +106,7 @@ export async function describeConfigs(
   options: DescribeConfigsOptions = {},
 ): Promise<DescribedConfigs[]> {
   const described = new Map<string, DescribedConfigs>();
-  const groups = [...byNode(resources, (resource) => resource)];
+  const groups = [...byNode(resources, nodeFor)];
   await Promise.all(
     groups.map(async ([node, group]) => {
       try {
@@ -177,7 +177,12 @@ export async function incrementalAlterConfigs(
   options: CallOptions & { readonly validateOnly?: boolean } = {},
 ): Promise<(KafkaError | undefined)[]> {
   const results = new Map<string, KafkaError | undefined>();
-  const groups = [...byNode(alterations, (alteration) => alteration.resource)];
+  // Controllers do not forward requests. Only the active one can change configs, also those of another node.
+  const nodeOf = ({ resource }: ConfigAlteration): NodeChoice =>
+    client.config.usesControllers && resource.type !== ConfigResourceType.BROKER_LOGGER
+      ? 'controller'
+      : nodeFor(resource);
+  const groups = [...byNode(alterations, nodeOf)];
   await Promise.all(
     groups.map(async ([node, group]) => {
       try {

@@ -12,6 +12,7 @@ import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
 } from '../../protocol/messages/69-consumer-group-describe.ts';
+import type { ShareGroupDescribeResponse } from '../../protocol/messages/77-share-group-describe.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { KafkaClient } from '../client.ts';
 import { keyedCall } from '../keyed-call.ts';
@@ -52,19 +53,24 @@ export interface GroupDescription {
 
 type DescribeOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
 type Descriptions = Results<string, GroupDescription>;
-type Attempt = (connection: Connection, groupIds: readonly string[], timeoutMs: number) => Promise<Descriptions>;
+type Attempt<T = GroupDescription> = (
+  connection: Connection,
+  groupIds: readonly string[],
+  timeoutMs: number,
+) => Promise<Results<string, T>>;
 
 const NOT_ASKED_FOR = -0x80000000;
 
-function describeBy(
+/** Runs `attempt` at the coordinators of groups. */
+export function describeBy<T = GroupDescription>(
   client: KafkaClient,
   name: string,
   api: string,
   groupIds: readonly string[],
   options: DescribeOptions,
-  attempt: Attempt,
-): Promise<Descriptions> {
-  return keyedCall<string, GroupDescription>(client, {
+  attempt: Attempt<NoInfer<T>>,
+): Promise<Results<string, T>> {
+  return keyedCall<string, T>(client, {
     name,
     api,
     lookupApi: 'FIND_COORDINATOR',
@@ -95,8 +101,16 @@ export function describeConsumerGroups(
     const rest = ids.filter(isClassic);
     for (const groupId of rest) classic.add(groupId);
     if (rest.length === 0) return results;
-    return new Map([...results, ...(await describeClassic(connection, rest, timeoutMs, options))]);
+    for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, options)) {
+      // The first refusal is the clearer one: "not a consumer group" instead of "not a classic group".
+      if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
+    }
+    return results;
   });
+}
+
+function isNotFound(result: unknown): boolean {
+  return result instanceof KafkaError && result.errorName === 'GROUP_ID_NOT_FOUND';
 }
 
 const CLASSIC_INSTEAD = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
@@ -205,34 +219,36 @@ async function describeModern(
   const results: Descriptions = new Map();
   for (const group of response.groups) {
     const error = errorOf(group.errorCode, group.errorMessage);
-    results.set(group.groupId, error ?? modernDescription(group, connection.node));
+    results.set(group.groupId, error ?? modernDescription('consumer', group, connection.node));
   }
   return results;
 }
 
-function modernDescription(
-  group: ConsumerGroupDescribeResponse['groups'][number],
+/** Converts the description of a group whose partitions the broker assigns. */
+export function modernDescription(
+  groupType: 'consumer' | 'share',
+  group: (ConsumerGroupDescribeResponse | ShareGroupDescribeResponse)['groups'][number],
   coordinator: Node,
 ): GroupDescription {
   return {
     groupId: group.groupId,
-    groupType: 'consumer',
+    groupType,
     state: group.groupState,
-    protocolType: 'consumer',
+    protocolType: groupType,
     isSimpleConsumerGroup: false,
     partitionAssignor: group.assignorName,
     coordinator,
     members: group.members.map((member) => ({
       memberId: member.memberId,
-      groupInstanceId: member.instanceId,
+      groupInstanceId: 'instanceId' in member ? member.instanceId : null,
       rackId: member.rackId,
       clientId: member.clientId,
       host: member.clientHost,
       assignment: partitionsOf(member.assignment),
       subscribedTopics: member.subscribedTopicNames,
-      targetAssignment: partitionsOf(member.targetAssignment),
+      targetAssignment: 'targetAssignment' in member ? partitionsOf(member.targetAssignment) : undefined,
       memberEpoch: member.memberEpoch,
-      upgraded: member.memberType === -1 ? undefined : member.memberType === 1,
+      upgraded: 'memberType' in member && member.memberType !== -1 ? member.memberType === 1 : undefined,
     })),
     groupEpoch: group.groupEpoch,
     targetAssignmentEpoch: group.assignmentEpoch,

@@ -4,18 +4,18 @@ import { namedError } from '../../network/errors.ts';
 import type { KafkaClient } from '../client.ts';
 import { keyedCall } from '../keyed-call.ts';
 import { CoordinatorType, lookUpCoordinators } from '../lookups.ts';
-import type { CallOptions, Result, Results } from '../types.ts';
+import type { CallOptions, Result } from '../types.ts';
 
 /** Runs a call for one group. Throws when the group refuses the whole request. */
-export async function groupCall(
+export async function groupCall<T extends object>(
   client: KafkaClient,
   name: string,
   api: string,
   groupId: string,
   options: CallOptions,
-  attempt: (connection: Connection, timeoutMs: number) => Promise<Result<Results<string, undefined>>>,
-): Promise<Results<string, undefined>> {
-  const results = await keyedCall<string, Results<string, undefined>>(client, {
+  attempt: (connection: Connection, timeoutMs: number) => Promise<Result<T>>,
+): Promise<T> {
+  const results = await keyedCall<string, T>(client, {
     name,
     api,
     lookupApi: 'FIND_COORDINATOR',

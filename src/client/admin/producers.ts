@@ -1,4 +1,4 @@
-import { errorOf } from '../../network/errors.ts';
+import { errorOf, finalError, namedError } from '../../network/errors.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import type { KafkaClient } from '../client.ts';
 import { keyedCall } from '../keyed-call.ts';
@@ -46,7 +46,18 @@ export function describeProducers(
             ...rest,
             currentTransactionStartOffset: currentTxnStartOffset,
           }));
-          results.set(partitionName(topic.name, partitionIndex), errorOf(errorCode, errorMessage) ?? states);
+          const name = partitionName(topic.name, partitionIndex);
+          let error = errorOf(errorCode, errorMessage);
+          // The chosen broker has no replica, so asking it again would not help.
+          if (brokerId !== undefined && error?.errorName === 'NOT_LEADER_OR_FOLLOWER') {
+            error = finalError(
+              namedError(
+                error.errorName,
+                `Failed to describe active producers for partition ${name} on brokerId ${brokerId}`,
+              ),
+            );
+          }
+          results.set(name, error ?? states);
         }
       }
       return results;

@@ -196,13 +196,7 @@ export function fenceProducers(
         const bounds = { timeoutMs, maxVersion: 5 };
         const response = await connection.send(initProducerIdRequest, initProducerIdResponse, body, bounds);
         const { producerId, producerEpoch } = response;
-        const error = errorOf(response.errorCode);
-        // Another initialisation is running. A retry helps, although Kafka does not mark this error as retriable.
-        const isBusy = error?.errorName === 'CONCURRENT_TRANSACTIONS';
-        results.set(
-          transactionalId,
-          isBusy ? namedError('COORDINATOR_LOAD_IN_PROGRESS') : (error ?? { producerId, producerEpoch }),
-        );
+        results.set(transactionalId, errorOf(response.errorCode) ?? { producerId, producerEpoch });
       }
       return results;
     },

@@ -9,7 +9,7 @@ import type { KafkaClient } from '../client.ts';
 import type { TopicPartition } from '../types.ts';
 import { type Assignor, findAssignor } from './assignors.ts';
 import { assignPartitions, decodeAssignment, encodeSubscription } from './classic-protocol.ts';
-import type { GroupCoordinator } from './coordinator.ts';
+import type { Coordinator } from './coordinator.ts';
 import { type Membership, type MembershipListener, type MembershipSettings, Pause } from './membership.ts';
 import type { Generation } from './offsets.ts';
 import type { Subscription } from './subscription.ts';
@@ -27,7 +27,7 @@ const MISSING_TOPIC_REFRESH_MS = 500;
  */
 export class ClassicMember implements Membership {
   readonly #client: KafkaClient;
-  readonly #coordinator: GroupCoordinator;
+  readonly #coordinator: Coordinator;
   readonly #subscription: Subscription;
   readonly #settings: MembershipSettings;
   readonly #listener: MembershipListener;
@@ -45,7 +45,7 @@ export class ClassicMember implements Membership {
   /** Throws KafkaError when an assignor in the settings is not known. */
   constructor(
     client: KafkaClient,
-    coordinator: GroupCoordinator,
+    coordinator: Coordinator,
     subscription: Subscription,
     settings: MembershipSettings,
     listener: MembershipListener,
@@ -86,7 +86,7 @@ export class ClassicMember implements Membership {
     if (!wasJoining) await this.#running;
     const reason = 'the consumer is being closed';
     const member = { memberId: this.#memberId, groupInstanceId: null, reason };
-    const { groupId } = this.#coordinator;
+    const groupId = this.#coordinator.key;
     await this.#coordinator
       .send(
         leaveGroupRequest,
@@ -183,7 +183,7 @@ export class ClassicMember implements Membership {
         joinGroupRequest,
         joinGroupResponse,
         {
-          groupId: this.#coordinator.groupId,
+          groupId: this.#coordinator.key,
           sessionTimeoutMs,
           rebalanceTimeoutMs,
           memberId: this.#memberId,
@@ -210,7 +210,7 @@ export class ClassicMember implements Membership {
     const assignments =
       isLeader && assignor !== undefined ? await assignPartitions(this.#client, assignor, joined.members) : [];
     const response = await this.#coordinator.send(syncGroupRequest, syncGroupResponse, {
-      groupId: this.#coordinator.groupId,
+      groupId: this.#coordinator.key,
       generationId: joined.generationId,
       memberId: this.#memberId,
       groupInstanceId: this.#settings.groupInstanceId,
@@ -242,7 +242,7 @@ export class ClassicMember implements Membership {
 
   async #heartbeat(): Promise<void> {
     const response = await this.#coordinator.send(heartbeatRequest, heartbeatResponse, {
-      groupId: this.#coordinator.groupId,
+      groupId: this.#coordinator.key,
       generationId: this.#generationId,
       memberId: this.#memberId,
       groupInstanceId: this.#settings.groupInstanceId,

@@ -4,12 +4,14 @@ import { randomUuid } from '../../base/random.ts';
 import { isRetriable, namedError, serverError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
+  type ConsumerGroupHeartbeatRequestInput,
+  type ConsumerGroupHeartbeatResponse,
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import type { KafkaClient } from '../client.ts';
 import type { TopicPartition } from '../types.ts';
-import type { GroupCoordinator } from './coordinator.ts';
+import type { Coordinator } from './coordinator.ts';
 import { type Membership, type MembershipListener, type MembershipSettings, Pause, without } from './membership.ts';
 import { type Generation, isFenced } from './offsets.ts';
 import type { Subscription } from './subscription.ts';
@@ -19,18 +21,37 @@ const LEAVE_EPOCH = -1;
 /** The epoch of a static member that leaves and will return. */
 const LEAVE_STATIC_EPOCH = -2;
 const MISSING_TOPIC_REFRESH_MS = 500;
-const UNSUPPORTED =
-  'The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer configs to ' +
-  'revert to the CLASSIC protocol until the cluster is upgraded.';
 
 type Target = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 
-/** A member of a group with the consumer protocol (KIP-848). The broker assigns partitions; heartbeats carry all data. */
+/** The heartbeats of a kind of group. Those of share groups have a part of the same fields. */
+export interface HeartbeatProtocol {
+  /** Kafka's text for a cluster without this protocol. */
+  readonly unsupportedText: string;
+  send(
+    coordinator: Coordinator,
+    body: ConsumerGroupHeartbeatRequestInput,
+    options?: { readonly timeoutMs: number },
+  ): Promise<ConsumerGroupHeartbeatResponse>;
+}
+
+const CONSUMER_PROTOCOL: HeartbeatProtocol = {
+  unsupportedText:
+    'The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer configs to ' +
+    'revert to the CLASSIC protocol until the cluster is upgraded.',
+  send: (coordinator, body, options) =>
+    coordinator.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, body, options),
+};
+
+type Settings = Omit<MembershipSettings, 'sessionTimeoutMs' | 'heartbeatIntervalMs' | 'assignmentStrategies'>;
+
+/** A member of a consumer group (KIP-848) or a share group. The broker assigns partitions; heartbeats carry all data. */
 export class ConsumerMember implements Membership {
   readonly #client: KafkaClient;
-  readonly #coordinator: GroupCoordinator;
+  readonly #coordinator: Coordinator;
   readonly #subscription: Subscription;
-  readonly #settings: MembershipSettings;
+  readonly #settings: Settings;
+  readonly #protocol: HeartbeatProtocol;
   readonly #listener: MembershipListener;
   readonly #pause: Pause;
   readonly #memberId: string;
@@ -46,16 +67,18 @@ export class ConsumerMember implements Membership {
 
   constructor(
     client: KafkaClient,
-    coordinator: GroupCoordinator,
+    coordinator: Coordinator,
     subscription: Subscription,
-    settings: MembershipSettings,
+    settings: Settings,
     listener: MembershipListener,
+    protocol = CONSUMER_PROTOCOL,
   ) {
     this.#client = client;
     this.#coordinator = coordinator;
     this.#subscription = subscription;
     this.#settings = settings;
     this.#listener = listener;
+    this.#protocol = protocol;
     this.#memberId = randomUuid(client.environment.random);
     this.#pause = new Pause(client.environment.clock);
   }
@@ -76,10 +99,12 @@ export class ConsumerMember implements Membership {
   async leave(): Promise<void> {
     this.#isLeaving = true;
     this.#pause.wake();
-    if (this.#epoch <= 0 || !this.#coordinator.isKnown) return;
+    if (!this.#coordinator.isKnown) return;
+    // A running heartbeat may be the one that joins.
     await this.#running;
+    if (this.#epoch <= 0 || !this.#coordinator.isKnown) return;
     const epoch = this.#settings.groupInstanceId === null ? LEAVE_EPOCH : LEAVE_STATIC_EPOCH;
-    const { groupId } = this.#coordinator;
+    const groupId = this.#coordinator.key;
     const body = {
       groupId,
       memberId: this.#memberId,
@@ -87,9 +112,7 @@ export class ConsumerMember implements Membership {
       instanceId: this.#settings.groupInstanceId,
     };
     const timeoutMs = Math.min(5000, this.#client.config.requestTimeoutMs);
-    await this.#coordinator
-      .send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, body, { timeoutMs })
-      .catch(() => {});
+    await this.#protocol.send(this.#coordinator, body, { timeoutMs }).catch(() => {});
   }
 
   async #run(): Promise<void> {
@@ -102,7 +125,7 @@ export class ConsumerMember implements Membership {
       } catch (error) {
         if (this.#isLeaving || this.#client.isClosed) return;
         if (!this.#recover(error)) {
-          this.#listener.failed(unsupported(error));
+          this.#listener.failed(unsupported(error, this.#protocol));
           return;
         }
         await this.#pause.wait(this.#client.retryBackoffMs(failures++));
@@ -111,6 +134,8 @@ export class ConsumerMember implements Membership {
   }
 
   #recover(error: unknown): boolean {
+    // A lost response may have had an assignment. A share group repeats it when a heartbeat names the topics.
+    this.#sentTopics = '';
     if (isFenced(error)) {
       const lost = this.#owned;
       this.#epoch = JOIN_EPOCH;
@@ -167,8 +192,8 @@ export class ConsumerMember implements Membership {
   async #send(topics: string[] | null, withOwned: boolean): Promise<void> {
     const { groupInstanceId, clientRack, rebalanceTimeoutMs, remoteAssignor } = this.#settings;
     const isJoining = this.#epoch === JOIN_EPOCH;
-    const response = await this.#coordinator.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, {
-      groupId: this.#coordinator.groupId,
+    const response = await this.#protocol.send(this.#coordinator, {
+      groupId: this.#coordinator.key,
       memberId: this.#memberId,
       memberEpoch: this.#epoch,
       instanceId: groupInstanceId,
@@ -182,7 +207,7 @@ export class ConsumerMember implements Membership {
     if (topics !== null) this.#sentTopics = topics.join();
     this.#epoch = response.memberEpoch;
     this.#intervalMs = response.heartbeatIntervalMs;
-    this.#target = response.assignment?.topicPartitions;
+    this.#target = response.assignment?.topicPartitions ?? this.#target;
   }
 
   #ownedByTopicId(): Target {
@@ -219,7 +244,7 @@ export class ConsumerMember implements Membership {
   }
 }
 
-function unsupported(error: unknown): unknown {
+function unsupported(error: unknown, { unsupportedText }: HeartbeatProtocol): unknown {
   const isUnsupported = error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION';
-  return isUnsupported ? namedError('UNSUPPORTED_VERSION', UNSUPPORTED) : error;
+  return isUnsupported ? namedError('UNSUPPORTED_VERSION', unsupportedText) : error;
 }

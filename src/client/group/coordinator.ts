@@ -1,33 +1,40 @@
+import { KafkaError } from '../../base/kafka-error.ts';
 import type { Connection, Node } from '../../network/connection.ts';
 import { errorOf, isRetriable } from '../../network/errors.ts';
 import type { VersionBounds } from '../../network/node-versions.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../protocol/messages/10-find-coordinator.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import type { KafkaClient } from '../client.ts';
-import { FIRST_VERSION_WITH_KEY_TYPE, FIRST_VERSION_WITH_SEVERAL_KEYS } from '../lookups.ts';
+import { CoordinatorType, FIRST_VERSION_WITH_KEY_TYPE, FIRST_VERSION_WITH_SEVERAL_KEYS } from '../lookups.ts';
 
 /** Base of the ids of the separate connections to coordinators, as in Java's client: far from the ids of brokers. */
 const COORDINATOR_ID_BASE = 0x7fffffff;
+const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']);
+/** The markers of the previous transaction are written within milliseconds (KAFKA-5477). */
+const BUSY_BACKOFF_MS = 20;
 
 /**
- * Connects to the coordinator of a group. It uses a separate connection, because a broker answers the requests of a
- * connection one by one, and a fetch or a join may wait there for a long time.
+ * Connects to the coordinator of a group or a transactional id. It uses a separate connection, because a broker answers the
+ * requests of a connection one by one, and a fetch or a join may wait there for a long time.
  */
-export class GroupCoordinator {
-  readonly groupId: string;
+export class Coordinator {
+  /** The group id or the transactional id. */
+  readonly key: string;
+  readonly #keyType: number;
   readonly #client: KafkaClient;
   #node: Node | undefined;
   #finding: Promise<Node> | undefined;
 
-  constructor(client: KafkaClient, groupId: string) {
+  constructor(client: KafkaClient, key: string, keyType: number = CoordinatorType.GROUP) {
     this.#client = client;
-    this.groupId = groupId;
+    this.key = key;
+    this.#keyType = keyType;
   }
 
-  /** Finds the coordinator. Asks until a broker knows it. Rejects with a permanent error, or when the client is closed. */
-  async find(): Promise<Node> {
+  /** Finds the coordinator. Rejects with a permanent error, at `deadlineMs` (wall time), or when the client is closed. */
+  async find(deadlineMs = Number.POSITIVE_INFINITY): Promise<Node> {
     if (this.#node !== undefined) return this.#node;
-    this.#finding ??= this.#find().finally(() => {
+    this.#finding ??= this.#find(deadlineMs).finally(() => {
       this.#finding = undefined;
     });
     return this.#finding;
@@ -64,6 +71,32 @@ export class GroupCoordinator {
     }
   }
 
+  /** Makes attempts for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
+  async retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
+    const { clock } = this.#client.environment;
+    const deadlineMs = clock.nowMs() + timeoutMs;
+    for (let tries = 0; ; tries++) {
+      try {
+        await attempt();
+        return;
+      } catch (error) {
+        const isMoved = error instanceof KafkaError && COORDINATOR_MOVED.has(error.errorName);
+        if (isMoved) this.forget();
+        const isBusy = error instanceof KafkaError && error.errorName === 'CONCURRENT_TRANSACTIONS';
+        const backoffMs = isBusy ? BUSY_BACKOFF_MS : this.#client.retryBackoffMs(tries);
+        if (!isMoved && !isRetriable(error)) throw error;
+        if (this.#client.isClosed || clock.nowMs() + backoffMs >= deadlineMs) throw error;
+        await this.#client.sleep(backoffMs);
+      }
+    }
+  }
+
+  /** The finalised level of a feature, as the coordinator told it when the connection was opened. */
+  async featureLevel(feature: string): Promise<number> {
+    const { finalizedFeatures } = (await this.#connect(false)).versions.response;
+    return finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0;
+  }
+
   async #connect(apart: boolean): Promise<Connection> {
     const { id, host, port, rack } = await this.find();
     const node = apart ? { id, host, port, rack } : { id: COORDINATOR_ID_BASE - id, host, port, rack };
@@ -77,28 +110,31 @@ export class GroupCoordinator {
     }
   }
 
-  async #find(): Promise<Node> {
+  async #find(deadlineMs: number): Promise<Node> {
+    const leftMs = () => deadlineMs - this.#client.environment.clock.nowMs();
     for (let tries = 0; ; tries++) {
       try {
-        this.#node = await this.#requestCoordinator();
+        this.#node = await this.#requestCoordinator(Math.min(leftMs(), this.#client.config.defaultApiTimeoutMs));
         return this.#node;
       } catch (error) {
-        if (!isRetriable(error)) throw error;
+        if (!isRetriable(error) || leftMs() <= 0) throw error;
       }
       await this.#client.sleep(this.#client.retryBackoffMs(tries));
     }
   }
 
-  async #requestCoordinator(): Promise<Node> {
-    const key = this.groupId;
+  async #requestCoordinator(timeoutMs: number): Promise<Node> {
+    const { key } = this;
+    const keyType = this.#keyType;
     const response = await this.#client.request({
       name: 'findCoordinator',
       node: 'any',
+      timeoutMs,
       request: findCoordinatorRequest,
       response: findCoordinatorResponse,
       body: (_, version) => {
-        if (version >= FIRST_VERSION_WITH_SEVERAL_KEYS) return { keyType: 0, coordinatorKeys: [key] };
-        return version >= FIRST_VERSION_WITH_KEY_TYPE ? { key, keyType: 0 } : { key };
+        if (version >= FIRST_VERSION_WITH_SEVERAL_KEYS) return { keyType, coordinatorKeys: [key] };
+        return version >= FIRST_VERSION_WITH_KEY_TYPE ? { key, keyType } : { key };
       },
     });
     const found = response.coordinators[0] ?? response;

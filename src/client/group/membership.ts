@@ -2,6 +2,9 @@ import type { Clock } from '../../base/clock.ts';
 import type { TopicPartition } from '../types.ts';
 import type { Generation } from './offsets.ts';
 
+/** Maximum time that Kafka's consumer takes to close. */
+export const CLOSE_TIMEOUT_MS = 30_000;
+
 /** Events of a membership, for the consumer that uses it. */
 export interface MembershipListener {
   /** The member now owns exactly `partitions`; `added` are the new ones. Resolves when reading can start. */

@@ -1,12 +1,12 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { isRetriable, serverError } from '../../network/errors.ts';
+import { serverError } from '../../network/errors.ts';
 import { ErrorCode, errorNameOf } from '../../protocol/error-codes.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts';
 import type { KafkaClient } from '../client.ts';
 import { partitionName, type TopicPartition } from '../types.ts';
-import type { GroupCoordinator } from './coordinator.ts';
+import type { Coordinator } from './coordinator.ts';
 
 /** The membership with which offsets are read and committed. */
 export interface Generation {
@@ -16,13 +16,17 @@ export interface Generation {
   readonly groupInstanceId: string | null;
 }
 
-export type PartitionOffset = TopicPartition & { readonly offset: number };
+export type PartitionOffset = TopicPartition & {
+  readonly offset: number;
+  /** The leader epoch of the last record before the offset (KIP-320); missing or -1 when not known. */
+  readonly leaderEpoch?: number;
+};
 
 // Version 10 uses topic ids instead of names, which has no advantage here.
 const NAMES_ONLY = { maxVersion: 9 };
+const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
 const FIRST_VERSION_WITH_SEVERAL_GROUPS = 8;
 const FIRST_VERSION_WITH_MEMBER_EPOCH = 9;
-const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE']);
 
 function byTopic<T extends TopicPartition, R>(items: readonly T[], make: (item: T) => R): Map<string, R[]> {
   const topics = new Map<string, R[]>();
@@ -35,9 +39,9 @@ function byTopic<T extends TopicPartition, R>(items: readonly T[], make: (item: 
 /** Reads and writes the committed offsets of a group that this client is a member of. */
 export class GroupOffsets {
   readonly #client: KafkaClient;
-  readonly #coordinator: GroupCoordinator;
+  readonly #coordinator: Coordinator;
 
-  constructor(client: KafkaClient, coordinator: GroupCoordinator) {
+  constructor(client: KafkaClient, coordinator: Coordinator) {
     this.#client = client;
     this.#coordinator = coordinator;
   }
@@ -45,17 +49,18 @@ export class GroupOffsets {
   /** Commits offsets, with retries for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
   async commit(offsets: readonly PartitionOffset[], generation: Generation, timeoutMs: number): Promise<void> {
     if (offsets.length === 0) return;
-    await this.#retry(timeoutMs, async () => {
-      const topics = byTopic(offsets, ({ partition, offset }) => ({
+    await this.#coordinator.retry(timeoutMs, async () => {
+      const topics = byTopic(offsets, ({ partition, offset, leaderEpoch = -1 }) => ({
         partitionIndex: partition,
         committedOffset: offset,
+        committedLeaderEpoch: leaderEpoch,
         committedMetadata: '',
       }));
       const response = await this.#coordinator.send(
         offsetCommitRequest,
         offsetCommitResponse,
         {
-          groupId: this.#coordinator.groupId,
+          groupId: this.#coordinator.key,
           generationIdOrMemberEpoch: generation.generationId,
           memberId: generation.memberId,
           groupInstanceId: generation.groupInstanceId,
@@ -70,15 +75,18 @@ export class GroupOffsets {
   }
 
   /** The committed offsets by `topic-partition`; partitions without an offset are missing. */
-  async committed(partitions: readonly TopicPartition[], generation: Generation): Promise<Map<string, number>> {
-    const committed = new Map<string, number>();
+  async committed(
+    partitions: readonly TopicPartition[],
+    generation: Generation,
+  ): Promise<Map<string, PartitionOffset>> {
+    const committed = new Map<string, PartitionOffset>();
     if (partitions.length === 0) return committed;
     const topics = [...byTopic(partitions, ({ partition }) => partition)].map(([name, partitionIndexes]) => ({
       name,
       partitionIndexes,
     }));
-    await this.#retry(this.#client.config.defaultApiTimeoutMs, async () => {
-      const { groupId } = this.#coordinator;
+    await this.#coordinator.retry(this.#client.config.defaultApiTimeoutMs, async () => {
+      const groupId = this.#coordinator.key;
       const version = await this.#fetchVersion();
       const { memberId, generationId } = generation;
       const isMember = version >= FIRST_VERSION_WITH_MEMBER_EPOCH && generationId >= 0;
@@ -88,13 +96,21 @@ export class GroupOffsets {
           ? { groups: [{ groupId, topics, ...member }] }
           : { groupId, topics };
       const bounds = { minVersion: version, maxVersion: version };
-      const response = await this.#coordinator.send(offsetFetchRequest, offsetFetchResponse, body, bounds);
+      // A transaction may be about to commit newer offsets (KIP-447).
+      const requireStable = version >= FIRST_VERSION_WITH_REQUIRE_STABLE;
+      const response = await this.#coordinator.send(
+        offsetFetchRequest,
+        offsetFetchResponse,
+        { ...body, requireStable },
+        bounds,
+      );
       const group = response.groups[0] ?? response;
       if (group.errorCode !== ErrorCode.NONE) throw serverError(group.errorCode);
       for (const topic of group.topics) {
-        for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
-          if (errorCode !== ErrorCode.NONE) throw serverError(errorCode);
-          if (committedOffset >= 0) committed.set(partitionName(topic.name, partitionIndex), committedOffset);
+        for (const { partitionIndex: partition, committedOffset: offset, ...rest } of topic.partitions) {
+          if (rest.errorCode !== ErrorCode.NONE) throw serverError(rest.errorCode);
+          const position = { topic: topic.name, partition, offset, leaderEpoch: rest.committedLeaderEpoch };
+          if (offset >= 0) committed.set(partitionName(topic.name, partition), position);
         }
       }
     });
@@ -106,24 +122,6 @@ export class GroupOffsets {
     const node = await this.#coordinator.find();
     const connection = await this.#client.network.connect(node);
     return connection.versions.choose(offsetFetchRequest, NAMES_ONLY);
-  }
-
-  async #retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
-    const { clock } = this.#client.environment;
-    const deadlineMs = clock.nowMs() + timeoutMs;
-    for (let tries = 0; ; tries++) {
-      try {
-        await attempt();
-        return;
-      } catch (error) {
-        const isMoved = error instanceof KafkaError && COORDINATOR_MOVED.has(error.errorName);
-        if (isMoved) this.#coordinator.forget();
-        const backoffMs = this.#client.retryBackoffMs(tries);
-        if (!isMoved && !isRetriable(error)) throw error;
-        if (this.#client.isClosed || clock.nowMs() + backoffMs >= deadlineMs) throw error;
-        await this.#client.sleep(backoffMs);
-      }
-    }
   }
 }
 

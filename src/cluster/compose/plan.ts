@@ -221,6 +221,8 @@ function internalTopics(factor: number): Record<string, string> {
     'offsets.topic.replication.factor': String(factor),
     'transaction.state.log.replication.factor': String(factor),
     'transaction.state.log.min.isr': String(Math.max(1, factor - 1)),
+    'share.coordinator.state.topic.replication.factor': String(factor),
+    'share.coordinator.state.topic.min.isr': String(Math.max(1, factor - 1)),
   };
 }
 

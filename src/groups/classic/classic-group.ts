@@ -6,7 +6,7 @@ import type { JoinGroupResponseInput } from '../../protocol/messages/11-join-gro
 import type { SyncGroupResponseInput } from '../../protocol/messages/14-sync-group.ts';
 import type { Group } from '../group.ts';
 import { newGroupMetadataTombstone } from '../group-records.ts';
-import type { OffsetsToCommit } from '../offsets/commit.ts';
+import { isAnonymousTransaction, type OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type { GroupMetadataValue } from '../records/offset-and-classic.ts';
 import type { ShardContext } from '../shard-context.ts';
@@ -299,11 +299,13 @@ export class ClassicGroup implements Group {
 
   validateCommit(ctx: ShardContext, commit: OffsetsToCommit): void {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = commit;
+    if (isAnonymousTransaction(commit)) return;
     // A consumer outside group management may commit only while the group has no members.
     if (generationId >= 0 || !this.isEmpty) {
       if (generationId < 0 && memberId === '' && groupInstanceId === null) throw new KafkaError('UNKNOWN_MEMBER_ID');
       this.validateMember(memberId, groupInstanceId);
       if (generationId !== this.generationId) throw new KafkaError('ILLEGAL_GENERATION');
+      if (commit.isTransactional === true) return;
       // The member knows the new generation from JoinGroup but has no partitions in it yet.
       if (this.state === 'CompletingRebalance') throw new KafkaError('REBALANCE_IN_PROGRESS');
     }

@@ -5,28 +5,28 @@ import { TimerSlot } from '../../coordinator/timer-slot.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { Group } from '../group.ts';
+import { partitionOrder } from '../modern/hash-order.ts';
+import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
+import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
+import { sortedNames, type TopicPartitions } from '../modern/partitions.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type { ShardContext } from '../shard-context.ts';
 import {
   type ConsumerGroupMember,
+  hasSameSubscription,
   isReconciledTo,
   LEAVE_GROUP_MEMBER_EPOCH,
   newConsumerGroupMember,
   type PartitionEpochs,
-  sortedNames,
-  type TopicPartitions,
 } from './consumer-member.ts';
 import {
   type ConsumerRecord,
   groupTombstones,
   memberStateOf,
-  NO_METADATA_HASH,
   type ResolvedRegularExpression,
 } from './consumer-records.ts';
-import { partitionOrder } from './hash-order.ts';
 import { scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
-import { validateConsumerCommit, validateConsumerFetch } from './offset-validation.ts';
 
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable';
 
@@ -108,9 +108,21 @@ export class ConsumerGroup implements Group {
     return new Set([...member.subscribedTopicNames, ...matching]);
   }
 
+  /** All topics of some members. Most members have the same subscription as the one before them. */
+  topicsOfAll(members: Iterable<ConsumerGroupMember>): ReadonlySet<string> {
+    const topics = new Set<string>();
+    let previous: ConsumerGroupMember | undefined;
+    for (const member of members) {
+      if (previous !== undefined && hasSameSubscription(member, previous)) continue;
+      for (const topic of this.topicsOf(member)) topics.add(topic);
+      previous = member;
+    }
+    return topics;
+  }
+
   /** All topics that at least one member subscribes to. */
   get subscribedTopics(): ReadonlySet<string> {
-    this.#subscribedTopics ??= new Set([...this.members.values()].flatMap((member) => [...this.topicsOf(member)]));
+    this.#subscribedTopics ??= this.topicsOfAll(this.members.values());
     return this.#subscribedTopics;
   }
 
@@ -119,11 +131,22 @@ export class ConsumerGroup implements Group {
   }
 
   validateCommit(_ctx: ShardContext, commit: OffsetsToCommit, apiVersion: number): void {
-    validateConsumerCommit(this, commit, apiVersion);
+    validateMemberCommit(this, commit, apiVersion);
   }
 
   validateFetch(memberId: string | null, memberEpoch: number): void {
-    validateConsumerFetch(this, memberId, memberEpoch);
+    validateMemberFetch(this, memberId, memberEpoch);
+  }
+
+  offsetOwner(memberId: string): OffsetOwner {
+    const { memberEpoch, classicMemberMetadata, assignedPartitions, partitionsPendingRevocation } =
+      this.member(memberId);
+    return {
+      memberEpoch,
+      isClassic: classicMemberMetadata !== null,
+      assignmentEpoch: ({ topicId }, partition) =>
+        assignedPartitions.get(topicId)?.get(partition) ?? partitionsPendingRevocation.get(topicId)?.get(partition),
+    };
   }
 
   retentionStart(): (offset: StoredOffset) => number {

@@ -1,8 +1,6 @@
 import type { Uuid } from '../../base/uuid.ts';
-import { partitionOrder, topicIdOrder } from './hash-order.ts';
+import { hasSamePartitions, hasSameTopics } from '../modern/partitions.ts';
 
-/** Partitions by topic id. */
-export type TopicPartitions = ReadonlyMap<Uuid, ReadonlySet<number>>;
 /** Partitions by topic id, each with the member epoch that assigned it. */
 export type PartitionEpochs = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
@@ -11,8 +9,6 @@ export type MemberState = 'stable' | 'unrevokedPartitions' | 'unreleasedPartitio
 
 /** The epoch in the last heartbeat of a member that leaves. */
 export const LEAVE_GROUP_MEMBER_EPOCH = -1;
-/** The epoch in the last heartbeat of a static member that leaves temporarily. */
-export const LEAVE_GROUP_STATIC_MEMBER_EPOCH = -2;
 
 /** The data of a member that uses the classic protocol in a consumer group; stored without changes. */
 export interface ClassicMemberMetadata {
@@ -64,11 +60,6 @@ export function newConsumerGroupMember(memberId: string): ConsumerGroupMember {
   };
 }
 
-/** Sorts topic names and removes duplicates, for {@link ConsumerGroupMember.subscribedTopicNames}. */
-export function sortedNames(names: readonly string[]): string[] {
-  return [...new Set(names)].sort();
-}
-
 export function isReconciledTo(member: ConsumerGroupMember, assignmentEpoch: number): boolean {
   return member.state === 'stable' && member.memberEpoch === assignmentEpoch;
 }
@@ -101,20 +92,8 @@ function hasSameClassicMetadata(a: ClassicMemberMetadata | null, b: ClassicMembe
   );
 }
 
-export function hasSameTopics(a: ConsumerGroupMember, b: ConsumerGroupMember): boolean {
-  const names = b.subscribedTopicNames;
-  return a.subscribedTopicNames.length === names.length && a.subscribedTopicNames.every((name, i) => name === names[i]);
-}
-
-/** True when both contain the same partitions; the epochs are not compared. */
-export function hasSamePartitions(a: PartitionEpochs, b: PartitionEpochs): boolean {
-  if (a.size !== b.size) return false;
-  for (const [topicId, partitions] of a) {
-    const others = b.get(topicId);
-    if (others === undefined || others.size !== partitions.size) return false;
-    for (const partition of partitions.keys()) if (!others.has(partition)) return false;
-  }
-  return true;
+export function hasSameSubscription(a: ConsumerGroupMember, b: ConsumerGroupMember): boolean {
+  return a.subscribedTopicRegex === b.subscribedTopicRegex && hasSameTopics(a, b);
 }
 
 /** True when two versions of a member have the same epochs, state and partitions. */
@@ -129,26 +108,10 @@ export function hasSameAssignment(a: ConsumerGroupMember, b: ConsumerGroupMember
 }
 
 function hasSameEpochs(a: PartitionEpochs, b: PartitionEpochs): boolean {
+  if (a === b) return true;
   if (!hasSamePartitions(a, b)) return false;
   for (const [topicId, epochs] of a) {
     for (const [partition, epoch] of epochs) if (b.get(topicId)?.get(partition) !== epoch) return false;
   }
   return true;
-}
-
-/** Converts partitions to the form of messages and records and keeps their order. */
-export function listPartitions(
-  partitions: ReadonlyMap<Uuid, { keys(): Iterable<number> }>,
-): { topicId: Uuid; partitions: number[] }[] {
-  return [...partitions].map(([topicId, each]) => ({ topicId, partitions: [...each.keys()] }));
-}
-
-/** Converts partitions like {@link listPartitions}, but in the order in which Kafka keeps partitions read from a record. */
-export function toTopicPartitions(
-  partitions: ReadonlyMap<Uuid, { keys(): Iterable<number> }>,
-): { topicId: Uuid; partitions: number[] }[] {
-  return topicIdOrder(partitions.keys()).map((topicId) => ({
-    topicId,
-    partitions: partitionOrder(partitions.get(topicId)?.keys() ?? []),
-  }));
 }

@@ -1,10 +1,13 @@
 /** The records of consumer groups in `__consumer_offsets` (KIP-848). */
 
 import type { Uuid } from '../../base/uuid.ts';
+import { decodeValue, encodeKey, encodeValue } from '../../coordinator/record-codec.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
-import { Reader } from '../../protocol/reader.ts';
-import { type Decoded, data, type Fields, type InputFields, int32, type MessageSchema } from '../../protocol/schema.ts';
-import { Writer } from '../../protocol/writer.ts';
+import type { Reader } from '../../protocol/reader.ts';
+import { type Decoded, data, int32 } from '../../protocol/schema.ts';
+import { topicIdOrder } from '../modern/hash-order.ts';
+import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
+import type { TopicPartitions } from '../modern/partitions.ts';
 import {
   type ConsumerGroupCurrentMemberAssignmentValue,
   consumerGroupCurrentMemberAssignmentKey,
@@ -20,8 +23,7 @@ import {
   consumerGroupTargetAssignmentMetadataKey,
   consumerGroupTargetAssignmentMetadataValue,
 } from '../records/consumer.ts';
-import type { ConsumerGroupMember, MemberState, PartitionEpochs, TopicPartitions } from './consumer-member.ts';
-import { topicIdOrder } from './hash-order.ts';
+import type { ConsumerGroupMember, MemberState, PartitionEpochs } from './consumer-member.ts';
 
 /** The record types of a consumer group. */
 export const ConsumerRecordType = {
@@ -37,8 +39,6 @@ export const ConsumerRecordType = {
 /** The group's record without its hash. A number cannot hold 64 bits, so the hash stays in the unknown tagged fields. */
 const groupMetadataValue = data('ConsumerGroupMetadataValue', 3, '0', '0+', () => ({ epoch: int32('0+') }));
 const METADATA_HASH_TAG = 0;
-/** The hash of a group without any existing topic. */
-export const NO_METADATA_HASH = '0000000000000000';
 
 const STATE_NUMBERS: Readonly<Record<MemberState, number>> = {
   stable: 0,
@@ -52,33 +52,19 @@ export function memberStateOf(value: number): MemberState {
   return states[value] ?? 'unknown';
 }
 
-function key<F extends Fields>(schema: MessageSchema<F>, body: InputFields<F>): Buffer {
-  const writer = new Writer();
-  writer.int16(schema.apiKey);
-  schema.encode(writer, 0, body);
-  return writer.finishWhole();
-}
-
-function value<F extends Fields>(schema: MessageSchema<F>, body: InputFields<F>): Buffer {
-  const writer = new Writer();
-  writer.int16(0);
-  schema.encode(writer, 0, body);
-  return writer.finishWhole();
-}
-
 /** @param metadataHash 16 hexadecimal digits */
 export function newGroupEpochRecord(groupId: string, epoch: number, metadataHash: string): CoordinatorRecord {
   const hash = [{ tag: METADATA_HASH_TAG, data: Buffer.from(metadataHash, 'hex') }];
   const body = metadataHash === NO_METADATA_HASH ? { epoch } : { epoch, unknownTaggedFields: hash };
-  return { key: key(consumerGroupMetadataKey, { groupId }), value: value(groupMetadataValue, body) };
+  return { key: encodeKey(consumerGroupMetadataKey, { groupId }), value: encodeValue(groupMetadataValue, body) };
 }
 
 export function newMemberMetadataRecord(groupId: string, member: ConsumerGroupMember): CoordinatorRecord {
   const { memberId, instanceId, rackId, clientId, clientHost, subscribedTopicNames } = member;
   const { subscribedTopicRegex, rebalanceTimeoutMs, serverAssignor, classicMemberMetadata } = member;
   return {
-    key: key(consumerGroupMemberMetadataKey, { groupId, memberId }),
-    value: value(consumerGroupMemberMetadataValue, {
+    key: encodeKey(consumerGroupMemberMetadataKey, { groupId, memberId }),
+    value: encodeValue(consumerGroupMemberMetadataValue, {
       instanceId,
       rackId,
       clientId,
@@ -98,8 +84,8 @@ export function newTargetAssignmentEpochRecord(
   assignmentTimestamp: number,
 ): CoordinatorRecord {
   return {
-    key: key(consumerGroupTargetAssignmentMetadataKey, { groupId }),
-    value: value(consumerGroupTargetAssignmentMetadataValue, { assignmentEpoch, assignmentTimestamp }),
+    key: encodeKey(consumerGroupTargetAssignmentMetadataKey, { groupId }),
+    value: encodeValue(consumerGroupTargetAssignmentMetadataValue, { assignmentEpoch, assignmentTimestamp }),
   };
 }
 
@@ -109,16 +95,16 @@ export function newTargetAssignmentRecord(
   topicPartitions: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
 ): CoordinatorRecord {
   return {
-    key: key(consumerGroupTargetAssignmentMemberKey, { groupId, memberId }),
-    value: value(consumerGroupTargetAssignmentMemberValue, { topicPartitions }),
+    key: encodeKey(consumerGroupTargetAssignmentMemberKey, { groupId, memberId }),
+    value: encodeValue(consumerGroupTargetAssignmentMemberValue, { topicPartitions }),
   };
 }
 
 export function newCurrentAssignmentRecord(groupId: string, member: ConsumerGroupMember): CoordinatorRecord {
   const { memberId, memberEpoch, previousMemberEpoch } = member;
   return {
-    key: key(consumerGroupCurrentMemberAssignmentKey, { groupId, memberId }),
-    value: value(consumerGroupCurrentMemberAssignmentValue, {
+    key: encodeKey(consumerGroupCurrentMemberAssignmentKey, { groupId, memberId }),
+    value: encodeValue(consumerGroupCurrentMemberAssignmentValue, {
       memberEpoch,
       previousMemberEpoch,
       state: STATE_NUMBERS[member.state],
@@ -149,27 +135,27 @@ export function newRegularExpressionRecord(
   { topics, version, timestampMs: timestamp }: ResolvedRegularExpression,
 ): CoordinatorRecord {
   return {
-    key: key(consumerGroupRegularExpressionKey, { groupId, regularExpression }),
-    value: value(consumerGroupRegularExpressionValue, { topics, version, timestamp }),
+    key: encodeKey(consumerGroupRegularExpressionKey, { groupId, regularExpression }),
+    value: encodeValue(consumerGroupRegularExpressionValue, { topics, version, timestamp }),
   };
 }
 
 export function newRegularExpressionTombstone(groupId: string, regularExpression: string): CoordinatorRecord {
-  return { key: key(consumerGroupRegularExpressionKey, { groupId, regularExpression }), value: null };
+  return { key: encodeKey(consumerGroupRegularExpressionKey, { groupId, regularExpression }), value: null };
 }
 
 const currentTombstone = (groupId: string, memberId: string): CoordinatorRecord => ({
-  key: key(consumerGroupCurrentMemberAssignmentKey, { groupId, memberId }),
+  key: encodeKey(consumerGroupCurrentMemberAssignmentKey, { groupId, memberId }),
   value: null,
 });
 
 const targetTombstone = (groupId: string, memberId: string): CoordinatorRecord => ({
-  key: key(consumerGroupTargetAssignmentMemberKey, { groupId, memberId }),
+  key: encodeKey(consumerGroupTargetAssignmentMemberKey, { groupId, memberId }),
   value: null,
 });
 
 const metadataTombstone = (groupId: string, memberId: string): CoordinatorRecord => ({
-  key: key(consumerGroupMemberMetadataKey, { groupId, memberId }),
+  key: encodeKey(consumerGroupMemberMetadataKey, { groupId, memberId }),
   value: null,
 });
 
@@ -184,7 +170,7 @@ export function memberTombstones(groupId: string, memberId: string): Coordinator
 
 /** The tombstone of the topic metadata that brokers before 4.1 stored. */
 export function newPartitionMetadataTombstone(groupId: string): CoordinatorRecord {
-  return { key: key(consumerGroupPartitionMetadataKey, { groupId }), value: null };
+  return { key: encodeKey(consumerGroupPartitionMetadataKey, { groupId }), value: null };
 }
 
 /** The tombstones of a whole group, in the order that Kafka's replay needs. */
@@ -196,11 +182,11 @@ export function groupTombstones(
   return [
     ...memberIds.map((memberId) => currentTombstone(groupId, memberId)),
     ...memberIds.map((memberId) => targetTombstone(groupId, memberId)),
-    { key: key(consumerGroupTargetAssignmentMetadataKey, { groupId }), value: null },
+    { key: encodeKey(consumerGroupTargetAssignmentMetadataKey, { groupId }), value: null },
     ...memberIds.map((memberId) => metadataTombstone(groupId, memberId)),
     ...regularExpressions.map((regex) => newRegularExpressionTombstone(groupId, regex)),
     newPartitionMetadataTombstone(groupId),
-    { key: key(consumerGroupMetadataKey, { groupId }), value: null },
+    { key: encodeKey(consumerGroupMetadataKey, { groupId }), value: null },
   ];
 }
 
@@ -281,11 +267,4 @@ export function decodeConsumerRecord(
     default:
       return undefined;
   }
-}
-
-function decodeValue<F extends Fields>(schema: MessageSchema<F>, bytes: Buffer | null) {
-  if (bytes === null) return null;
-  const reader = new Reader(bytes);
-  reader.int16();
-  return schema.decode(reader, 0);
 }

@@ -1,11 +1,13 @@
 /** ConsumerGroupDescribe for one group. */
+
 import { inHashMapOrder } from '../../base/java-hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { ConsumerGroupDescribeResponseInput } from '../../protocol/messages/69-consumer-group-describe.ts';
+import { namedPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupMetadataView } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
-import { type ConsumerGroupMember, toTopicPartitions } from './consumer-member.ts';
+import type { ConsumerGroupMember } from './consumer-member.ts';
 import { assignorOf } from './target-assignment.ts';
 
 type DescribedGroup = NonNullable<ConsumerGroupDescribeResponseInput['groups']>[number];
@@ -45,16 +47,8 @@ function describeMember(group: ConsumerGroup, member: ConsumerGroupMember, metad
     clientHost,
     subscribedTopicNames: inHashMapOrder([...member.subscribedTopicNames], (name) => name),
     subscribedTopicRegex: member.subscribedTopicRegex,
-    assignment: { topicPartitions: named(owned, metadata) },
-    targetAssignment: { topicPartitions: named(group.targetAssignment(memberId), metadata) },
+    assignment: { topicPartitions: namedPartitions(owned, metadata) },
+    targetAssignment: { topicPartitions: namedPartitions(group.targetAssignment(memberId), metadata) },
     memberType: member.classicMemberMetadata === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
   };
-}
-
-// Deleted topics have no name and are left out.
-function named(partitions: Parameters<typeof toTopicPartitions>[0], metadata: GroupMetadataView) {
-  return toTopicPartitions(partitions).flatMap((topic) => {
-    const topicName = metadata.topicName(topic.topicId);
-    return topicName === undefined ? [] : [{ ...topic, topicName }];
-  });
 }

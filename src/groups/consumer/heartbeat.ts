@@ -9,23 +9,18 @@ import type {
   ConsumerGroupHeartbeatResponseInput,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
+import { fencedEpochError, refuseIfFull, requireNotEmpty } from '../modern/members.ts';
+import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
+import { settingsOf } from '../modern/settings.ts';
+import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
-import {
-  type ConsumerGroupMember,
-  hasSameAssignment,
-  hasSamePartitions,
-  LEAVE_GROUP_MEMBER_EPOCH,
-  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
-  listPartitions,
-  sortedNames,
-} from './consumer-member.ts';
-import { settingsOf } from './group-settings.ts';
+import { type ConsumerGroupMember, hasSameAssignment, LEAVE_GROUP_MEMBER_EPOCH } from './consumer-member.ts';
 import { announce, moveMember, type Step } from './member-steps.ts';
 import { leave, scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
 import type { OwnedPartitions } from './reconcile.ts';
-import { refuseIfFull, type Subscriber, subscribeDynamic, subscribeStatic, validateStaticMember } from './subscribe.ts';
+import { type Subscriber, subscribeDynamic, subscribeStatic } from './subscribe.ts';
 import { updateTarget } from './target-assignment.ts';
 import { scheduleResolution } from './topics/regex-subscription.ts';
 
@@ -59,10 +54,6 @@ export function validateHeartbeat(
     const message = `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${supported}.`;
     throw new KafkaError('UNSUPPORTED_ASSIGNOR', message);
   }
-}
-
-function requireNotEmpty(value: string | null, name: string): void {
-  if (value?.trim() === '') throw new KafkaError('INVALID_REQUEST', `${name} can't be empty.`);
 }
 
 function validateJoin(request: ConsumerGroupHeartbeatRequest): void {
@@ -131,7 +122,7 @@ function decide(
     response: {
       memberId,
       memberEpoch: next.memberEpoch,
-      heartbeatIntervalMs: settingsOf(ctx, groupId).heartbeatIntervalMs,
+      heartbeatIntervalMs: settingsOf(ctx, group).heartbeatIntervalMs,
       ...(includesAssignment ? { assignment: { topicPartitions: listPartitions(next.assignedPartitions) } } : {}),
     },
   };
@@ -203,12 +194,7 @@ function validateEpoch(member: ConsumerGroupMember, received: number, owned: Own
   if (received === 0 || received === member.memberEpoch) return;
   const isRetry = received < member.memberEpoch && received === member.previousMemberEpoch && isSubset(owned, member);
   if (isRetry) return;
-  const comparison = received > member.memberEpoch ? 'greater' : 'smaller';
-  throw new KafkaError(
-    'FENCED_MEMBER_EPOCH',
-    `The consumer group member has a ${comparison} member epoch (${received}) than the one known by the group ` +
-      `coordinator (${member.memberEpoch}). The member must abandon all its partitions and rejoin.`,
-  );
+  throw fencedEpochError('consumer', received, member.memberEpoch);
 }
 
 function isSubset(owned: OwnedPartitions | null, member: ConsumerGroupMember): boolean {

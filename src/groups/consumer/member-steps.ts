@@ -1,16 +1,10 @@
 /** The steps that a member's request causes: a new group epoch, a new target assignment and the member's own next step. */
+
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
+import { existingTopicIds, hasSamePartitions, hasSameTopics, listPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import {
-  type ConsumerGroupMember,
-  hasSameAssignment,
-  hasSameMetadata,
-  hasSamePartitions,
-  hasSameTopics,
-  isReconciledTo,
-  listPartitions,
-} from './consumer-member.ts';
+import { type ConsumerGroupMember, hasSameAssignment, hasSameMetadata, isReconciledTo } from './consumer-member.ts';
 import {
   newCurrentAssignmentRecord,
   newGroupEpochRecord,
@@ -18,7 +12,7 @@ import {
   newPartitionMetadataTombstone,
 } from './consumer-records.ts';
 import { type OwnedPartitions, reconcile } from './reconcile.ts';
-import { assignorOf, existingTopicIds, type GroupDraft, type Target } from './target-assignment.ts';
+import { assignorOf, type GroupDraft, type Target } from './target-assignment.ts';
 import { updateRegularExpressions } from './topics/regex-subscription.ts';
 
 /** The data of a member's request. */
@@ -57,7 +51,7 @@ export function announce(ctx: ShardContext, group: ConsumerGroup, step: Step, re
   const mustBump =
     haveNamesChanged ||
     (regex.isUpdated && (regex.isResolved || isClassic)) ||
-    (!isClassic && assignorOf(ctx, group.members) !== assignorOf(ctx, members));
+    (!isClassic && members !== group.members && assignorOf(ctx, group.members) !== assignorOf(ctx, members));
   const groupEpoch = nextEpoch(ctx, group, members, mustBump, records);
   const replacement = replacedId === null ? null : { oldId: replacedId, newId: wanted.memberId };
   return {
@@ -88,10 +82,7 @@ function nextEpoch(
 ): number {
   const { topicChanges } = ctx.metadata;
   if (!mustBump && group.comparedTopicChanges === topicChanges) return group.groupEpoch;
-  const topics =
-    members === group.members
-      ? group.subscribedTopics
-      : [...members.values()].flatMap((member) => [...group.topicsOf(member)]);
+  const topics = members === group.members ? group.subscribedTopics : group.topicsOfAll(members.values());
   const hash = ctx.topicHashes.groupHash(topics);
   let { groupEpoch } = group;
   if (mustBump || hash !== group.metadataHash) {

@@ -1,10 +1,14 @@
 /** Members that leave a consumer group, because they ask for it or because they are too late. */
+
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { canDowngradeWithout, downgrade } from '../migration/downgrade.ts';
+import { expireMember } from '../modern/members.ts';
+import { settingsOf } from '../modern/settings.ts';
+import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import { type ConsumerGroupMember, LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './consumer-member.ts';
+import type { ConsumerGroupMember } from './consumer-member.ts';
 import {
   memberTombstones,
   newCurrentAssignmentRecord,
@@ -12,8 +16,6 @@ import {
   newRegularExpressionTombstone,
   newTargetAssignmentEpochRecord,
 } from './consumer-records.ts';
-import { settingsOf } from './group-settings.ts';
-import { validateStaticMember } from './subscribe.ts';
 
 /**
  * Decides the records when a member leaves. A static member can leave temporarily. It then keeps its partitions until its
@@ -64,7 +66,7 @@ export function removeMembers(
     records.push(newRegularExpressionTombstone(groupId, regex));
   }
   const others = [...group.members.values()].filter((member) => !leaving.includes(member));
-  const hash = ctx.topicHashes.groupHash(others.flatMap((member) => [...group.topicsOf(member)]));
+  const hash = ctx.topicHashes.groupHash(group.topicsOfAll(others));
   const groupEpoch = group.groupEpoch + 1;
   records.push(newGroupEpochRecord(groupId, groupEpoch, hash));
   const isEmpty = others.length === 0;
@@ -80,7 +82,7 @@ export function scheduleSession(
   ctx: ShardContext,
   group: ConsumerGroup,
   memberId: string,
-  timeoutMs = settingsOf(ctx, group.groupId).sessionTimeoutMs,
+  timeoutMs = settingsOf(ctx, group).sessionTimeoutMs,
 ): void {
   group.timersOf(memberId).session.set(ctx.timers, timeoutMs, () => {
     expire(ctx, group, memberId, 'it sent no heartbeat in time');
@@ -118,12 +120,8 @@ export function scheduleSyncTimeout(ctx: ShardContext, group: ConsumerGroup, mem
 }
 
 function expire(ctx: ShardContext, group: ConsumerGroup, memberId: string, reason: string): void {
-  const member = group.members.get(memberId);
-  if (member === undefined || ctx.groups.get(group.groupId) !== group) return;
-  ctx.events.add(group.groupId, 'expired', `is removed: ${reason}`, member);
-  ctx.perform(removeMembers(ctx, group, [member]), (error) => {
-    // If the write failed, try again after another session timeout.
-    const isStillThere = ctx.groups.get(group.groupId) === group && group.members.has(memberId);
-    if (error !== undefined && isStillThere) scheduleSession(ctx, group, memberId);
+  expireMember(ctx, group, memberId, reason, {
+    remove: (member) => removeMembers(ctx, group, [member]),
+    restartSession: () => scheduleSession(ctx, group, memberId),
   });
 }

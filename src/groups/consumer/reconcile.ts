@@ -3,8 +3,9 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
-import type { ConsumerGroupMember, PartitionEpochs, TopicPartitions } from './consumer-member.ts';
-import { copyCapacity, partitionOrder } from './hash-order.ts';
+import { copyCapacity, partitionOrder } from '../modern/hash-order.ts';
+import type { TopicPartitions } from '../modern/partitions.ts';
+import type { ConsumerGroupMember, PartitionEpochs } from './consumer-member.ts';
 
 /** The partitions that a heartbeat reports. */
 export type OwnedPartitions = readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[];

@@ -1,15 +1,10 @@
 /** Adds a new or returning member to a consumer group. The member can be static or dynamic. */
 
-import { KafkaError } from '../../base/kafka-error.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
-import type { ShardContext } from '../shard-context.ts';
+import { toTopicPartitions } from '../modern/partitions.ts';
+import { requireReleased } from '../modern/static-members.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import {
-  type ConsumerGroupMember,
-  LEAVE_GROUP_STATIC_MEMBER_EPOCH,
-  newConsumerGroupMember,
-  toTopicPartitions,
-} from './consumer-member.ts';
+import { type ConsumerGroupMember, newConsumerGroupMember } from './consumer-member.ts';
 import {
   memberTombstones,
   newCurrentAssignmentRecord,
@@ -21,13 +16,6 @@ export interface Subscriber {
   readonly member: ConsumerGroupMember;
   /** The id of the static member that this member replaces. */
   readonly replacedId: string | null;
-}
-
-/** Throws GROUP_MAX_SIZE_REACHED when the group is full and does not have this member yet. */
-export function refuseIfFull({ config }: ShardContext, group: ConsumerGroup, memberId: string): void {
-  if (group.members.size < config.consumerMaxSize || group.members.has(memberId)) return;
-  const message = `The consumer group has reached its maximum capacity of ${config.consumerMaxSize} members.`;
-  throw new KafkaError('GROUP_MAX_SIZE_REACHED', message);
 }
 
 /** Finds or creates a member without an instance id. Throws UNKNOWN_MEMBER_ID when it is unknown and may not join. */
@@ -49,12 +37,7 @@ export function subscribeStatic(
 ): Subscriber {
   const currentMember = group.staticMember(instanceId);
   if (currentMember === undefined) return subscribeDynamic(group, memberId, true);
-  const isReleased = currentMember.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-  if (!isReleased && !isClassic && currentMember.classicMemberMetadata === null) {
-    const subject = `Static member ${memberId} with instance id ${instanceId}`;
-    const reason = `the instance id is owned by ${currentMember.memberId} member`;
-    throw new KafkaError('UNRELEASED_INSTANCE_ID', `${subject} cannot join the group because ${reason}.`);
-  }
+  if (!isClassic && currentMember.classicMemberMetadata === null) requireReleased(currentMember, memberId);
   const member = { ...currentMember, memberId, memberEpoch: 0, previousMemberEpoch: 0 };
   const { groupId } = group;
   records.push(
@@ -64,15 +47,4 @@ export function subscribeStatic(
     newCurrentAssignmentRecord(groupId, member),
   );
   return { member, replacedId: currentMember.memberId };
-}
-
-/** Returns the static member. Throws UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID when another member has the instance id now. */
-export function validateStaticMember(group: ConsumerGroup, instanceId: string, memberId: string): ConsumerGroupMember {
-  const member = group.staticMember(instanceId);
-  if (member === undefined) throw new KafkaError('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`);
-  if (member.memberId !== memberId) {
-    const subject = `Static member ${memberId} with instance id ${instanceId}`;
-    throw new KafkaError('FENCED_INSTANCE_ID', `${subject} was fenced by member ${member.memberId}.`);
-  }
-  return member;
 }

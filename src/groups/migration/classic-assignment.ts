@@ -7,7 +7,7 @@ import {
 } from '../../protocol/consumer-protocol.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { Writer } from '../../protocol/writer.ts';
-import { toTopicPartitions } from '../consumer/consumer-member.ts';
+import { toTopicPartitions } from '../modern/partitions.ts';
 import type { GroupMetadataView } from '../types.ts';
 
 type Partitions = Parameters<typeof toTopicPartitions>[0];

@@ -3,16 +3,13 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
+import { Reader } from '../../protocol/reader.ts';
 import { ClassicGroup } from '../classic/classic-group.ts';
 import type { ClassicGroupMember } from '../classic/classic-group-member.ts';
 import { ConsumerGroup } from '../consumer/consumer-group.ts';
+import { type ConsumerGroupMember, newConsumerGroupMember } from '../consumer/consumer-member.ts';
 import {
-  type ConsumerGroupMember,
-  newConsumerGroupMember,
-  sortedNames,
-  toTopicPartitions,
-} from '../consumer/consumer-member.ts';
-import {
+  decodeConsumerRecord,
   newCurrentAssignmentRecord,
   newGroupEpochRecord,
   newMemberMetadataRecord,
@@ -20,7 +17,8 @@ import {
   newTargetAssignmentRecord,
 } from '../consumer/consumer-records.ts';
 import type { Group } from '../group.ts';
-import { decodeRecord, newGroupMetadataTombstone } from '../group-records.ts';
+import { newGroupMetadataTombstone } from '../group-records.ts';
+import { sortedNames, toTopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { readAssignment, readSubscription } from './classic-assignment.ts';
 
@@ -65,8 +63,9 @@ function upgrade(ctx: ShardContext, classic: ClassicGroup, records: CoordinatorR
   // Build the group in the state that it will have after the records.
   const group = new ConsumerGroup(groupId);
   for (const { key, value } of groupRecords) {
-    const decoded = decodeRecord(key, value);
-    if (decoded.kind === 'consumer') group.replay(decoded.record);
+    const keyReader = new Reader(key);
+    const record = decodeConsumerRecord(keyReader.int16(), keyReader, value);
+    if (record !== undefined) group.replay(record);
   }
   ctx.events.add(groupId, 'other', 'becomes a consumer group');
   return group;
@@ -76,7 +75,7 @@ function validateUpgrade({ config }: ShardContext, classic: ClassicGroup): void 
   let reason: string | undefined;
   if (!config.consumerMigrationPolicy.canUpgrade) reason = 'online upgrade is disabled';
   else if (!classic.usesConsumerProtocol) reason = 'the group does not use the consumer embedded protocol';
-  else if (classic.members.size > config.consumerMaxSize) {
+  else if (classic.members.size > config.consumer.maxSize) {
     reason = 'the group size exceeds the consumer group maximum size';
   }
   if (reason !== undefined) throw cannotUpgrade(classic, reason);

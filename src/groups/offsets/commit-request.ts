@@ -1,15 +1,11 @@
-/** Checks the topics of OffsetCommit and OffsetDelete requests and builds the response. */
+/** Checks the topics of OffsetCommit, TxnOffsetCommit and OffsetDelete requests and builds the response. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
-import type { OffsetCommitRequest } from '../../protocol/messages/08-offset-commit.ts';
 import type { OffsetDeleteRequest } from '../../protocol/messages/47-offset-delete.ts';
 import type { GroupMetadataView } from '../types.ts';
 import type { TopicToCommit } from './commit.ts';
 import type { TopicToDelete } from './deletion.ts';
-
-/** From this version on, the request has topic ids instead of names (KIP-848). */
-const FIRST_VERSION_WITH_TOPIC_IDS = 10;
 
 interface PartitionAnswer {
   readonly partitionIndex: number;
@@ -48,11 +44,10 @@ class TopicAnswers {
 
 /** Finds the topics and partitions that exist. The others get UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION. */
 export function existingTopicsToCommit(
-  request: OffsetCommitRequest,
-  apiVersion: number,
+  request: { readonly topics: readonly TopicToCommit[] },
+  usesIds: boolean,
   metadata: GroupMetadataView,
 ): { topics: TopicToCommit[]; answers: TopicAnswers } {
-  const usesIds = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
   const answers = new TopicAnswers(usesIds);
   const topics: TopicToCommit[] = [];
   for (const topic of request.topics) {

@@ -18,6 +18,14 @@ export interface OffsetsToCommit {
   /** The retention time; -1 for the broker's configuration. */
   readonly retentionTimeMs: number;
   readonly topics: readonly TopicToCommit[];
+  /** True for TxnOffsetCommit. Its versions are not those of OffsetCommit, and it does not keep a session alive. */
+  readonly isTransactional?: boolean;
+}
+
+/** True for a transaction that names no member, as before KIP-447. It may commit for a group that has members. */
+export function isAnonymousTransaction(commit: OffsetsToCommit): boolean {
+  const { isTransactional = false, generationIdOrMemberEpoch, memberId, groupInstanceId } = commit;
+  return isTransactional && generationIdOrMemberEpoch < 0 && memberId === '' && groupInstanceId === null;
 }
 
 export interface TopicToCommit {
@@ -45,6 +53,7 @@ export interface CommitDecision {
 
 /** Older versions get ILLEGAL_GENERATION for an unknown group. */
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 9;
+const FIRST_TRANSACTIONAL_VERSION_WITH_GROUP_ID_NOT_FOUND = 6;
 
 /**
  * Decides the records of a commit. Throws KafkaError when the group rejects the whole commit (ILLEGAL_GENERATION,
@@ -55,8 +64,10 @@ export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVer
   const group = ctx.groups.get(commit.groupId);
   if (group !== undefined) group.validateCommit(ctx, commit, apiVersion);
   else if (commit.generationIdOrMemberEpoch >= 0) {
-    const isKnownError = apiVersion >= FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND;
-    throw new KafkaError(isKnownError ? 'GROUP_ID_NOT_FOUND' : 'ILLEGAL_GENERATION');
+    const firstVersion = commit.isTransactional
+      ? FIRST_TRANSACTIONAL_VERSION_WITH_GROUP_ID_NOT_FOUND
+      : FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND;
+    throw new KafkaError(apiVersion >= firstVersion ? 'GROUP_ID_NOT_FOUND' : 'ILLEGAL_GENERATION');
   }
   const expireTimestampMs = Math.max(0, ctx.clock.nowMs() + commit.retentionTimeMs);
   // If the sum is not a safe integer, the offset never expires.

@@ -29,6 +29,7 @@ export function deleteOffsets(
 ): { records: CoordinatorRecord[]; topics: DeletedTopicOffsets[] } {
   const group = ctx.groups.get(groupId);
   if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} not found.`);
+  if (group.type === 'share') throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`);
   if (!group.isEmpty && !group.knowsSubscriptions) throw new KafkaError('NON_EMPTY_GROUP');
   const records: CoordinatorRecord[] = [];
   const answers = topics.map(({ name, partitions }) => {

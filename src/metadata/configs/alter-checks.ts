@@ -5,6 +5,7 @@
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
+import { LOG_LEVELS, LOGGER_NAMES, ROOT_LOGGER } from '../../configs/loggers.ts';
 import { checkConfigNames, OP_APPEND, OP_DELETE, OP_SET, OP_SUBTRACT } from '../controller/config-changes.ts';
 import {
   type MetadataImage,
@@ -55,8 +56,7 @@ export function checkAlteredResource(resource: AlteredResource, context: AlterCh
       return;
     case RESOURCE_BROKER_LOGGER:
       if (context.isLegacy) break;
-      checkNodeId(resourceName, context.nodeId);
-      refuseLoggers(resource);
+      checkLoggers(resource, context.nodeId);
       return;
     default:
   }
@@ -96,16 +96,26 @@ function changedBrokerList(name: string, operation: number, current: string | un
   return changedList(current, definition.defaultValue, value, verb);
 }
 
-// ottla has no loggers with a level, so every change is refused.
-function refuseLoggers({ configs }: AlteredResource): void {
-  for (const { name, configOperation } of configs) {
+function checkLoggers({ resourceName, configs }: AlteredResource, nodeId: number | undefined): void {
+  checkNodeId(resourceName, undefined);
+  if (Number(resourceName) !== nodeId) {
+    throw invalidRequest(`Unexpected node id. Expected ${nodeId}, but received ${Number(resourceName)}`);
+  }
+  for (const { name, configOperation, value } of configs) {
     if (configOperation === OP_APPEND || configOperation === OP_SUBTRACT) {
       const operation = configOperation === OP_APPEND ? 'APPEND' : 'SUBTRACT';
       throw invalidRequest(`${operation} operation is not allowed for the BROKER_LOGGER resource`);
     }
-    if (configOperation === OP_DELETE && name === 'root') {
+    if (configOperation !== OP_SET && configOperation !== OP_DELETE) {
+      throw invalidRequest(`Unknown operation type ${configOperation} is not allowed for the BROKER_LOGGER resource`);
+    }
+    if (!LOGGER_NAMES.includes(name)) throw new KafkaError('INVALID_CONFIG', `Logger ${name} does not exist!`);
+    if (configOperation === OP_DELETE && name === ROOT_LOGGER) {
       throw invalidRequest('Removing the log level of the root logger is not allowed');
     }
-    throw new KafkaError('INVALID_CONFIG', `Logger ${name} does not exist!`);
+    if (configOperation === OP_SET && !LOG_LEVELS.includes(value ?? '')) {
+      const problem = `Cannot set the log level of ${name} to ${value} as it is not a supported log level`;
+      throw new KafkaError('INVALID_CONFIG', `${problem}. Valid log levels are ${[...LOG_LEVELS].sort().join(', ')}`);
+    }
   }
 }

@@ -8,6 +8,7 @@ export const SOURCE_DYNAMIC_BROKER = 2;
 export const SOURCE_DYNAMIC_DEFAULT_BROKER = 3;
 export const SOURCE_STATIC_BROKER = 4;
 export const SOURCE_DEFAULT = 5;
+export const SOURCE_LOGGER = 6;
 export const SOURCE_CLIENT_METRICS = 7;
 export const SOURCE_GROUP = 8;
 
@@ -56,8 +57,8 @@ export class BrokerConfig {
   }
 
   /**
-   * Takes over the dynamic configs of resource BROKER `` and of this broker's id. Invalid values are ignored, as Kafka
-   * does when it reads them from the log.
+   * Takes over the dynamic configs of resource BROKER `` and of this broker's id. Invalid values and read-only configs
+   * are ignored, as Kafka does when it reads them from the log.
    */
   updateDynamic(dynamicDefault: Properties, dynamicBroker: Properties): void {
     this.#dynamicDefault = new Map([...dynamicDefault].filter(isUsable));
@@ -184,6 +185,7 @@ function typed<T extends keyof TypeByName>(name: string, value: ConfigValue | nu
 function isUsable([name, value]: [string, string]): boolean {
   const definition = BROKER_TABLE.get(name);
   if (definition === undefined) return true;
+  if (definition.updateMode === 'read-only') return false;
   try {
     readConfig(definition, value);
     return true;

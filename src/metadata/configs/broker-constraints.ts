@@ -32,6 +32,10 @@ function checkGroupConstraints(config: BrokerConfig): void {
   checkOrder(config, 'group.streams.num.standby.replicas', '<=', 'group.streams.max.standby.replicas');
   checkOrder(config, 'group.streams.num.warmup.replicas', '<=', 'group.streams.max.warmup.replicas');
   checkOrder(config, 'group.streams.task.offset.interval.ms', '>=', 'group.streams.min.task.offset.interval.ms');
+  for (const name of ['delivery.count.limit', 'partition.max.record.locks', 'record.lock.duration.ms']) {
+    checkOrder(config, `group.share.max.${name}`, '>=', `group.share.${name}`);
+    checkOrder(config, `group.share.${name}`, '>=', `group.share.min.${name}`);
+  }
   checkOrder(config, 'group.share.max.share.sessions', '>=', 'group.share.max.size');
   const codec = config.number('offsets.topic.compression.codec');
   if (codec < 0 || codec > MAX_COMPRESSION_ID) throw invalid(`Unknown compression type id: ${codec}`);

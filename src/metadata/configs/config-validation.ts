@@ -11,6 +11,7 @@ import {
   needsListenerPrefix,
   withoutListenerPrefix,
 } from '../../configs/config-tables.ts';
+import { taskAssignorName } from '../../configs/group-configs.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import { checkBrokerConstraints } from './broker-constraints.ts';
@@ -169,7 +170,7 @@ export function checkGroupConfigs(configs: Properties, broker: BrokerConfig): vo
 
 function checkNamesInGroupConfigs(configs: Properties, broker: BrokerConfig): void {
   const assignor = configs.get('streams.assignor.name');
-  const assignors = broker.list('group.streams.assignors');
+  const assignors = broker.list('group.streams.assignors').map(taskAssignorName);
   if (assignor !== undefined && !assignors.includes(assignor)) {
     throw invalid(
       `streams.assignor.name '${assignor}' is not a registered task assignor. ` +

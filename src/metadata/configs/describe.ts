@@ -14,6 +14,7 @@ import {
   isDynamic,
   withoutListenerPrefix,
 } from '../../configs/config-tables.ts';
+import { LOGGER_NAMES, type Loggers } from '../../configs/loggers.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import {
   type BrokerConfig,
@@ -21,6 +22,7 @@ import {
   SOURCE_DEFAULT,
   SOURCE_DYNAMIC_DEFAULT_BROKER,
   SOURCE_GROUP,
+  SOURCE_LOGGER,
   SOURCE_TOPIC,
   type SourcedValue,
 } from './broker-config.ts';
@@ -37,7 +39,7 @@ export interface DescribedConfig {
   readonly isSensitive: boolean;
   readonly synonyms: readonly { readonly name: string; readonly value: string | null; readonly source: number }[];
   readonly configType: number;
-  readonly documentation: null;
+  readonly documentation: string | null;
 }
 
 const TYPE_CODES: Readonly<Record<ConfigType, number>> = {
@@ -178,4 +180,18 @@ export function describeDefaultBrokerConfigs(
     const sources = sourcesFrom(name, broker).filter(({ source }) => source === SOURCE_DYNAMIC_DEFAULT_BROKER);
     return described(name, definition, value, sources, includeSynonyms, !isDynamic(name));
   });
+}
+
+/** The level of each logger. */
+export function describeLoggers(loggers: Loggers, names: ReadonlySet<string> | undefined): DescribedConfig[] {
+  return LOGGER_NAMES.filter((name) => names === undefined || names.has(name)).map((name) => ({
+    name,
+    value: loggers.levelOf(name),
+    readOnly: false,
+    configSource: SOURCE_LOGGER,
+    isSensitive: false,
+    synonyms: [],
+    configType: TYPE_UNKNOWN,
+    documentation: '',
+  }));
 }

@@ -158,9 +158,14 @@ function checkExists(state: ControllerState, type: number, name: string): void {
   if (type === RESOURCE_TOPIC && state.image.topic(name) === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `The topic '${name}' does not exist.`);
   }
-  if (type === RESOURCE_BROKER && name !== '' && !state.image.brokers.has(Number(name))) {
+  if (type === RESOURCE_BROKER && name !== '' && !isKnownNode(state, Number(name))) {
     throw new KafkaError('BROKER_ID_NOT_REGISTERED', `No node with id ${Number(name)} found.`);
   }
+}
+
+function isKnownNode(state: ControllerState, nodeId: number): boolean {
+  const { brokers, controllers } = state.image;
+  return brokers.has(nodeId) || controllers.has(nodeId) || state.quorumNodeIds().includes(nodeId);
 }
 
 function clearElrRecords(state: ControllerState, records: readonly MetadataRecord[]): MetadataRecord[] {

@@ -18,10 +18,7 @@ import type {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponseInput,
 } from '../../protocol/messages/46-list-partition-reassignments.ts';
-import type {
-  AlterClientQuotasRequest,
-  AlterClientQuotasResponseInput,
-} from '../../protocol/messages/49-alter-client-quotas.ts';
+import type { AlterClientQuotasResponseInput } from '../../protocol/messages/49-alter-client-quotas.ts';
 import type {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponseInput,
@@ -60,7 +57,11 @@ import { decideElectLeaders } from './elections.ts';
 import { decideUpdateFeatures } from './feature-updates.ts';
 import { decideCreatePartitions } from './partitions.ts';
 import { decideAllocateProducerIds } from './producer-ids.ts';
-import { decideAlterClientQuotas, decideAlterUserScramCredentials } from './quotas-and-credentials.ts';
+import {
+  decideAlterClientQuotas,
+  decideAlterUserScramCredentials,
+  type QuotaAlterations,
+} from './quotas-and-credentials.ts';
 import { decideAlterPartitionReassignments, listPartitionReassignments } from './reassignments.ts';
 import { decideCreateTopics, decideDeleteTopics } from './topics.ts';
 
@@ -187,7 +188,7 @@ export class ControllerApi extends Controller {
     this.handle('AllocateProducerIds', (state) => decideAllocateProducerIds(state, request), reply);
   }
 
-  alterClientQuotas(request: AlterClientQuotasRequest, reply: Callback<AlterClientQuotasResponseInput>): void {
+  alterClientQuotas(request: QuotaAlterations, reply: Callback<AlterClientQuotasResponseInput>): void {
     this.handle('AlterClientQuotas', (state) => decideAlterClientQuotas(state, request), reply);
   }
 

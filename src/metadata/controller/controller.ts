@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import type { Uuid } from '../../base/uuid.ts';
-import { levelsOutside, METADATA_VERSION, SUPPORTED_FEATURES, TOLERATED_FEATURES } from '../../configs/features.ts';
+import { levelsOutside, METADATA_VERSION, SUPPORTED_FEATURES } from '../../configs/features.ts';
 import { bootstrapRecords, bootstrapTransaction } from '../bootstrap.ts';
 import type { BrokerConfig } from '../configs/broker-config.ts';
 import type { MetadataImage } from '../metadata-image.ts';
@@ -100,17 +100,11 @@ export class Controller {
    * @param isInTransaction true when the log ends in an open transaction; it is aborted
    */
   activate(epoch: number, committed: MetadataImage, isInTransaction = false): void {
-    const problems = levelsOutside(TOLERATED_FEATURES, committed.features);
+    const problems = levelsOutside(SUPPORTED_FEATURES, committed.features);
     if (problems.length > 0) {
       throw new KafkaError(
         'UNSUPPORTED_VERSION',
         `this node cannot be the active controller: the cluster has feature levels it does not support: ${problems.join(', ')}`,
-      );
-    }
-    const unserved = levelsOutside(SUPPORTED_FEATURES, committed.features);
-    if (unserved.length > 0) {
-      this.#options.logger.warn(
-        `the cluster has feature levels whose requests are not served here: ${unserved.join(', ')}`,
       );
     }
     this.deactivate();

@@ -1,4 +1,5 @@
 import { createHash, createHmac } from 'node:crypto';
+import { isIP } from 'node:net';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../configs/client-metrics-configs.ts';
 import type { ConfigDefinition } from '../../configs/config-definition.ts';
@@ -19,10 +20,13 @@ function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_REQUEST', message);
 }
 
+/** The request, with the host names in it that have an address. */
+export type QuotaAlterations = AlterClientQuotasRequest & { readonly knownHosts?: ReadonlySet<string> };
+
 /** AlterClientQuotas (KIP-546): an entity gets all of its changes or none. */
 export function decideAlterClientQuotas(
   state: ControllerState,
-  request: AlterClientQuotasRequest,
+  request: QuotaAlterations,
 ): Decision<AlterClientQuotasResponseInput> {
   const records: MetadataRecord[] = [];
   const seen = new Set<string>();
@@ -36,7 +40,7 @@ export function decideAlterClientQuotas(
         throw invalid(`Ignoring duplicate entity ClientQuotaEntity(entries={${shown}})`);
       }
       seen.add(shown);
-      const definitions = quotaDefinitions(parts);
+      const definitions = quotaDefinitions(parts, request.knownHosts);
       for (const { key, value, remove } of ops) {
         const current = state.image.security.clientQuota(parts)?.quotas.get(key);
         if (!remove) checkQuota(definitions, key, value);
@@ -53,7 +57,10 @@ export function decideAlterClientQuotas(
 }
 
 /** The quotas that an entity can have. Throws KafkaError INVALID_REQUEST when the entity is not valid. */
-function quotaDefinitions(entity: readonly QuotaEntityPart[]): readonly ConfigDefinition[] {
+function quotaDefinitions(
+  entity: readonly QuotaEntityPart[],
+  knownHosts: ReadonlySet<string> | undefined,
+): readonly ConfigDefinition[] {
   if (entity.length === 0) throw invalid('Invalid empty client quota entity');
   for (const { entityType, entityName } of entity) {
     if (!['user', 'client-id', 'ip'].includes(entityType)) {
@@ -66,10 +73,14 @@ function quotaDefinitions(entity: readonly QuotaEntityPart[]): readonly ConfigDe
   if (entity.length > 1) {
     throw invalid('Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId');
   }
-  if (ip.entityName !== null && !/^[0-9a-zA-Z.:-]+$/.test(ip.entityName)) {
+  if (ip.entityName !== null && !isAddress(ip.entityName) && knownHosts?.has(ip.entityName) !== true) {
     throw invalid(`${ip.entityName} is not a valid IP or resolvable host.`);
   }
   return IP_QUOTA_CONFIGS;
+}
+
+function isAddress(text: string): boolean {
+  return isIP(text) !== 0 || (/^\[.*\]$/.test(text) && isIP(text.slice(1, -1)) === 6);
 }
 
 const INTEGRAL_LIMITS: ReadonlyMap<string, number> = new Map([

@@ -4,6 +4,7 @@ import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
 import { partitionName } from '../../client/index.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
+import { otherPages } from '../hello.ts';
 import {
   byPartition,
   type CommitRates,
@@ -14,6 +15,7 @@ import {
   readGroups,
   summaryOf,
 } from './group-facts.ts';
+import { askForDeliveries, explainDeliveries } from './share-deliveries.ts';
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(
@@ -43,7 +45,17 @@ export async function readGroup(
     ),
     partitions: partitionDetails(facts, ends, broker && new ReadingTimes(broker, clock, groupId)),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
+    deliveries: await readDeliveries(context, facts),
   };
+}
+
+async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<GroupDetail['deliveries']> {
+  if (context.broker === undefined || facts.shareLags === undefined) return null;
+  const { groupId } = facts.listing;
+  const addresses = otherPages(context).map(({ url }) => url.replace('http://', ''));
+  const others = await askForDeliveries(addresses, groupId);
+  const own = context.broker.internals.shareDelivery.describe(groupId);
+  return explainDeliveries([...own, ...others], facts.description?.members ?? []);
 }
 
 function partitionDetails(facts: GroupFacts, ends: EndOffsets, times: ReadingTimes | undefined): GroupPartition[] {
@@ -63,7 +75,10 @@ function partitionDetails(facts: GroupFacts, ends: EndOffsets, times: ReadingTim
         partition,
         committedOffset,
         endOffset,
-        lag: committedOffset === null || endOffset === null ? null : Math.max(0, endOffset - committedOffset),
+        lag:
+          committedOffset === null || endOffset === null
+            ? null
+            : (facts.shareLags?.get(name) ?? endOffset - committedOffset),
         memberId,
         lastCommitMs: times?.ofCommit(topic, partition) ?? null,
         lastFetchMs: (member && times?.ofFetch(topic, partition, member)) ?? null,

@@ -6,6 +6,7 @@ import {
   type GroupListing,
   listGroups,
 } from '../../client/admin/groups.ts';
+import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import type { GroupSummary } from '../api.ts';
 
@@ -15,10 +16,12 @@ const TIMEOUT_MS = 5000;
 /** All that a Kafka tells about a group. */
 export interface GroupFacts {
   readonly listing: GroupListing;
-  /** Undefined for groups that cannot be described: share and streams groups. */
+  /** Undefined for groups that cannot be described, such as streams groups. */
   readonly description: GroupDescription | undefined;
   /** The committed offsets by `topic-partition`. */
   readonly offsets: ReadonlyMap<string, CommittedOffset>;
+  /** The unfinished records of a share group, whose `offsets` are start offsets. It finishes records in any order. */
+  readonly shareLags?: ReadonlyMap<string, number | undefined>;
 }
 
 /** Asks the coordinators about all groups, or about one of them. */
@@ -32,11 +35,34 @@ export async function readGroups(client: KafkaClient, groupId?: string): Promise
       : await describeConsumerGroups(client, consumerIds, { timeoutMs: TIMEOUT_MS });
   const asked = new Map(consumerIds.map((id) => [id, undefined]));
   const offsets = asked.size === 0 ? asked : await listConsumerGroupOffsets(client, asked, { timeoutMs: TIMEOUT_MS });
-  return listings.map((listing) => ({
-    listing,
-    description: resultOf(described.get(listing.groupId)),
-    offsets: resultOf(offsets.get(listing.groupId)) ?? new Map(),
-  }));
+  return Promise.all(
+    listings.map((listing) =>
+      /^share$/i.test(listing.groupType)
+        ? readShareGroup(client, listing)
+        : {
+            listing,
+            description: resultOf(described.get(listing.groupId)),
+            offsets: resultOf(offsets.get(listing.groupId)) ?? new Map(),
+          },
+    ),
+  );
+}
+
+async function readShareGroup(client: KafkaClient, listing: GroupListing): Promise<GroupFacts> {
+  const { groupId } = listing;
+  const [described, starts] = await Promise.all([
+    describeShareGroups(client, [groupId], { timeoutMs: TIMEOUT_MS }),
+    // The group is shown even when its share coordinators do not answer.
+    listShareGroupOffsets(client, groupId, { timeoutMs: TIMEOUT_MS }).catch(() => []),
+  ]);
+  const offsets = new Map<string, CommittedOffset>();
+  const shareLags = new Map<string, number | undefined>();
+  for (const { topic, partition, startOffset: offset, lag } of starts) {
+    const committed = offset === undefined ? null : { offset, leaderEpoch: -1, metadata: '' };
+    offsets.set(partitionName(topic, partition), { topic, partition, committed });
+    shareLags.set(partitionName(topic, partition), lag);
+  }
+  return { listing, description: resultOf(described.get(groupId)), offsets, shareLags };
 }
 
 /** Share and streams groups have requests of their own, which not every Kafka answers. */
@@ -87,7 +113,7 @@ export function summaryOf(facts: GroupFacts, ends: EndOffsets, rates: CommitRate
     const committed = offsets.get(name)?.committed?.offset;
     committedSum += committed ?? 0;
     if (committed === undefined) isLagPartial ||= (end ?? 0) > 0;
-    else if (end !== undefined) lag = (lag ?? 0) + Math.max(0, end - committed);
+    else if (end !== undefined) lag = (lag ?? 0) + (facts.shareLags?.get(name) ?? Math.max(0, end - committed));
   }
   const type = listing.groupType || description?.groupType || 'classic';
   return {

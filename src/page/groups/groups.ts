@@ -24,6 +24,11 @@ export const groups: PagePart = (context) => {
       handle: (request) => ({ events: (stream) => followGroup(context, logs, idOf(request), stream) }),
     },
     {
+      method: 'GET',
+      path: '/_/groups/:group/deliveries',
+      handle: (request) => ({ json: context.broker?.internals.shareDelivery.describe(idOf(request)) ?? [] }),
+    },
+    {
       method: 'POST',
       path: '/_/groups/:group/offsets/preview',
       handle: async (request) => {

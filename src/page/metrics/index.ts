@@ -11,6 +11,7 @@ import {
   writeConnections,
   writeTraffic,
 } from './broker.ts';
+import { writeClients } from './clients.ts';
 import { Exposition } from './exposition.ts';
 import { GroupMetrics } from './groups.ts';
 import { writeReplicas, writeTopics } from './partitions.ts';
@@ -94,6 +95,7 @@ class Collector {
     await writeReplicas(exposition, partitions, slices);
     await writeTopics(exposition, broker, reporters, slices);
     await this.#groups.write(exposition, slices);
+    await writeClients(exposition, broker.telemetry.clients(), slices);
     await this.#process.write(exposition);
     return exposition.content;
   }

@@ -3,15 +3,16 @@ import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } f
 import { listOffsets } from '../../client/admin/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { inTopicUnits } from '../../configs/config-tables.ts';
+import { TOPIC_TEXTS } from '../../configs/documentation/topic-texts.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import type { TopicConfig, TopicDetail } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { EventStream } from '../http/answer.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { cleanupSentences } from './cleanup.ts';
-import { CONFIG_TEXTS, readableValue } from './config-texts.ts';
 import type { TopicReaders } from './readers.ts';
 import { GrowthRates, readTopics, summaryOf, type TopicFacts } from './topic-facts.ts';
+import { readableValue } from './units.ts';
 
 /** Sends the state of one topic to a browser whenever it changes. */
 export function followTopic(context: PageContext, readers: TopicReaders, name: string, stream: EventStream): void {
@@ -71,11 +72,11 @@ function topicConfig({ name, value, source, synonyms, documentation }: ConfigEnt
       : value,
     isSet,
     readable: readableValue(name, value),
-    documentation: CONFIG_TEXTS[name] ?? documentation ?? '',
+    documentation: TOPIC_TEXTS[name] ?? documentation ?? '',
   };
 }
 
-const CONFIG_ORDER = Object.keys(CONFIG_TEXTS);
+const CONFIG_ORDER = Object.keys(TOPIC_TEXTS);
 
 /** Configs that are set come first, then those that people need most. */
 function rank({ name, isSet }: TopicConfig): number {

@@ -17,7 +17,7 @@ export interface CommandHelp {
 const OPTION =
   /^ {1,4}(?:-\w(?: [\w<{[|,-]+[>}\]]?)?, )?(--[\w.-]+)(?:[ =]([<[{][^>\]}]*[>\]}]|[A-Z][A-Z_-]*))?(?: {2,}(.*))?$/;
 const SUBCOMMAND = /^ {2,4}([a-z][\w-]*)(?: [<[][^\n]*?)?(?: {2,}(\S.*))?$/;
-const SUBCOMMANDS = /^(?:Commands|positional arguments):$/;
+const SUBCOMMANDS = /^(?:[Cc]ommands|positional arguments):$/;
 /** The maximum length of a description. The shell shows it beside the word, so a long one does not fit. */
 const DESCRIPTION_CHARS = 80;
 

@@ -3,10 +3,12 @@ import { silentLogger } from '../../base/logger.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { listTopics } from '../../client/admin/topics.ts';
+import { listTransactions } from '../../client/admin/transactions.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { ClusterLayout, defaultClusterDir } from '../../cluster/layout.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
+import { type GroupKind, kindOf } from '../shared/admin/group-tools.ts';
 import { isListening, LOCAL_BROKER } from '../shared/admin/local-broker.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
@@ -25,9 +27,12 @@ export interface ValuePlace {
 /** A short timeout, because the user waits for the result of the Tab key. */
 const PATIENCE_MS = 500;
 const WORDS_OF: Readonly<Record<string, readonly string[]>> = {
+  '--acknowledgement-mode': ['auto', 'sync', 'async'],
   '--election-type': ['preferred', 'unclean'],
   '--entity-type': ['topics', 'brokers', 'groups', 'users', 'clients', 'ips', 'broker-loggers', 'client-metrics'],
   '--group-protocol': ['classic', 'consumer'],
+  '--isolation-level': ['read_committed', 'read_uncommitted'],
+  '--offset-reset-strategy': ['earliest', 'latest'],
   '--output': ['text', 'json'],
   '--time': ['earliest', 'latest', 'max-timestamp'],
 };
@@ -36,12 +41,25 @@ type Names = (admin: KafkaClient) => Promise<string[]>;
 
 const topics: Names = async (admin) =>
   (await listTopics(admin, { timeoutMs: PATIENCE_MS, listInternal: false })).map(({ name }) => name);
-const groups: Names = async (admin) => {
+const groups = async (admin: KafkaClient, kind?: GroupKind): Promise<string[]> => {
   const listed = await listGroups(admin, { timeoutMs: PATIENCE_MS });
-  return listed.groups.map(({ groupId }) => groupId).sort();
+  const fitting = listed.groups.filter((group) => kind === undefined || kindOf(group) === kind);
+  return fitting.map(({ groupId }) => groupId).sort();
+};
+const transactionalIds: Names = async (admin) => {
+  const listed = await listTransactions(admin, { timeoutMs: PATIENCE_MS });
+  const transactions = [...listed.values()].flatMap((result) => (result instanceof Error ? [] : result));
+  return transactions.map(({ transactionalId }) => transactionalId).sort();
 };
 const brokers: Names = async (admin) =>
   (await describeCluster(admin, { timeoutMs: PATIENCE_MS })).nodes.map(({ id }) => String(id));
+
+/** The kind of groups that a tool works with; undefined when it works with all. */
+function groupKindOf(tool: string): GroupKind | undefined {
+  if (tool.includes('share')) return 'share';
+  if (tool.includes('streams')) return 'streams';
+  return tool.includes('consume') ? 'consumer' : undefined;
+}
 
 function addressOn(before: readonly string[]): string | undefined {
   const at = before.findIndex((word) => /^--bootstrap-server(?:=|$)/.test(word));
@@ -98,7 +116,11 @@ export async function valuesOf(place: ValuePlace): Promise<readonly string[]> {
       // A new topic needs a name that does not exist yet.
       return place.before.includes('--create') || tool === 'serve' || tool === 'exec' ? [] : lookUp(topics, place);
     case '--group':
-      return lookUp(groups, place);
+    case '--group-id':
+      return lookUp((admin) => groups(admin, groupKindOf(tool)), place);
+    case '--transactional-id':
+    case '--transactionalId':
+      return lookUp(transactionalIds, place);
     case '--bootstrap-server':
       return [...new Set([(await defaultAddress(place.io)).bootstrapServers, LOCAL_BROKER])];
     case '--entity-name':

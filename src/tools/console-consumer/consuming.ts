@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { VisitRecord } from '../../client/group-consumer.ts';
+import type { RecordCursor } from '../../client/fetcher.ts';
 import { exceptionName } from '../../network/errors.ts';
 import { JavaException, javaMessageOf } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
@@ -8,6 +8,9 @@ import { PacedOutput } from '../shared/records/paced-output.ts';
 import { sayFailure, type ToolIo } from '../shared/tool.ts';
 import { SerializationError } from './deserializers.ts';
 import type { MessageFormatter, RecordOrigin } from './formatter.ts';
+
+/** Called for each record; the result false stops the poll. Only share groups count deliveries. */
+type VisitRecord = (cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number) => unknown;
 
 /** The functions of a consumer that the loop uses. The consumer may be in a group or not. */
 export interface RecordSource {
@@ -21,12 +24,14 @@ export interface ConsumeOptions {
   readonly maxMessages: number;
   /** undefined means no timeout. */
   readonly timeoutMs: number | undefined;
-  readonly skipMessageOnError: boolean;
+  /** Kafka's word for the fate of a record that cannot be formatted; undefined when such a record ends the tool. */
+  readonly onError: 'skipping' | 'rejecting' | undefined;
+  /** The class that logs errors in Kafka's tool. */
+  readonly logger: string;
   /** True when a group commits the printed records. */
   readonly commits: boolean;
 }
 
-const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleConsumer';
 /** The longest wait of one poll. A closed output is noticed after this time at the latest. */
 const POLL_MS = 1000;
 
@@ -43,13 +48,13 @@ export function exceptionText(error: unknown): string {
 }
 
 /** Logs an ERROR of the tool, with the exception on the next line. */
-export function logError(io: ToolIo, message: string, error: unknown): void {
+export function logError(io: ToolIo, message: string, error: unknown, logger: string): void {
   if (io.terminal.stderr) {
     sayFailure(io, `${message}${plainError(exceptionText(error))}`);
     return;
   }
   // Kafka's messages end with a blank, and the log format adds another one before the name of the logger.
-  logLine(io, 'ERROR', message, LOGGER);
+  logLine(io, 'ERROR', message, logger);
   io.stderr.write(`${exceptionText(error)}\n`);
 }
 
@@ -92,7 +97,7 @@ export class MessageLoop {
 
   /** Rejects only with an error from the formatter. */
   async run(): Promise<void> {
-    const visit: VisitRecord = (cursor, topic, partition) => this.#visit(cursor, topic, partition);
+    const visit: VisitRecord = this.#visit.bind(this);
     const { clock } = this.#io;
     let lastMs = clock.monotonicMs();
     while (this.#count < this.#options.maxMessages && !this.#isStopped) {
@@ -110,7 +115,7 @@ export class MessageLoop {
         ]);
       } catch (error) {
         this.#output.buffer.flush();
-        logError(this.#io, 'Error processing message, terminating consumer process: ', error);
+        logError(this.#io, 'Error processing message, terminating consumer process: ', error, this.#options.logger);
         return;
       }
       this.#output.buffer.flush();
@@ -134,22 +139,24 @@ export class MessageLoop {
     return true;
   }
 
-  #visit(cursor: Parameters<VisitRecord>[0], topic: string, partition: number): boolean {
+  #visit(cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number): boolean {
     if (this.#isStopped) return false;
     this.#count++;
     const { timestampType } = cursor;
     const known = this.#origin;
-    if (known.partition !== partition || known.topic !== topic || known.timestampType !== timestampType) {
-      this.#origin = { topic, partition, timestampType };
+    const isSamePartition = known.partition === partition && known.topic === topic;
+    if (!isSamePartition || known.timestampType !== timestampType || known.deliveryCount !== deliveryCount) {
+      this.#origin = { topic, partition, timestampType, deliveryCount };
     }
     try {
       this.#formatter.writeTo(cursor, this.#origin, this.#output.buffer);
     } catch (error) {
-      if (!this.#options.skipMessageOnError) {
+      const { onError, logger } = this.#options;
+      if (onError === undefined) {
         this.#formatterError = { error };
         return false;
       }
-      logError(this.#io, 'Error processing message, skipping this message: ', error);
+      logError(this.#io, `Error processing message, ${onError} this message: `, error, logger);
     }
     return !this.#output.isAhead;
   }

@@ -1,47 +1,26 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import * as groupSchemas from '../../groups/records/consumer.ts';
-import * as classicSchemas from '../../groups/records/offset-and-classic.ts';
-import * as shareSchemas from '../../groups/records/share.ts';
-import * as shareStateSchemas from '../../groups/records/share-state.ts';
-import * as streamsSchemas from '../../groups/records/streams.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageSchema } from '../../protocol/schema.ts';
 import { includesVersion } from '../../protocol/versions.ts';
-import { TRANSACTION_STATES, transactionLogKey, transactionLogValue } from '../../transactions/record-schemas.ts';
+import { TRANSACTION_STATES } from '../../transactions/record-schemas.ts';
+import { recordTypes } from '../dump-log/coordinator-parser.ts';
 import { schemaJson } from '../dump-log/schema-json.ts';
+import { WideReader } from '../dump-log/wide-reader.ts';
 import type { OutputBuffer } from '../shared/records/output-buffer.ts';
 import type { MessageFormatter, RecordOrigin, RecordView } from './formatter.ts';
 
 /** The key and value schemas of a topic's record types, by their number. */
 type RecordTypes = ReadonlyMap<number, { readonly key: MessageSchema; readonly value: MessageSchema }>;
 
-function recordTypes(schemas: readonly MessageSchema[]): RecordTypes {
-  const types = new Map<number, { key: MessageSchema; value: MessageSchema }>();
-  for (const key of schemas.filter((schema) => schema.name.endsWith('Key'))) {
-    const value = schemas.find((schema) => schema.name === key.name.replace(/Key$/, 'Value'));
-    if (value !== undefined) types.set(key.apiKey, { key, value });
-  }
-  return types;
-}
-
-const GROUP_TYPES = () =>
-  recordTypes([
-    ...Object.values(classicSchemas),
-    ...Object.values(groupSchemas),
-    ...Object.values(shareSchemas),
-    ...Object.values(streamsSchemas),
-  ]);
-
 const SHARE_GROUP_TYPES = [10, 11, 12, 13, 14, 15];
 
 /** The formatters of internal topics, by class name without package. */
 const FORMATTERS: Readonly<Record<string, () => MessageFormatter>> = {
-  OffsetsMessageFormatter: () => new CoordinatorFormatter(GROUP_TYPES(), [0, 1]),
-  GroupMetadataMessageFormatter: () => new CoordinatorFormatter(GROUP_TYPES(), [2]),
-  ShareGroupMessageFormatter: () => new CoordinatorFormatter(GROUP_TYPES(), SHARE_GROUP_TYPES),
-  TransactionLogMessageFormatter: () => new CoordinatorFormatter(recordTypes([transactionLogKey, transactionLogValue])),
-  'group.share.ShareGroupStateMessageFormatter': () =>
-    new CoordinatorFormatter(recordTypes(Object.values(shareStateSchemas))),
+  OffsetsMessageFormatter: () => new CoordinatorFormatter(recordTypes('group'), [0, 1]),
+  GroupMetadataMessageFormatter: () => new CoordinatorFormatter(recordTypes('group'), [2]),
+  ShareGroupMessageFormatter: () => new CoordinatorFormatter(recordTypes('group'), SHARE_GROUP_TYPES),
+  TransactionLogMessageFormatter: () => new CoordinatorFormatter(recordTypes('transaction')),
+  'group.share.ShareGroupStateMessageFormatter': () => new CoordinatorFormatter(recordTypes('share')),
 };
 
 /** Creates the formatter for a class name below `org.apache.kafka.tools.consumer.`; undefined when there is none. */
@@ -85,7 +64,7 @@ function valueJson(schema: MessageSchema, value: Buffer): string {
 
 // The message starts after the version, which takes two bytes.
 function messageJson(schema: MessageSchema, version: number, bytes: Buffer): string {
-  const decoded: Readonly<Record<string, unknown>> = schema.decode(new Reader(bytes, 2), version);
+  const decoded: Readonly<Record<string, unknown>> = schema.decode(new WideReader(bytes, 2), version);
   return schemaJson(schema, version, withStatusName(decoded));
 }
 

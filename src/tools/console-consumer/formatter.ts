@@ -22,7 +22,7 @@ export interface RecordOrigin {
   readonly partition: number;
   readonly timestampType: 'CreateTime' | 'LogAppendTime' | 'NoTimestampType';
   /** The number of times that a share consumer has received the record. */
-  readonly deliveryCount?: number;
+  readonly deliveryCount?: number | undefined;
 }
 
 /** Prints records, like Java's MessageFormatter. */

@@ -1,4 +1,8 @@
+import { logLine } from '../shared/java/log-line.ts';
+import type { ToolIo } from '../shared/tool.ts';
 import { DefaultMessageFormatter, type MessageFormatter, NoOpMessageFormatter, type ReportError } from './formatter.ts';
+import { JsonMessageFormatter } from './json-formatter.ts';
+import { type ConsoleLine, formatterProperties } from './settings.ts';
 
 const PACKAGE = 'org.apache.kafka.tools.consumer.';
 
@@ -25,4 +29,18 @@ export async function makeFormatter(
       return coordinatorFormatter(name);
     }
   }
+}
+
+/** Creates the formatter that a command line asks for. */
+export async function formatterOf(line: ConsoleLine, io: ToolIo): Promise<MessageFormatter> {
+  const reportError = (message: string, loggerClass: string, exception: string) => {
+    logLine(io, 'ERROR', message, loggerClass);
+    io.stderr.write(`${exception}\n`);
+  };
+  const formatterClass = line.valueOf('formatter') ?? '';
+  const properties = formatterProperties(line, io);
+  // A formatter from the command line takes precedence. The formatters of internal topics print JSON themselves.
+  if (line.output === 'json' && !line.has('formatter')) return new JsonMessageFormatter(properties, reportError);
+  const formatter = await makeFormatter(formatterClass, properties, reportError);
+  return formatter ?? line.refuse(formatterClass);
 }

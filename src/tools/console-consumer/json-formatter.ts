@@ -26,7 +26,7 @@ export class JsonMessageFormatter implements MessageFormatter {
   }
 
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
-    const { topic, partition, timestampType } = origin;
+    const { topic, partition, timestampType, deliveryCount } = origin;
     const hasTimestamp = record.timestamp >= 0 && timestampType !== 'NoTimestampType';
     const line = recordToJson({
       topic,
@@ -38,7 +38,7 @@ export class JsonMessageFormatter implements MessageFormatter {
       key: readBytes(record.key(), this.#key),
       value: readBytes(record.value(), this.#value),
     });
-    output.text(`${line}\n`);
+    output.text(deliveryCount === undefined ? `${line}\n` : `${line.slice(0, -1)},"deliveryCount":${deliveryCount}}\n`);
   }
 }
 

@@ -3,11 +3,14 @@ import { type Properties, parseKeyValues, readPropertiesFile } from '../../confi
 import { clusterNames } from '../shared/admin/names.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
 import type { CommandLine } from '../shared/options/command-line.ts';
+import type { OptionDeclarations } from '../shared/options/option-types.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import type { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 
 export type ConsumerLine = CommandLine<typeof CONSOLE_CONSUMER_OPTIONS>;
-type Name = keyof typeof CONSOLE_CONSUMER_OPTIONS & string;
+type Name = keyof typeof CONSOLE_CONSUMER_OPTIONS | 'consumer-config';
+/** The command line of kafka-console-consumer or kafka-console-share-consumer. */
+export type ConsoleLine = CommandLine<OptionDeclarations>;
 
 /** The checked values of the command line. */
 export interface ConsumerSettings {
@@ -21,20 +24,18 @@ export interface ConsumerSettings {
   readonly offset: number | 'earliest' | 'latest';
   /** undefined means no timeout. */
   readonly timeoutMs: number | undefined;
-  readonly formatterClass: string;
-  readonly formatterProperties: Properties;
 }
 
 const RANDOM_GROUPS = 100_000;
 
-function deprecated(line: ConsumerLine, io: ToolIo, oldName: Name, newName: Name): Name {
+function deprecated(line: ConsoleLine, io: ToolIo, oldName: Name, newName: Name): Name {
   if (!line.has(oldName)) return newName;
   const notes = line.output === 'json' ? io.stderr : io.stdout;
   notes.write(`Option --${oldName} is deprecated and will be removed in a future version. Use --${newName} instead.\n`);
   return oldName;
 }
 
-function refuseBoth(line: ConsumerLine, oldName: Name, newName: Name): void {
+function refuseBoth(line: ConsoleLine, oldName: Name, newName: Name): void {
   if (line.has(oldName) && line.has(newName)) {
     line.refuse(`Options --${oldName} and --${newName} cannot be specified together.`);
   }
@@ -58,12 +59,17 @@ function checkRequired(line: ConsumerLine, io: ToolIo): void {
   line.require('bootstrap-server');
 }
 
-function fileOf(line: ConsumerLine, name: Name, io: ToolIo): Properties {
+function fileOf(line: ConsoleLine, name: Name, io: ToolIo): Properties {
   const path = line.has(name) ? line.valueOf(name) : undefined;
   return path === undefined ? new Map() : readPropertiesFile(path, io.cwd);
 }
 
-function groupIdOf(line: ConsumerLine, fromFile: Properties, given: Properties): string | undefined {
+function groupIdOf(
+  line: ConsoleLine,
+  oldFileOption: Name,
+  fromFile: Properties,
+  given: Properties,
+): string | undefined {
   const ids = new Set(
     [line.has('group') ? line.valueOf('group') : undefined, fromFile.get('group.id'), given.get('group.id')].filter(
       (id) => id !== undefined,
@@ -73,10 +79,9 @@ function groupIdOf(line: ConsumerLine, fromFile: Properties, given: Properties):
     const list = [...ids].map((id) => `'${id}'`).join(', ');
     line.refuse(
       "The group ids provided in different places (directly using '--group', via '--consumer-property', or via " +
-        `'--consumer.config') do not match. Detected group ids: ${list}`,
+        `'--${oldFileOption}') do not match. Detected group ids: ${list}`,
     );
   }
-  if (ids.size > 0 && line.has('partition')) line.refuse('Options group and partition cannot be specified together.');
   return [...ids][0];
 }
 
@@ -92,17 +97,29 @@ function setOffsetReset(line: ConsumerLine, properties: Properties): void {
   }
 }
 
-function consumerProperties(line: ConsumerLine, io: ToolIo): Properties {
+/**
+ * The settings from the file, the properties, `--group` and `--bootstrap-server`.
+ * @param oldFileOption the deprecated name of `--command-config`
+ */
+export function givenProperties(line: ConsoleLine, io: ToolIo, oldFileOption: Name): Properties {
   refuseBoth(line, 'consumer-property', 'command-property');
-  refuseBoth(line, 'consumer.config', 'command-config');
+  refuseBoth(line, oldFileOption, 'command-config');
   const propertyName = deprecated(line, io, 'consumer-property', 'command-property');
-  const configName = deprecated(line, io, 'consumer.config', 'command-config');
+  const configName = deprecated(line, io, oldFileOption, 'command-config');
   const fromFile = fileOf(line, configName, io);
   const given = parseKeyValues(line.valuesOf(propertyName));
-  const groupId = groupIdOf(line, fromFile, given);
+  const groupId = groupIdOf(line, oldFileOption, fromFile, given);
   const properties: Properties = new Map([...fromFile, ...given]);
+  if (groupId !== undefined) properties.set('group.id', groupId);
+  return properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
+}
+
+function consumerProperties(line: ConsumerLine, io: ToolIo): Properties {
+  const properties = givenProperties(line, io, 'consumer.config');
+  const groupId = properties.get('group.id');
+  if (groupId !== undefined && line.has('partition'))
+    line.refuse('Options group and partition cannot be specified together.');
   setOffsetReset(line, properties);
-  properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
   if (!properties.has('client.id')) properties.set('client.id', 'console-consumer');
   if (line.has('isolation-level') || !properties.has('isolation.level')) {
     properties.set('isolation.level', line.valueOf('isolation-level') ?? '');
@@ -129,7 +146,12 @@ function offsetOf(line: ConsumerLine): number | 'earliest' | 'latest' {
   );
 }
 
-function formatterProperties(line: ConsumerLine, io: ToolIo): Properties {
+/** A negative `--timeout-ms` means no timeout. */
+export function timeoutOf(timeoutMs: number | undefined): number | undefined {
+  return timeoutMs === undefined || timeoutMs < 0 ? undefined : timeoutMs;
+}
+
+export function formatterProperties(line: ConsoleLine, io: ToolIo): Properties {
   refuseBoth(line, 'property', 'formatter-property');
   const name = deprecated(line, io, 'property', 'formatter-property');
   let properties: Properties;
@@ -151,15 +173,12 @@ export function readSettings(line: ConsumerLine, io: ToolIo): ConsumerSettings {
   checkRequired(line, io);
   const properties = consumerProperties(line, io);
   const offset = offsetOf(line);
-  const timeoutMs = line.longOf('timeout-ms');
   return {
     properties,
     topic: line.valueOf('topic'),
     include: line.valueOf('include'),
     partition: line.integerOf('partition'),
     offset,
-    timeoutMs: timeoutMs === undefined || timeoutMs < 0 ? undefined : timeoutMs,
-    formatterClass: line.valueOf('formatter') ?? '',
-    formatterProperties: formatterProperties(line, io),
+    timeoutMs: timeoutOf(line.longOf('timeout-ms')),
   };
 }

@@ -38,6 +38,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--exit', 'end after the last existing record')
     .option('--max <n>', 'end after n records', wholeNumber(1, MOST))
     .option('--raw', 'show records of a schema registry as their bytes, not as JSON')
+    .option('--uncommitted', 'show records of aborted and open transactions, too')
     .option('--group <name>', 'join this group, which divides the partitions and remembers positions', notEmpty)
     .option(
       '--output <format>',

@@ -6,6 +6,11 @@ import type { Properties } from '../../configs/properties.ts';
 import { CLOSE_MS } from '../shared/end-request.ts';
 import { connectionNews } from '../shared/records/connection-news.ts';
 import {
+  openTransactionsText,
+  transactionalProducers,
+  watchOpenTransactions,
+} from '../shared/records/open-transactions.ts';
+import {
   chooseTopic,
   clientProperties,
   failureOf,
@@ -118,6 +123,7 @@ class Consumption {
   async run(properties: Properties): Promise<void> {
     const options = this.#options;
     properties.set('allow.auto.create.topics', 'false');
+    if (options.uncommitted === true) properties.set('isolation.level', 'read_uncommitted');
     if (!properties.has('isolation.level')) properties.set('isolation.level', 'read_committed');
     properties.set('auto.offset.reset', 'earliest');
     const news = connectionNews(COMMAND, this.#io);
@@ -138,9 +144,10 @@ class Consumption {
       const fullRanges = await this.#reading.unlessStopped(this.#rangesOf(fetcher));
       if (fullRanges === undefined) return;
       this.#mayHaveGone = true;
+      await this.#reading.unlessStopped(this.#introduce(fetcher, fullRanges));
+      if (this.#reading.isStopped) return;
       if (options.group === undefined) await this.#readPartitions(fetcher, fullRanges);
       else {
-        this.#introduce(fullRanges);
         const settings = new Map([...GROUP_DEFAULTS, ...properties, ['group.id', options.group] as const]);
         const wait = new GroupWait(options.group, fetcher.client, this.#io);
         try {
@@ -183,12 +190,22 @@ class Consumption {
       const numbers = chosen.length > 0 ? chosen : Array.from({ length: count }, (_, i) => i);
       return numbers.map((partition) => ({ topic, partition }));
     });
-    return wholeRanges(client, partitions);
+    return wholeRanges(client, partitions, fetcher.config.isReadCommitted);
   }
 
-  #introduce(whole: readonly OffsetRange[]): void {
-    if (!this.#io.terminal.stderr) return;
-    this.#io.stderr.write(introduction(this.#topics, whole, this.#options));
+  async #introduce({ client, config }: Fetcher, whole: readonly OffsetRange[]): Promise<void> {
+    const io = this.#io;
+    const options = { ...this.#options, uncommitted: !config.isReadCommitted };
+    if (io.terminal.stderr) {
+      const hasTransactions = (await transactionalProducers(client, whole)).length > 0;
+      io.stderr.write(introduction(this.#topics, whole, options, hasTransactions));
+    }
+    if (options.uncommitted) return;
+    if (options.exit === true) {
+      // A script is told, too: its backup ends before records that other producers have written.
+      const text = await openTransactionsText(client, whole, io);
+      if (text !== undefined) io.stderr.write(`${COMMAND}: ${text}\n`);
+    } else if (io.terminal.stderr) void watchOpenTransactions(client.apart, () => whole, io);
   }
 
   #decoded(source: Source): Source {
@@ -199,7 +216,6 @@ class Consumption {
     const options = this.#options;
     const reading = this.#reading;
     const isEnding = options.exit === true || options.until !== undefined;
-    this.#introduce(whole);
     const ranges = await cutRanges(fetcher.client, whole, startOf(options), options.until);
     let next: readonly OffsetRange[] = ranges;
     if (options.tail !== undefined) {

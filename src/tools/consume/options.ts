@@ -18,6 +18,8 @@ export interface ConsumeOptions extends ClusterOptions {
   readonly max?: number;
   /** True to show the bytes of records that were written with a schema. */
   readonly raw?: boolean;
+  /** True to show the records of aborted and open transactions, too. */
+  readonly uncommitted?: boolean;
   readonly group?: string;
   readonly output: 'text' | 'json';
 }

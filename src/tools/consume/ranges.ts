@@ -20,10 +20,10 @@ async function offsetsAt(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
   timestamp: number,
+  readCommitted: boolean,
 ): Promise<(partition: TopicPartition) => number> {
   const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
-  // Records of open transactions are not read.
-  const results = await listOffsets(client, queries, { readCommitted: true });
+  const results = await listOffsets(client, queries, { readCommitted });
   const offsets = new Map<string, number>();
   for (const [name, result] of results) {
     if (result instanceof KafkaError) throw result;
@@ -32,11 +32,15 @@ async function offsetsAt(
   return ({ topic, partition }) => offsets.get(partitionName(topic, partition)) ?? -1;
 }
 
-/** The ranges of all records that the partitions contain now. */
-export async function wholeRanges(client: KafkaClient, partitions: readonly TopicPartition[]): Promise<OffsetRange[]> {
+/** The ranges of all records that the partitions contain now. With `readCommitted` they end at the first open transaction. */
+export async function wholeRanges(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  readCommitted: boolean,
+): Promise<OffsetRange[]> {
   const [earliest, latest] = await Promise.all([
-    offsetsAt(client, partitions, OffsetSpec.EARLIEST),
-    offsetsAt(client, partitions, OffsetSpec.LATEST),
+    offsetsAt(client, partitions, OffsetSpec.EARLIEST, readCommitted),
+    offsetsAt(client, partitions, OffsetSpec.LATEST, readCommitted),
   ]);
   return partitions.map(({ topic, partition }) => {
     const from = earliest({ topic, partition });
@@ -52,8 +56,8 @@ export async function cutRanges(
   untilMs: number | undefined,
 ): Promise<OffsetRange[]> {
   const atTime = async (timestampMs: number) => {
-    const offsetOf = await offsetsAt(client, whole, timestampMs);
-    return (range: OffsetRange) => (offsetOf(range) < 0 ? range.to : offsetOf(range));
+    const offsetOf = await offsetsAt(client, whole, timestampMs, false);
+    return (range: OffsetRange) => (offsetOf(range) < 0 ? range.to : Math.min(offsetOf(range), range.to));
   };
   const endOf = untilMs === undefined ? (range: OffsetRange) => range.to : await atTime(untilMs);
   const timeStartOf = start.kind === 'time' ? await atTime(start.timestampMs) : undefined;

@@ -1,18 +1,23 @@
-import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
-import { openAdmin } from '../shared/admin/admin-session.ts';
 import { clusterNames } from '../shared/admin/names.ts';
-import { JavaException, javaClassOf, javaMessageOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import { canAsk } from '../shared/terminal/terminal.ts';
-import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
-import { type GroupsContext, printError, runtimeException } from './context.ts';
+import type { Tool, ToolIo } from '../shared/tool.ts';
+import type { GroupsContext } from './context.ts';
 import { deleteConsumerGroups, deleteOffsets } from './delete.ts';
 import { describeOffsets, describeStates } from './describe.ts';
+import {
+  checkDeleteOffsets,
+  checkDescribe,
+  checkOneScenario,
+  runGroupsCommand,
+  SCENARIOS,
+  scenarioOf,
+} from './group-command.ts';
 import { listGroupIds, NO_GROUPS, printGroups } from './list.ts';
 import { describeMembers } from './members.ts';
 import { CONSUMER_GROUPS_OPTIONS } from './options.ts';
-import { type ResetScenario, resetOffsets } from './reset.ts';
+import { resetOffsets } from './reset.ts';
 import { timeProblem } from './times.ts';
 
 type Line = CommandLine<typeof CONSUMER_GROUPS_OPTIONS>;
@@ -33,16 +38,6 @@ const SPEC: CommandLineSpec<typeof CONSUMER_GROUPS_OPTIONS> = {
 };
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets', 'validate-regex'] as const;
-const SCENARIOS = [
-  'to-offset',
-  'shift-by',
-  'to-datetime',
-  'by-duration',
-  'to-earliest',
-  'to-latest',
-  'to-current',
-  'from-file',
-] as const;
 
 const NO_EXECUTE_WARNING =
   'WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will require ' +
@@ -58,7 +53,7 @@ function namesFor(line: Line, io: ToolIo) {
     // A group without offsets can start with any topic.
     return topics.length === 0 && line.has('reset-offsets') ? names.topic() : topics;
   };
-  return { group: names.group, topic: topicsOfGroup };
+  return { group: () => names.group(['classic', 'consumer']), topic: topicsOfGroup };
 }
 
 function takesOneOf(line: Line, action: string, io: ToolIo): void {
@@ -71,15 +66,6 @@ function takesOneOf(line: Line, action: string, io: ToolIo): void {
   });
 }
 
-function checkDescribe(line: Line, io: ToolIo): void {
-  if (!line.has('describe')) return;
-  takesOneOf(line, 'describe', io);
-  if (line.count('members', 'offsets', 'state') > 1) {
-    line.refuse('Option [describe] takes at most one of these options: [members], [offsets], [state]');
-  }
-  if (line.valueOf('state') !== undefined) line.refuse('Option [describe] does not take a value for [state]');
-}
-
 function checkDelete(line: Line, io: ToolIo): void {
   if (line.has('delete')) {
     takesOneOf(line, 'delete', io);
@@ -87,14 +73,7 @@ function checkDelete(line: Line, io: ToolIo): void {
       line.refuse('The consumer does not support topic-specific offset deletion from a consumer group.');
     }
   }
-  if (line.has('delete-offsets') && line.count('group', 'topic') < 2) {
-    const missing = line.has('group') ? 'topic' : 'group';
-    const message = 'Option [delete-offsets] takes the following options: [group], [topic]';
-    const isLast = missing === 'topic' || line.has('topic');
-    line.refuseOrAsk(message, [missing], namesFor(line, io), {
-      deletes: isLast ? `the offsets for ${missing}` : undefined,
-    });
-  }
+  if (line.has('delete-offsets')) checkDeleteOffsets(line, namesFor(line, io));
 }
 
 /** True when neither --dry-run nor --execute is given. The plan is then shown, and a person is asked whether to execute it. */
@@ -109,16 +88,13 @@ function checkReset(line: Line, io: ToolIo): void {
   }
   if (isPlanOnly(line) && !canAsk(io)) io.stderr.write(NO_EXECUTE_WARNING);
   takesOneOf(line, 'reset-offsets', io);
-  const order = ['to-offset', 'to-datetime', 'by-duration', 'to-earliest', 'to-latest', 'to-current'] as const;
-  for (const scenario of [...order, 'shift-by', 'from-file'] as const) {
-    line.forbidWith(scenario, ...SCENARIOS.filter((other) => other !== scenario));
-  }
+  checkOneScenario(line);
 }
 
 /** Makes the checks of Kafka's tool in the same order. Each failure prints the usage and ends with exit code 1. */
 function checkLine(line: Line, io: ToolIo): void {
   if (!line.has('validate-regex')) line.require('bootstrap-server');
-  checkDescribe(line, io);
+  if (line.has('describe')) checkDescribe(line, namesFor(line, io));
   checkDelete(line, io);
   checkReset(line, io);
   line.forbidWith('group', 'all-groups');
@@ -128,24 +104,6 @@ function checkLine(line: Line, io: ToolIo): void {
   const message = `Command must include exactly one action: ${ACTIONS.map((action) => `--${action}`).join(', ')}`;
   if (actions === 0) line.refuseOrAsk(message, ACTIONS);
   if (actions > 1) line.refuse(message);
-}
-
-function scenarioOf(line: Line): ResetScenario | undefined {
-  const kind = SCENARIOS.find((name) => line.has(name));
-  switch (kind) {
-    case undefined:
-      return undefined;
-    case 'to-offset':
-      return { kind, offset: line.longOf(kind) ?? 0 };
-    case 'shift-by':
-      return { kind, count: line.longOf(kind) ?? 0 };
-    case 'to-datetime':
-    case 'by-duration':
-    case 'from-file':
-      return { kind, text: line.valuesOf(kind)[0] ?? '' };
-    default:
-      return { kind };
-  }
 }
 
 async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {
@@ -186,6 +144,8 @@ async function reset(context: GroupsContext, line: Line): Promise<void> {
 }
 
 async function runAction(context: GroupsContext, line: Line): Promise<void> {
+  // Checks numbers before the first request, like Kafka's tool.
+  scenarioOf(line);
   if (line.has('list')) {
     const filterOf = (name: 'state' | 'type') => (line.has(name) ? (line.valueOf(name) ?? '') : undefined);
     return printGroups(context, filterOf('state'), filterOf('type'));
@@ -194,31 +154,6 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
   if (line.has('delete')) return deleteConsumerGroups(context, await groupIdsOf(context, line));
   if (line.has('reset-offsets')) return reset(context, line);
   return deleteOffsets(context, line.valueOf('group') ?? '', line.valuesOf('topic'));
-}
-
-function clientProperties(line: Line, io: ToolIo): Properties {
-  const configFile = line.valueOf('command-config');
-  try {
-    const properties = configFile === undefined ? new Map<string, string>() : readPropertiesFile(configFile, io.cwd);
-    return properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
-  } catch (error) {
-    throw runtimeException(new JavaException(javaClassOf(error), javaMessageOf(error)));
-  }
-}
-
-async function withClient(line: Line, io: ToolIo): Promise<void> {
-  const client = await openAdmin(io, { properties: clientProperties(line, io) });
-  try {
-    // Checks numbers before the first request, like Kafka's tool.
-    scenarioOf(line);
-    const { defaultApiTimeoutMs } = client.config;
-    const limitMs = line.longOf('timeout') ?? defaultApiTimeoutMs;
-    // Without the option, a shorter limit in the file of --command-config holds.
-    const timeoutMs = line.has('timeout') ? limitMs : Math.min(limitMs, defaultApiTimeoutMs);
-    await runAction({ client, io, timeoutMs, json: line.output === 'json' }, line);
-  } finally {
-    client.close();
-  }
 }
 
 /** kafka-consumer-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
@@ -237,16 +172,7 @@ export const tool: Tool = {
       else io.stdout.write(verdict);
       return 0;
     }
-    try {
-      await withClient(line, io);
-    } catch (error) {
-      if (error instanceof ToolExit) throw error;
-      if (error instanceof JavaException && error.className === 'java.lang.IllegalArgumentException') {
-        line.refuse(error.message);
-      }
-      const text = error instanceof Error ? error.message : String(error);
-      printError(io, `Executing consumer group command failed due to ${text}`, error);
-    }
+    await runGroupsCommand('consumer', line, io, (context) => runAction(context, line));
     return 0;
   },
 };

@@ -4,36 +4,48 @@ import { deleteGroups } from '../../client/admin/groups.ts';
 import { describeTopics } from '../../client/admin/topics.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { namedError } from '../../network/errors.ts';
+import type { GroupKind } from '../shared/admin/group-tools.ts';
 import { printJson } from '../shared/json-output.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, throwableText } from './context.ts';
 import { parseTopicPartitions } from './reset.ts';
 
-const quoted = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
+export const quoted = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
 
 /** Runs `--delete`. */
 export async function deleteConsumerGroups(context: GroupsContext, groupIds: readonly string[]): Promise<void> {
-  const { client, io, timeoutMs } = context;
+  const { client, timeoutMs } = context;
   const results = await deleteGroups(client, groupIds, { timeoutMs, callName: 'deleteConsumerGroups' });
+  printDeletions(context, 'consumer', results);
+}
+
+/** Prints which groups were deleted, and why the others were not. */
+export function printDeletions(
+  { io, json }: GroupsContext,
+  kind: GroupKind,
+  results: ReadonlyMap<string, Error | undefined>,
+): void {
   const deleted: string[] = [];
-  const failed: { group: string; error: KafkaError }[] = [];
+  const failed: { group: string; error: Error }[] = [];
   for (const [group, error] of results) {
-    if (error instanceof KafkaError) failed.push({ group, error });
+    if (error !== undefined) failed.push({ group, error });
     else deleted.push(group);
   }
-  if (context.json) {
+  if (json) {
     printJson(io, { deleted, failed: failed.map(({ group, error }) => ({ group, error: throwableText(error) })) });
     return;
   }
   if (failed.length === 0) {
-    io.stdout.write(`Deletion of requested consumer groups (${quoted(deleted)}) was successful.\n`);
+    io.stdout.write(`Deletion of requested ${kind} groups (${quoted(deleted)}) was successful.\n`);
     return;
   }
-  printError(io, 'Deletion of some consumer groups failed:');
+  printError(io, `Deletion of some ${kind} groups failed:`);
   for (const { group, error } of failed) {
     io.stdout.write(`* Group '${group}' could not be deleted due to: ${throwableText(error)}\n`);
   }
   if (deleted.length > 0) {
-    io.stdout.write(`\nThese consumer groups were deleted successfully: ${quoted(deleted)}\n`);
+    io.stdout.write(
+      `\nThese ${kind} groups were deleted successfully: ${quoted(deleted)}${kind === 'streams' ? '.' : ''}\n`,
+    );
   }
 }
 
@@ -71,7 +83,7 @@ async function requestDeletion(context: GroupsContext, group: string, partitions
   }
 }
 
-const GROUP_ERRORS = [
+export const GROUP_ERRORS = [
   'INVALID_GROUP_ID',
   'GROUP_ID_NOT_FOUND',
   'GROUP_AUTHORIZATION_FAILED',

@@ -20,9 +20,13 @@ interface OffsetRow extends TopicPartition {
 }
 
 /** Describes groups, sorted by group ID. Throws the first failure like the futures of Kafka's admin client do. */
-export async function describeGroups(context: GroupsContext, groupIds: readonly string[]): Promise<GroupDescription[]> {
+export async function describeGroups(
+  context: GroupsContext,
+  groupIds: readonly string[],
+  describe = describeConsumerGroups,
+): Promise<GroupDescription[]> {
   const { client, timeoutMs } = context;
-  const results = await describeConsumerGroups(client, groupIds, { timeoutMs }).catch((error: unknown) => {
+  const results = await describe(client, groupIds, { timeoutMs }).catch((error: unknown) => {
     throw futureException(error);
   });
   const groups: GroupDescription[] = [];
@@ -224,6 +228,18 @@ function printOffsetRows({ io }: GroupsContext, groupId: string, rows: readonly 
   io.stdout.write('\n');
 }
 
+export function statesAsJson(groups: readonly GroupDescription[]): unknown {
+  return groups.map((group) => ({
+    group: group.groupId,
+    coordinator: group.coordinator,
+    assignmentStrategy: group.partitionAssignor,
+    state: group.state,
+    groupEpoch: group.groupEpoch,
+    targetAssignmentEpoch: group.targetAssignmentEpoch,
+    members: group.members.length,
+  }));
+}
+
 /** Runs `--describe --state`. */
 export async function describeStates(
   context: GroupsContext,
@@ -232,18 +248,7 @@ export async function describeStates(
 ): Promise<void> {
   const groups = await describeGroups(context, groupIds);
   if (context.json) {
-    printJson(
-      context.io,
-      groups.map((group) => ({
-        group: group.groupId,
-        coordinator: group.coordinator,
-        assignmentStrategy: group.partitionAssignor,
-        state: group.state,
-        groupEpoch: group.groupEpoch,
-        targetAssignmentEpoch: group.targetAssignmentEpoch,
-        members: group.members.length,
-      })),
-    );
+    printJson(context.io, statesAsJson(groups));
     return;
   }
   const shown = groups.filter((group) => noteState(context, group));

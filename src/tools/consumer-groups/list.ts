@@ -31,9 +31,9 @@ function parseNames(input: string, names: readonly string[], refuse: () => Error
 }
 
 /** Converts a `--state` list such as `stable,empty` to Kafka's names of the states. */
-export function parseStates(input: string): string[] {
-  const message = `Invalid state list '${input}'. Valid states are: ${STATES.join(', ')}`;
-  return parseNames(input, STATES, () => illegalArgument(message));
+export function parseStates(input: string, states: readonly string[] = STATES): string[] {
+  const message = `Invalid state list '${input}'. Valid states are: ${states.join(', ')}`;
+  return parseNames(input, states, () => illegalArgument(message));
 }
 
 /** Converts a `--type` list to Kafka's names of the types. */
@@ -49,16 +49,24 @@ async function consumerGroups(
   context: GroupsContext,
   filters: { states?: readonly string[]; types?: readonly string[] },
 ): Promise<readonly GroupListing[]> {
-  const { client, timeoutMs } = context;
   const types = filters.types === undefined || filters.types.length === 0 ? CONSUMER_GROUPS.types : filters.types;
   const states = filters.states ?? [];
+  return listedGroups(context, { ...CONSUMER_GROUPS, types, states }).catch((error: unknown) => {
+    throw futureException(error);
+  });
+}
+
+/** The groups of all brokers. Throws when a broker does not answer. */
+export async function listedGroups(
+  { client, timeoutMs }: GroupsContext,
+  filters: { states: readonly string[]; types: readonly string[]; protocolTypes?: readonly string[] },
+): Promise<readonly GroupListing[]> {
   try {
-    const options = { timeoutMs, protocolTypes: CONSUMER_GROUPS.protocolTypes, types, states };
-    const { groups, errors } = await listGroups(client, options);
+    const { groups, errors } = await listGroups(client, { timeoutMs, ...filters });
     if (errors[0] !== undefined) throw errors[0];
     return groups;
   } catch (error) {
-    throw futureException(isWithoutBrokers(error) ? NO_BROKERS : error);
+    throw isWithoutBrokers(error) ? NO_BROKERS : error;
   }
 }
 

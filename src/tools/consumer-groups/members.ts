@@ -22,6 +22,15 @@ function currentEpoch(member: GroupMember): string {
   return member.memberEpoch < 0 ? MISSING : String(member.memberEpoch);
 }
 
+export function membersAsJson(groups: readonly GroupDescription[]): unknown {
+  return groups.map(({ groupId, state, targetAssignmentEpoch, members }) => ({
+    group: groupId,
+    state,
+    targetEpoch: targetAssignmentEpoch,
+    members,
+  }));
+}
+
 /** Runs `--describe --members`. */
 export async function describeMembers(
   context: GroupsContext,
@@ -30,15 +39,7 @@ export async function describeMembers(
 ): Promise<void> {
   const groups = await describeGroups(context, groupIds);
   if (context.json) {
-    printJson(
-      context.io,
-      groups.map(({ groupId, state, targetAssignmentEpoch, members }) => ({
-        group: groupId,
-        state,
-        targetEpoch: targetAssignmentEpoch,
-        members,
-      })),
-    );
+    printJson(context.io, membersAsJson(groups));
     return;
   }
   for (const group of groups) {

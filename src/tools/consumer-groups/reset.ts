@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { inHashMapOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { alterConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
 import { describeConsumerGroups, type GroupDescription } from '../../client/admin/groups.ts';
@@ -8,16 +8,16 @@ import { OffsetSpec } from '../../client/admin/offsets.ts';
 import { describeTopics } from '../../client/admin/topics.ts';
 import { partitionName, type Result, type TopicPartition } from '../../client/types.ts';
 import { namedError } from '../../network/errors.ts';
-import { comparePartitions } from '../shared/admin/partitions.ts';
+import { comparePartitions, inPartitionHashOrder } from '../shared/admin/partitions.ts';
 import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type Progress, withProgress } from '../shared/terminal/progress.ts';
 import { askYesNo, terminalTable } from '../shared/terminal/terminal.ts';
-import { ToolExit } from '../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { CsvError, csvLine, type PlannedOffset, parsePlan } from './csv.ts';
-import { type Committed, committedOffsets, logOffsets, partitionNames, topicsOf } from './offsets.ts';
+import { committedOffsets, logOffsets, partitionNames, topicsOf } from './offsets.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
 
 /** The offsets that `--reset-offsets` sets. */
@@ -44,6 +44,9 @@ export interface ResetRequest {
   readonly refuseOrAsk: (message: string, missing: 'scope' | 'scenario') => never;
 }
 
+export const NO_SCENARIO =
+  "Option '[reset-offsets]' requires one of the following scenarios: [[to-current], [to-earliest], [to-offset], " +
+  '[shift-by], [from-file], [to-datetime], [by-duration], [to-latest]]';
 const RESETTER_LOGGER = 'org.apache.kafka.tools.GroupOffsetsResetter';
 
 /** Parses partitions such as `topic:0,2`. Throws IllegalArgumentException. */
@@ -61,10 +64,13 @@ export function parseTopicPartitions(text: string): TopicPartition[] {
   });
 }
 
-interface GroupPlan {
+/** Offsets by `topic-partition`. */
+type OffsetsByPartition = ReadonlyMap<string, number>;
+
+export interface GroupPlan {
   readonly group: string;
-  /** The offsets before the change, by `topic-partition`. Only a terminal shows them. */
-  readonly before: ReadonlyMap<string, Committed>;
+  /** The offsets before the change. Only a terminal shows them. */
+  readonly before: OffsetsByPartition;
   readonly offsets: readonly PlannedOffset[];
 }
 
@@ -75,15 +81,26 @@ export async function resetOffsets(context: GroupsContext, request: ResetRequest
   const plans: GroupPlan[] = [];
   await withProgress(io, { what: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
     for (const [group, description] of described) {
-      const before = io.terminal.stdout && !context.json ? await committedOffsets(context, group) : new Map();
+      const before = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
       plans.push({ group, before, offsets: await planOf(context, request, group, description, progress) });
       progress.advanceTo(plans.length);
     }
   });
   await printPlans(context, request, plans);
   if (!request.asksBack || plans.every(({ offsets }) => offsets.length === 0)) return;
-  if (!(await askYesNo(io, 'Set these offsets?'))) throw new ToolExit(1, { reason: 'no offsets were changed' });
+  await askBeforeReset(io);
   for (const { group, offsets } of plans) if (offsets.length > 0) await setOffsets(context, group, offsets);
+}
+
+/** Asks a person who has seen the plan. The answer no ends the tool. */
+export async function askBeforeReset(io: ToolIo): Promise<void> {
+  if (!(await askYesNo(io, 'Set these offsets?'))) throw new ToolExit(1, { reason: 'no offsets were changed' });
+}
+
+export async function currentOffsets(context: GroupsContext, group: string): Promise<OffsetsByPartition> {
+  return new Map(
+    [...(await committedOffsets(context, group))].map(([name, { committed }]) => [name, committed.offset]),
+  );
 }
 
 async function planOf(
@@ -104,10 +121,12 @@ async function planOf(
   return [];
 }
 
-async function printPlans(
+/** Prints the new offsets as a table, as CSV or as JSON. */
+export async function printPlans(
   { io, json }: GroupsContext,
-  request: ResetRequest,
+  request: Pick<ResetRequest, 'exportCsv' | 'groupOptions'>,
   plans: readonly GroupPlan[],
+  fixedWidths?: { readonly group: number; readonly topic: number; readonly offset: number },
 ): Promise<void> {
   const sorted = plans.flatMap((plan) => plan.offsets);
   if (json) {
@@ -123,7 +142,7 @@ async function printPlans(
   if (io.terminal.stdout) {
     const rows = plans.flatMap(({ group, before, offsets }) =>
       offsets.map(({ topic, partition, offset }) => {
-        const old = before.get(partitionName(topic, partition))?.committed.offset;
+        const old = before.get(partitionName(topic, partition));
         return [group, topic, `${partition}`, old === undefined ? MISSING : `${old}`, `${offset}`];
       }),
     );
@@ -131,16 +150,22 @@ async function printPlans(
     if (rows.length > 0) io.stdout.write(await terminalTable(head, rows, io.columns));
     return;
   }
-  const groupWidth = columnWidth(
-    15,
-    plans.map((plan) => plan.group),
-  );
-  const topicWidth = columnWidth(
-    15,
-    offsets.map((planned) => planned.topic),
-  );
+  const groupWidth =
+    fixedWidths?.group ??
+    columnWidth(
+      15,
+      plans.map((plan) => plan.group),
+    );
+  const topicWidth =
+    fixedWidths?.topic ??
+    columnWidth(
+      15,
+      offsets.map((planned) => planned.topic),
+    );
   const row = (group: string, topic: string, partition: string, offset: string) => {
-    io.stdout.write(`\n${group.padEnd(groupWidth)} ${topic.padEnd(topicWidth)} ${partition.padEnd(10)} ${offset}`);
+    io.stdout.write(
+      `\n${group.padEnd(groupWidth)} ${topic.padEnd(topicWidth)} ${partition.padEnd(10)} ${offset.padEnd(fixedWidths?.offset ?? 0)}`,
+    );
   };
   if (plans.length > 0) row('GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET');
   for (const { group, topic, partition, offset } of offsets) row(group, topic, String(partition), String(offset));
@@ -149,25 +174,29 @@ async function printPlans(
 
 /** Orders the offsets like Kafka's tool, which keeps them in Java hash maps by group and by partition. */
 function inKafkaOrder(plans: readonly GroupPlan[]): PlannedOffset[] {
-  return inHashMapOrder(plans, ({ group }) => group).flatMap(({ offsets }) => {
-    const hashes = new Map(
-      offsets.map(({ topic, partition }) => [partitionName(topic, partition), topicPartitionHash(topic, partition)]),
-    );
-    const nameOf = ({ topic, partition }: PlannedOffset) => partitionName(topic, partition);
-    return inHashMapOrder(offsets, nameOf, (name) => hashes.get(name) ?? 0);
-  });
+  return inHashMapOrder(plans, ({ group }) => group).flatMap(({ offsets }) => inPartitionHashOrder(offsets));
 }
 
 async function resetGroup(context: GroupsContext, request: ResetRequest, group: string): Promise<PlannedOffset[]> {
   const partitions = await scopeOf(context, request, group);
   await checkPartitions(context, partitions);
-  const offsets = await planOffsets(context, request, group, partitions);
-  const planned = offsets.map((offset) => ({ group, ...offset })).sort(comparePartitions);
+  const scenario = request.scenario ?? request.refuseOrAsk(NO_SCENARIO, 'scenario');
+  const planned = await planOffsets(context, {
+    scenario,
+    group,
+    groupOptions: request.groupOptions,
+    partitions,
+    currentOffsets: () => currentOffsets(context, group),
+  });
   if (request.execute) await setOffsets(context, group, planned);
   return planned;
 }
 
-async function setOffsets({ client, timeoutMs }: GroupsContext, group: string, planned: readonly PlannedOffset[]) {
+export async function setOffsets(
+  { client, timeoutMs }: GroupsContext,
+  group: string,
+  planned: readonly PlannedOffset[],
+) {
   const results = await alterConsumerGroupOffsets(client, group, planned, { timeoutMs });
   for (const result of results.values()) if (result instanceof KafkaError) throw result;
 }
@@ -181,7 +210,8 @@ async function scopeOf(context: GroupsContext, request: ResetRequest, group: str
   return [];
 }
 
-async function partitionsOfTopics(context: GroupsContext, texts: readonly string[]): Promise<TopicPartition[]> {
+/** The partitions that the values of `--topic` mean. */
+export async function partitionsOfTopics(context: GroupsContext, texts: readonly string[]): Promise<TopicPartition[]> {
   const named = texts.filter((text) => text.includes(':')).flatMap(parseTopicPartitions);
   const whole = texts.filter((text) => !text.includes(':'));
   if (whole.length === 0) return named;
@@ -193,7 +223,8 @@ async function partitionsOfTopics(context: GroupsContext, texts: readonly string
   return named;
 }
 
-async function checkPartitions(context: GroupsContext, partitions: readonly TopicPartition[]): Promise<void> {
+/** Throws when a partition does not exist or has no leader. */
+export async function checkPartitions(context: GroupsContext, partitions: readonly TopicPartition[]): Promise<void> {
   if (partitions.length === 0) return;
   const { all, withLeader } = partitionNames(await topicsOf(context, partitions));
   const names = partitions.map(({ topic, partition }) => partitionName(topic, partition));
@@ -209,14 +240,23 @@ async function checkPartitions(context: GroupsContext, partitions: readonly Topi
 
 type Offset = TopicPartition & { readonly offset: number };
 
-async function planOffsets(
-  context: GroupsContext,
-  request: ResetRequest,
-  group: string,
-  partitions: readonly TopicPartition[],
-): Promise<Offset[]> {
-  const { scenario } = request;
-  switch (scenario?.kind) {
+/** The facts from which the new offsets of a group of any kind are planned. */
+interface PlanInput extends Pick<ResetRequest, 'groupOptions'> {
+  readonly scenario: ResetScenario;
+  readonly group: string;
+  readonly partitions: readonly TopicPartition[];
+  readonly currentOffsets: () => Promise<OffsetsByPartition>;
+}
+
+/** The new offsets of a group, sorted by partition. Nothing is changed. */
+export async function planOffsets(context: GroupsContext, input: PlanInput): Promise<PlannedOffset[]> {
+  const offsets = await newOffsets(context, input);
+  return offsets.map((offset) => ({ group: input.group, ...offset })).sort(comparePartitions);
+}
+
+async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Offset[]> {
+  const { scenario, partitions } = input;
+  switch (scenario.kind) {
     case 'to-offset':
       return clamped(
         context,
@@ -227,7 +267,7 @@ async function planOffsets(
     case 'to-latest':
       return at(context, partitions, OffsetSpec.LATEST);
     case 'shift-by':
-      return shifted(context, group, partitions, scenario.count);
+      return shifted(context, await input.currentOffsets(), partitions, scenario.count);
     case 'to-datetime':
       return atTime(context, partitions, timeOf(scenario.kind, scenario.text));
     case 'by-duration': {
@@ -235,15 +275,9 @@ async function planOffsets(
       return atTime(context, partitions, Math.floor(context.io.clock.nowMs() - durationMs));
     }
     case 'from-file':
-      return fromFile(context, request, group, scenario.text);
+      return fromFile(context, input, scenario.text);
     case 'to-current':
-      return current(context, group, partitions);
-    default:
-      return request.refuseOrAsk(
-        "Option '[reset-offsets]' requires one of the following scenarios: [[to-current], [to-earliest], [to-offset], " +
-          '[shift-by], [from-file], [to-datetime], [by-duration], [to-latest]]',
-        'scenario',
-      );
+      return current(context, await input.currentOffsets(), partitions);
   }
 }
 
@@ -261,7 +295,7 @@ async function at(context: GroupsContext, partitions: readonly TopicPartition[],
 }
 
 // Kafka's tool wraps a ParseException, but not the exception of Duration.parse.
-function timeOf(option: 'to-datetime' | 'by-duration', text: string): number {
+export function timeOf(option: 'to-datetime' | 'by-duration', text: string): number {
   try {
     return option === 'to-datetime' ? parseDateTime(text) : parseDurationMs(text);
   } catch (error) {
@@ -284,25 +318,28 @@ async function atTime(context: GroupsContext, partitions: readonly TopicPartitio
   return withOffset(partitions, (name) => ends.get(name) ?? found.get(name) ?? 0);
 }
 
-async function shifted(context: GroupsContext, group: string, partitions: readonly TopicPartition[], count: number) {
-  const committed = await committedOffsets(context, group);
+async function shifted(
+  context: GroupsContext,
+  committed: OffsetsByPartition,
+  partitions: readonly TopicPartition[],
+  count: number,
+) {
   const shiftedOffsets = withOffset(partitions, (name) => {
     const found = committed.get(name);
-    if (found !== undefined) return found.committed.offset + count;
+    if (found !== undefined) return found + count;
     throw illegalArgument(`Cannot shift offset for partition ${name} since there is no current committed offset`);
   });
   return clamped(context, shiftedOffsets);
 }
 
-async function current(context: GroupsContext, group: string, partitions: readonly TopicPartition[]) {
-  const committed = await committedOffsets(context, group);
+async function current(context: GroupsContext, committed: OffsetsByPartition, partitions: readonly TopicPartition[]) {
   const missing = partitions.filter(({ topic, partition }) => !committed.has(partitionName(topic, partition)));
   const ends = await logOffsets(context, missing, OffsetSpec.LATEST);
-  return withOffset(partitions, (name) => committed.get(name)?.committed.offset ?? ends.get(name) ?? 0);
+  return withOffset(partitions, (name) => committed.get(name) ?? ends.get(name) ?? 0);
 }
 
-async function fromFile(context: GroupsContext, request: ResetRequest, group: string, path: string) {
-  const plan = readPlan(context, path, request.groupOptions).filter((planned) => planned.group === group);
+async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInput, path: string) {
+  const plan = readPlan(context, path, groupOptions).filter((planned) => planned.group === group);
   if (plan.length === 0) {
     printError(context.io, `No reset plan for group ${group} found.`);
     return [];

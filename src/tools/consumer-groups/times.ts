@@ -1,3 +1,5 @@
+import { parseIsoDuration } from '../../base/iso-duration.ts';
+
 /** A time that cannot be read. `exception` is the class that Kafka's tool throws. */
 export class TimeFormatError extends Error {
   readonly exception: string;
@@ -62,22 +64,9 @@ export function timeProblem(option: string, answer: string): string | undefined 
 const DATE_TIME_FORM = 'It must be like 2026-12-17T06:00:00.000, in UTC, or with a zone such as +01:00 after it.';
 const DURATION_FORM = 'It must be like P7D (days), PT1H30M (hours and minutes) or PT10S (seconds).';
 
-const DURATION = /^([-+]?)P(?:([-+]?\d+)D)?(T(?:([-+]?\d+)H)?(?:([-+]?\d+)M)?(?:([-+]?\d+)(?:[.,](\d{0,9}))?S)?)?$/i;
-
-/** Converts an ISO-8601 duration `PnDTnHnMn.nS` to milliseconds, like Java's Duration.parse. Throws TimeFormatError. */
+/** Converts an ISO-8601 duration to milliseconds. Throws TimeFormatError. */
 export function parseDurationMs(text: string): number {
-  const match = DURATION.exec(text);
-  const [, sign, days, timePart, hours, minutes, seconds, fraction] = match ?? [];
-  const hasTime = hours !== undefined || minutes !== undefined || seconds !== undefined;
-  if (match === null || (timePart !== undefined && !hasTime) || (days === undefined && !hasTime)) {
-    throw new TimeFormatError('java.time.format.DateTimeParseException', 'Text cannot be parsed to a Duration');
-  }
-  const fractionMs = Number(`0.${fraction === undefined || fraction === '' ? '0' : fraction}`) * 1000;
-  const wholeMs =
-    Number(days ?? 0) * 86_400_000 +
-    Number(hours ?? 0) * 3_600_000 +
-    Number(minutes ?? 0) * 60_000 +
-    Number(seconds ?? 0) * 1000;
-  const totalMs = wholeMs + (seconds?.startsWith('-') === true ? -fractionMs : fractionMs);
-  return sign === '-' ? -totalMs : totalMs;
+  const durationMs = parseIsoDuration(text);
+  if (durationMs !== undefined) return durationMs;
+  throw new TimeFormatError('java.time.format.DateTimeParseException', 'Text cannot be parsed to a Duration');
 }

@@ -1,22 +1,33 @@
 import { GroupConsumer } from '../../client/group-consumer.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
-import { type Properties, parseKeyValues, readPropertiesFile } from '../../configs/properties.ts';
+import type { Properties } from '../../configs/properties.ts';
 import { clientLogger } from '../shared/admin/client-logger.ts';
 import { CLOSE_MS } from '../shared/end-request.ts';
-import { illegalArgument, javaMessageOf, javaTrace } from '../shared/java/errors.ts';
+import { javaMessageOf, javaTrace } from '../shared/java/errors.ts';
 import { javaRegex } from '../shared/java/regex.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import type { OptionDeclaration } from '../shared/options/option-types.ts';
-import { NO_PROGRESS, startProgress } from '../shared/terminal/progress.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { dateFormat } from './date-format.ts';
+import {
+  BYTES_PER_MB,
+  checkCommonOptions,
+  commonProperties,
+  type Limits,
+  limitsOf,
+  NOTHING,
+  POLL_MS,
+  perSecond,
+  printTotalsAsMetrics,
+  showProgress,
+  type Totals,
+  warnIfIncomplete,
+} from './measuring.ts';
 import { CONSUMER_PERF_OPTIONS } from './options.ts';
 
 type Options = Omit<typeof CONSUMER_PERF_OPTIONS, 'group'> & { readonly group: OptionDeclaration };
 type Line = CommandLine<Options>;
 
-const POLL_MS = 100;
-const BYTES_PER_MB = 1024 * 1024;
 const NEW_FIELDS = 'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec';
 const OLD_FIELDS = 'data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec';
 /**
@@ -45,32 +56,15 @@ function specFor(io: ToolIo): CommandLineSpec<Options> {
 
 function checkLine(line: Line, io: ToolIo): void {
   line.require('bootstrap-server');
-  const exactlyOne = (a: 'topic' | 'messages', b: 'include' | 'num-records') => {
-    if (line.count(a, b) !== 1) {
-      const names = [a, b].sort().map((name) => `[${name}]`);
-      line.refuse(`Exactly one of the following arguments is required: ${names.join(', ')}`);
-    }
-  };
-  exactlyOne('topic', 'include');
-  exactlyOne('messages', 'num-records');
-  line.forbidWith('consumer.config', 'command-config');
-  const warn = (before: 'messages' | 'consumer.config', now: string) => {
-    if (line.has(before)) io.stdout.write(`Warning: --${before} is deprecated. Use --${now} instead.\n`);
-  };
-  warn('messages', 'num-records');
-  warn('consumer.config', 'command-config');
+  if (line.count('topic', 'include') !== 1)
+    line.refuse('Exactly one of the following arguments is required: [include], [topic]');
+  checkCommonOptions(line, io);
 }
 
 function propertiesOf(line: Line, io: ToolIo): Properties {
-  const path = line.valueOf(line.has('consumer.config') ? 'consumer.config' : 'command-config');
-  const properties: Properties = path === undefined ? new Map() : readPropertiesFile(path, io.cwd);
-  for (const [name, value] of parseKeyValues(line.valuesOf('command-property'))) properties.set(name, value);
-  properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
-  properties.set('group.id', line.valueOf('group') ?? '');
-  properties.set('receive.buffer.bytes', String(line.integerOf('socket-buffer-size')));
+  const properties = commonProperties(line, io);
   properties.set('max.partition.fetch.bytes', String(line.integerOf('fetch-size')));
   properties.set('auto.offset.reset', line.has('from-latest') ? 'latest' : 'earliest');
-  properties.set('check.crcs', 'false');
   if (!properties.has('client.id')) properties.set('client.id', 'perf-consumer-client');
   return properties;
 }
@@ -103,19 +97,13 @@ class JoinTimes {
   }
 }
 
-interface Totals {
-  records: number;
-  bytes: number;
-}
-
 /** Formats the columns from `data.consumed.in.MB` on, for the records between two reports. */
 function figures(total: Totals, before: Totals, elapsedMs: number, joinMs: number): string {
   const mb = (total.bytes - before.bytes) / BYTES_PER_MB;
   const records = total.records - before.records;
   const fetchMs = elapsedMs - joinMs;
-  const perSec = (value: number, ms: number) => ((value * 1000) / ms).toFixed(4);
-  const all = `${(total.bytes / BYTES_PER_MB).toFixed(4)}, ${perSec(mb, elapsedMs)}, ${total.records}, ${perSec(records, elapsedMs)}`;
-  return `${all}, ${joinMs}, ${fetchMs}, ${perSec(mb, fetchMs)}, ${perSec(records, fetchMs)}`;
+  const all = `${(total.bytes / BYTES_PER_MB).toFixed(4)}, ${perSecond(mb, elapsedMs)}, ${total.records}, ${perSecond(records, elapsedMs)}`;
+  return `${all}, ${joinMs}, ${fetchMs}, ${perSecond(mb, fetchMs)}, ${perSecond(records, fetchMs)}`;
 }
 
 class PerfRun {
@@ -123,7 +111,7 @@ class PerfRun {
   readonly #io: ToolIo;
   readonly #joins: JoinTimes;
   readonly #format: (timeMs: number) => string;
-  readonly #intervalMs: number;
+  readonly #limits: Limits;
   readonly #total: Totals = { records: 0, bytes: 0 };
   #reported: Totals = { records: 0, bytes: 0 };
   #reportedAtMs: number;
@@ -133,8 +121,7 @@ class PerfRun {
     this.#io = io;
     this.#joins = new JoinTimes(io);
     this.#format = dateFormat(line.valueOf('date-format') ?? '');
-    this.#intervalMs = line.longOf('reporting-interval') ?? 0;
-    if (this.#intervalMs <= 0) throw illegalArgument('Reporting interval must be greater than 0.');
+    this.#limits = limitsOf(line);
     this.#reportedAtMs = io.clock.nowMs();
   }
 
@@ -157,7 +144,7 @@ class PerfRun {
       await this.#consume(consumer);
       const endMs = clock.nowMs();
       if (!this.#line.has('show-detailed-stats')) {
-        const columns = figures(this.#total, { records: 0, bytes: 0 }, endMs - startMs, this.#joins.totalMs);
+        const columns = figures(this.#total, NOTHING, endMs - startMs, this.#joins.totalMs);
         stdout.write(`${this.#format(startMs)}, ${this.#format(endMs)}, ${columns}\n`);
       }
       if (this.#line.has('print-metrics')) this.#printMetrics();
@@ -167,16 +154,12 @@ class PerfRun {
   }
 
   async #consume(consumer: GroupConsumer): Promise<void> {
-    const { clock, stdout } = this.#io;
-    const recordLimit = this.#line.longOf(this.#line.has('messages') ? 'messages' : 'num-records') ?? 0;
-    const timeoutMs = this.#line.longOf('timeout') ?? 0;
+    const { clock } = this.#io;
+    const { recordLimit, timeoutMs, intervalMs } = this.#limits;
     const total = this.#total;
     let nowMs = clock.nowMs();
     let lastMs = nowMs;
-    // The detailed stats already show the progress.
-    const isShown = !this.#line.has('show-detailed-stats');
-    const show = { what: 'Consuming', unit: 'records', total: recordLimit };
-    const progress = isShown ? startProgress(this.#io, show) : NO_PROGRESS;
+    const progress = showProgress(this.#line, this.#io);
     try {
       while (total.records < recordLimit && nowMs - lastMs <= timeoutMs) {
         const count = await consumer.poll(POLL_MS, (cursor) => {
@@ -185,15 +168,13 @@ class PerfRun {
         });
         nowMs = clock.nowMs();
         if (count > 0) lastMs = nowMs;
-        if (count > 0 && nowMs - this.#reportedAtMs >= this.#intervalMs) this.#report(nowMs);
+        if (count > 0 && nowMs - this.#reportedAtMs >= intervalMs) this.#report(nowMs);
         progress.advanceTo(total.records);
       }
     } finally {
       progress.stop();
     }
-    if (total.records >= recordLimit) return;
-    const why = `timeout (${timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`;
-    stdout.write(`WARNING: Exiting before consuming the expected number of records: ${why}\n`);
+    warnIfIncomplete(this.#io, total, this.#limits);
   }
 
   #report(nowMs: number): void {
@@ -208,18 +189,7 @@ class PerfRun {
 
   #printMetrics(): void {
     const clientId = propertiesOf(this.#line, this.#io).get('client.id') ?? '';
-    const rows = [
-      { name: `consumer-fetch-manager-metrics:bytes-consumed-total:{client-id=${clientId}}`, value: this.#total.bytes },
-      {
-        name: `consumer-fetch-manager-metrics:records-consumed-total:{client-id=${clientId}}`,
-        value: this.#total.records,
-      },
-    ];
-    const width = Math.max(...rows.map(({ name }) => name.length));
-    this.#io.stdout.write(`\n${'Metric Name'.padEnd(width)}   Value\n`);
-    for (const { name, value } of rows) {
-      this.#io.stdout.write(`${name.padEnd(width)} : ${value.toFixed(3)}\n`);
-    }
+    printTotalsAsMetrics(this.#io, 'consumer-fetch-manager-metrics', clientId, this.#total);
   }
 }
 

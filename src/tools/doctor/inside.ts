@@ -1,15 +1,13 @@
-import { request } from 'node:http';
 import { describeCluster } from '../../client/admin/cluster.ts';
-import { parseHostPort } from '../../client/bootstrap.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Diagnosis } from '../../page/api.ts';
+import { askPage } from '../../page/http/ask-page.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 const PATIENCE_MS = 10_000;
 /** A broker knows its own groups at once. A frozen one must not hold up the tool that only adds a sentence to its table. */
 const GROUP_PATIENCE_MS = 1000;
-const MAX_BYTES = 5_000_000;
 
 /**
  * The diagnoses of ottla's brokers themselves, which know their clients. Only nodes that run on this machine are asked, because
@@ -21,16 +19,13 @@ export async function insideFindings(
   io: ToolIo,
   groupId?: string,
 ): Promise<Diagnosis | undefined> {
-  const { clusterId } = await describeCluster(client);
-  const nodes = runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  const addresses = await localBrokers(client, io);
   const [path, timeoutMs] =
     groupId === undefined
       ? ['/_/doctor?now', PATIENCE_MS]
       : [`/_/doctor/groups/${encodeURIComponent(groupId)}`, GROUP_PATIENCE_MS];
-  const answers = await Promise.all(
-    nodes.map(({ bootstrapServers }) => askForDiagnosis(bootstrapServers, path, timeoutMs)),
-  );
-  const diagnoses = answers.filter((answer) => answer !== undefined);
+  const answers = await Promise.all(addresses.map((address) => askPage(address, path, timeoutMs)));
+  const diagnoses = answers.filter(isDiagnosis);
   if (diagnoses.length === 0) return undefined;
   return {
     findings: diagnoses.flatMap(({ findings }) => findings),
@@ -38,32 +33,14 @@ export async function insideFindings(
   };
 }
 
-/** Asks the page of a broker. Undefined when it is turned off or does not answer in time. */
-function askForDiagnosis(address: string, path: string, timeoutMs: number): Promise<Diagnosis | undefined> {
-  return new Promise((resolve) => {
-    const place = parseHostPort(address);
-    const call = request({ ...place, path, timeout: timeoutMs }, (response) => {
-      const chunks: Buffer[] = [];
-      let sizeBytes = 0;
-      response.on('data', (chunk: Buffer) => {
-        chunks.push(chunk);
-        sizeBytes += chunk.length;
-        if (sizeBytes > MAX_BYTES) call.destroy();
-      });
-      response.on('end', () => resolve(response.statusCode === 200 ? parseDiagnosis(chunks) : undefined));
-    });
-    call.on('timeout', () => call.destroy());
-    call.on('error', () => resolve(undefined));
-    call.on('close', () => resolve(undefined));
-    call.end();
-  });
+/** The addresses of the cluster's brokers that ottla runs on this machine. */
+export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<string[]> {
+  const { clusterId } = await describeCluster(client);
+  const nodes = runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  return nodes.map(({ bootstrapServers }) => bootstrapServers);
 }
 
-function parseDiagnosis(chunks: readonly Buffer[]): Diagnosis | undefined {
-  try {
-    const answer = JSON.parse(Buffer.concat(chunks).toString()) as Partial<Diagnosis>;
-    return Array.isArray(answer.findings) && Array.isArray(answer.checked) ? (answer as Diagnosis) : undefined;
-  } catch {
-    return undefined;
-  }
+function isDiagnosis(answer: unknown): answer is Diagnosis {
+  const { findings, checked } = (answer ?? {}) as Partial<Diagnosis>;
+  return Array.isArray(findings) && Array.isArray(checked);
 }

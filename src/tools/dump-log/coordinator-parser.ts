@@ -1,12 +1,12 @@
 import * as consumerRecords from '../../groups/records/consumer.ts';
 import * as classicRecords from '../../groups/records/offset-and-classic.ts';
 import * as shareRecords from '../../groups/records/share.ts';
-import * as shareStateRecords from '../../groups/records/share-state.ts';
 import * as streamsRecords from '../../groups/records/streams.ts';
 import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../protocol/consumer-protocol.ts';
 import { MessageSchema } from '../../protocol/schema.ts';
 import { includesVersion } from '../../protocol/versions.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
+import * as shareStateRecords from '../../share/state/record-schemas.ts';
 import * as transactionRecords from '../../transactions/record-schemas.ts';
 import { JavaException } from '../shared/java/errors.ts';
 import type { MessageParser, ParsedRecord } from './parsers.ts';
@@ -28,7 +28,7 @@ const MODULES = {
 export type CoordinatorLog = keyof typeof MODULES;
 
 /** The key and value schemas of each record type in a log. They are paired by name. */
-function recordTypes(log: CoordinatorLog): Map<number, RecordType> {
+export function recordTypes(log: CoordinatorLog): Map<number, RecordType> {
   const schemas = new Map<string, MessageSchema>();
   for (const module of MODULES[log]) {
     for (const exported of Object.values<unknown>(module)) {

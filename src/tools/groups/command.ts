@@ -1,5 +1,6 @@
 import { type GroupListing, listGroups } from '../../client/admin/groups.ts';
 import { messageAndTrace, openAdmin } from '../shared/admin/admin-session.ts';
+import { pointToTools } from '../shared/admin/group-tools.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { commandFailed } from '../shared/java/log-line.ts';
 import { printJson } from '../shared/json-output.ts';
@@ -68,6 +69,7 @@ async function print(groups: readonly GroupListing[], line: GroupsLine, io: Tool
     const head = ['Group', { title: 'Type', leaveOut: 2 }, { title: 'Protocol', leaveOut: 1 }];
     const sorted = rows.toSorted(([a = ''], [b = '']) => (a < b ? -1 : 1));
     await writeTable(io, head, sorted, 'There are no such groups.');
+    if (io.terminal.stderr) pointToTools(io, groups, 'consumer');
     return;
   }
   const width = Math.max(LEAST_WIDTH, ...rows.flat().map((cell) => cell.length));

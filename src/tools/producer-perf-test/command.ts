@@ -1,13 +1,14 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../client/producer.ts';
-import { exceptionName, namedError } from '../../network/errors.ts';
+import { exceptionName } from '../../network/errors.ts';
 import { clientLogger } from '../shared/admin/client-logger.ts';
 import { sleep, Throttle } from '../shared/admin/throttle.ts';
+import { metricsTable } from '../shared/java/padded-table.ts';
 import { type ArgparseSpec, parseArgparse } from '../shared/options/argparse-command.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
 import { PayloadSource } from './payloads.ts';
-import { type PerfSettings, readSettings, wantsTransactions } from './settings.ts';
+import { type PerfSettings, readSettings } from './settings.ts';
 import { PerfStats } from './stats.ts';
 
 const SPEC: ArgparseSpec = {
@@ -18,6 +19,10 @@ const SPEC: ArgparseSpec = {
     {
       does: 'a million records of 100 bytes, as fast as possible',
       line: '--bootstrap-server localhost:9092 --topic t --num-records 1000000 --record-size 100 --throughput -1',
+    },
+    {
+      does: 'in transactions of 100 ms each',
+      line: '--bootstrap-server localhost:9092 --topic t --num-records 100000 --record-size 100 --throughput -1 --transaction-duration-ms 100',
     },
   ],
 };
@@ -71,20 +76,30 @@ class PerfRun {
 
   async send(producer: Producer): Promise<void> {
     const { clock } = this.#io;
-    const { topic, numRecords, warmupRecords, throughput } = this.#settings;
+    const { topic, numRecords, warmupRecords, throughput, transactionDurationMs } = this.#settings;
     const payloads = new PayloadSource(this.#settings);
     await producer.connectTopic(topic);
     const throttle = new Throttle(clock, throughput);
+    const { transactions } = producer;
+    let commitAtMs: number | undefined;
     let turnBytes = 0;
     for (let i = 0; i < numRecords; i++) {
       if (warmupRecords > 0 && i === warmupRecords) this.#enterSteadyState();
       const { source, keyStart, keyLength, valueStart, valueLength } = payloads.next(i);
+      if (transactions !== undefined && commitAtMs === undefined) {
+        transactions.begin();
+        commitAtMs = clock.monotonicMs() + transactionDurationMs;
+      }
       try {
         const hasRoom = producer.sendSlice(topic, -1, -1, source, keyStart, keyLength, valueStart, valueLength);
         if (!hasRoom) await producer.drained();
       } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
+        if (!(error instanceof KafkaError) || transactions !== undefined) throw error;
         this.#countFailure(error);
+      }
+      if (commitAtMs !== undefined && clock.monotonicMs() >= commitAtMs) {
+        await transactions?.commit();
+        commitAtMs = undefined;
       }
       const delayMs = throttle.delayMs(i + 1);
       turnBytes += valueLength;
@@ -92,6 +107,7 @@ class PerfRun {
       turnBytes = 0;
       await sleep(clock, delayMs);
     }
+    if (commitAtMs !== undefined) await transactions?.commit();
     await producer.flush();
   }
 
@@ -119,13 +135,7 @@ class PerfRun {
       'record-send-total': this.#stats.count,
       'records-per-request-avg': records / Math.max(this.#batches, 1),
     };
-    const rows = Object.entries(metrics).map(([name, value]) => ({
-      name: `producer-metrics:${name}:{client-id=${clientId}}`,
-      value: value.toFixed(3),
-    }));
-    const width = Math.max(...rows.map(({ name }) => name.length));
-    this.#io.stdout.write(`\n${'Metric Name'.padEnd(width)}   Value\n`);
-    for (const { name, value } of rows) this.#io.stdout.write(`${name.padEnd(width)} : ${value}\n`);
+    this.#io.stdout.write(metricsTable('producer-metrics', clientId, metrics));
   }
 }
 
@@ -135,21 +145,24 @@ export const tool: Tool = {
   async run(argv, io) {
     const args = parseArgparse(SPEC, argv, io);
     const settings = readSettings(args, io);
-    if (wantsTransactions(args, settings.properties)) {
-      throw namedError('UNSUPPORTED_VERSION', 'kafka-producer-perf-test cannot produce in transactions yet');
-    }
     const { warmupRecords } = settings;
     if (warmupRecords > 0) {
       const text = `Warmup first ${warmupRecords} records. Steady state results will print after the complete test summary.`;
       io.stdout.write(`${text}\n`);
     }
-    const run = new PerfRun(settings, io);
+    let run: PerfRun;
     const producer = await Producer.create(settings.properties, {
       environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
       onBatch: (result) => run.batchDone(result),
     });
     try {
+      await producer.transactions?.init();
+      run = new PerfRun(settings, io);
       await run.send(producer);
+    } catch (error) {
+      // An open transaction would hold up readers until it times out.
+      if (producer.transactions?.failure !== undefined) await producer.transactions.abort().catch(() => {});
+      throw error;
     } finally {
       await producer.close();
     }

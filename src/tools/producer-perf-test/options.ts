@@ -52,6 +52,7 @@ export const PRODUCER_PERF_TEST_PARSER: ArgumentParser = {
     },
     {
       flags: ['--transaction-duration-ms'],
+      type: 'Long',
       metavar: 'TRANSACTION-DURATION',
       help: 'The maximum duration of each transaction. The commitTransaction will be called after this time has elapsed. The value should be greater than 0. If the transactional id is specified via --command-property, --command-config or --transactional-id but --transaction-duration-ms is not specified, the default value will be 3000.',
     },

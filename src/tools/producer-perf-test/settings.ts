@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { randomUuid } from '../../base/random.ts';
 import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
@@ -21,6 +22,8 @@ export interface PerfSettings {
   readonly seed: number;
   readonly printMetrics: boolean;
   readonly reportingIntervalMs: number;
+  /** The age at which a transaction is committed, if `properties` has a transactional id. */
+  readonly transactionDurationMs: number;
   readonly properties: Properties;
 }
 
@@ -111,6 +114,10 @@ function readProperties(args: ParsedArguments, io: ToolIo): Properties {
   if (!properties.has('client.id')) properties.set('client.id', 'perf-producer-client');
   const bootstrap = args.valueOf('bootstrap-server');
   if (bootstrap !== undefined) properties.set('bootstrap.servers', bootstrap);
+  const transactionalId = args.valueOf('transactional-id') ?? properties.get('transactional.id');
+  if (transactionalId !== undefined || args.has('transaction-duration-ms')) {
+    properties.set('transactional.id', transactionalId ?? `performance-producer-${randomUuid(io.random)}`);
+  }
   return properties;
 }
 
@@ -131,12 +138,7 @@ export function readSettings(args: ParsedArguments, io: ToolIo): PerfSettings {
     seed: args.numberOf('random-seed') ?? 0,
     printMetrics: args.has('print-metrics'),
     reportingIntervalMs: args.numberOf('reporting-interval') ?? 5000,
+    transactionDurationMs: args.numberOf('transaction-duration-ms') ?? 3000,
     properties: readProperties(args, io),
   };
-}
-
-/** True when the options ask for transactions. */
-export function wantsTransactions(args: ParsedArguments, properties: Properties): boolean {
-  const isAsked = args.has('transaction-duration-ms') || args.has('transactional-id');
-  return isAsked || properties.has('transactional.id');
 }

@@ -59,8 +59,10 @@ export function brokerProperties(
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
 
   const dataDir = temporaryDir ?? (options.dataDir === undefined ? undefined : resolve(io.cwd, options.dataDir));
-  if (dataDir !== undefined) properties.set('log.dirs', dataDir);
-  else if (!properties.has('log.dirs') && !properties.has('log.dir'))
+  if (dataDir !== undefined) {
+    properties.set('log.dirs', dataDir);
+    properties.delete('metadata.log.dir');
+  } else if (!properties.has('log.dirs') && !properties.has('log.dir'))
     properties.set('log.dirs', defaultDataDir(io.env));
   if (options.port !== undefined || options.host !== undefined || !properties.has('listeners')) {
     const host = options.host ?? DEFAULT_HOST;

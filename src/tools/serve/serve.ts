@@ -16,7 +16,7 @@ import { ServedPage } from './page.ts';
 import { stopWithParent } from './parent.ts';
 import { brokerProperties, type ServeOptions } from './properties.ts';
 import { parseTopicSpec, type TopicSpec } from './topic-spec.ts';
-import { tellAll } from './verbose.ts';
+import { withAllLevels } from './verbose.ts';
 
 /** Describes an error and its remedy in one line. */
 function failure(error: unknown): string {
@@ -85,7 +85,13 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
     if (!BROKER_TABLE.has(withoutListenerPrefix(name) ?? name))
       logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
   }
-  if (options.verbose === true) tellAll(logger, io);
+  const environment = {
+    logger: withAllLevels(logger, io),
+    logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
+    clock: io.clock,
+    random: io.random,
+    controllerAddresses: options.controllersAt ?? [],
+  };
   if (options.exitWithParent === true) stopWithParent(io.clock);
   let exitCode = 0;
   let finish = (): void => {};
@@ -108,7 +114,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
   if (options.untilStdinEnds === true) io.stdin.once('close', stop).resume();
   const onOpened = (server: BrokerServer): void => {
     opened = server;
-    if (options.page !== false) page = new ServedPage(server, options, logger, io);
+    if (options.page !== false) page = new ServedPage(server, options, server.logger, io);
     const { faults: path } = options;
     if (path !== undefined) faults = FaultFile.watch(path, io.clock, (nodeIds) => server.cutOffFrom(nodeIds));
   };
@@ -119,7 +125,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
       directoryId: options.directoryId,
       initialControllers: options.initialControllers,
       topics,
-      environment: { logger, clock: io.clock, random: io.random, controllerAddresses: options.controllersAt ?? [] },
+      environment,
       onFatal: fatal,
       onOpened,
     });

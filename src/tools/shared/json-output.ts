@@ -5,3 +5,8 @@ export function printJson(io: ToolIo, value: unknown): void {
   if (io.document !== undefined) io.document(value);
   else io.stdout.write(`${JSON.stringify(value, null, 2)}\n`);
 }
+
+/** Prints an event of the verifiable tools: one line of JSON with the time and the name first. */
+export function printEvent(io: ToolIo, name: string, fields: Readonly<Record<string, unknown>> = {}): void {
+  io.stdout.write(`${JSON.stringify({ timestamp: io.clock.nowMs(), name, ...fields })}\n`);
+}

@@ -2,7 +2,7 @@ import { closest } from '../../base/closest.ts';
 
 /** Prefixes that Kafka's tools put before an error message. */
 const LEAD =
-  /^(?:Error: |ERROR: |Error occurred: |Command line error: |Executing consumer group command failed due to |Exception in thread "main" |Error while executing [\w ]+ command ?: )/;
+  /^(?:Error: |ERROR: |Error occurred: |Command line error: |Executing \w+ group command failed due to |Exception in thread "main" |Error while executing [\w ]+ command ?: )/;
 const JAVA_CLASS = /^(?:[a-z]\w*\.)+[A-Z][\w$]*(?:: |$)/;
 
 /** Removes the names of Java classes at the start of a line. */

@@ -1,6 +1,13 @@
-import type { CommandLineSpec } from '../shared/options/command-line.ts';
-import { notAvailable } from '../shared/options/not-available.ts';
+import { throwableText } from '../consumer-groups/context.ts';
+import { readScenario } from '../consumer-groups/group-command.ts';
+import { withAdmin } from '../shared/admin/admin-session.ts';
+import { javaClassOf, javaToString, javaTrace, reasonOf } from '../shared/java/errors.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
+import { JoptError } from '../shared/options/jopt-error.ts';
+import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
+import { IO_EXCEPTION, PARSE_EXCEPTION } from './offsets.ts';
 import { STREAMS_APPLICATION_RESET_OPTIONS } from './options.ts';
+import { resetApplication } from './reset.ts';
 
 const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
   name: 'kafka-streams-application-reset',
@@ -10,8 +17,80 @@ const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
     '{java.io.tmpdir}/kafka-streams/<application.id> by default).\n* When long session timeout has been configured, active members could take longer to get expired on the broker thus blocking the reset job to complete. Use the "--force" option could remove those left-over members immediately. Make sure to stop all stream applications when this option is specified to avoid unexpected disruptions.\n\n*** Important! You will get wrong output if you don\'t clean up the local stores after running the reset tool!\n\n*** Warning! This tool makes irreversible changes to your application. It is strongly recommended that you run this once with "--dry-run" to preview your changes before making them.\n\n',
   parserErrors: 'message and usage',
   runsWithoutArguments: true,
-  examples: [],
+  examples: [
+    {
+      does: 'show what a reset would do',
+      line: '--bootstrap-server localhost:9092 --application-id my-app --input-topics t --dry-run',
+    },
+    {
+      does: 'process a topic again',
+      line: '--bootstrap-server localhost:9092 --application-id my-app --input-topics t',
+    },
+  ],
 };
 
-/** kafka-streams-application-reset; only its command line exists. */
-export const tool = notAvailable(SPEC, 'reset a streams application');
+type Line = CommandLine<typeof STREAMS_APPLICATION_RESET_OPTIONS>;
+
+const SCENARIOS = [
+  'to-offset',
+  'to-datetime',
+  'by-duration',
+  'to-earliest',
+  'to-latest',
+  'from-file',
+  'shift-by',
+] as const;
+
+async function reset(line: Line, io: ToolIo): Promise<number> {
+  if (line.has('config-file')) {
+    io.stdout.write(
+      'Option --config-file has been deprecated and will be removed in a future version. Use --command-config instead.\n',
+    );
+  }
+  const topicsOf = (kind: 'input' | 'intermediate' | 'internal') =>
+    line.valuesOf(`${kind}-topics`).flatMap((list) => list.split(',').filter((topic) => topic !== ''));
+  const request = {
+    applicationId: line.valueOf('application-id') ?? '',
+    inputTopics: topicsOf('input'),
+    intermediateTopics: topicsOf('intermediate'),
+    // An empty list stays one invalid name, so that it does not mean all topics.
+    internalTopics: line.has('internal-topics') && topicsOf('internal').length === 0 ? [''] : topicsOf('internal'),
+    scenario: readScenario(line, SCENARIOS.find((name) => line.has(name)) ?? 'to-earliest'),
+    force: line.has('force'),
+    isDryRun: line.has('dry-run'),
+  };
+  const address = {
+    bootstrapServer: line.valueOf('bootstrap-server') ?? 'localhost:9092',
+    commandConfig: line.valueOf('config-file') ?? line.valueOf('command-config'),
+  };
+  return withAdmin(io, address, (client) =>
+    resetApplication(
+      { client, io, timeoutMs: client.config.defaultApiTimeoutMs, json: line.output === 'json' },
+      request,
+    ),
+  );
+}
+
+function failure(thrown: unknown): ToolExit {
+  if (thrown instanceof ToolExit) return thrown;
+  // The group tools wrap the exception of a wrong time; this tool does not.
+  const error = thrown instanceof Error && javaClassOf(thrown.cause) === PARSE_EXCEPTION ? thrown.cause : thrown;
+  const lead = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? 'ERROR: Resetting offsets failed.\n' : '';
+  const text = error instanceof JoptError ? throwableText(error) : javaToString(error);
+  return new ToolExit(1, { stderr: `${lead}ERROR: ${text}\n${javaTrace(error, text)}\n`, reason: reasonOf(error) });
+}
+
+/** kafka-streams-application-reset, for applications of both group protocols. */
+export const tool: Tool = {
+  name: 'kafka-streams-application-reset',
+  summary: 'reset a streams application, so that it processes its input again',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    for (const name of SCENARIOS) line.forbidWith(name, ...SCENARIOS.filter((other) => other !== name));
+    line.forbidWith('config-file', 'command-config');
+    return reset(line, io).catch((error: unknown) => {
+      throw failure(error);
+    });
+  },
+};

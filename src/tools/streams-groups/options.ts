@@ -28,15 +28,20 @@ export const STREAMS_GROUPS_OPTIONS = {
   state: {
     takes: 'optional argument',
     type: 'String',
+    onlyWith: ['list', 'describe'],
     description:
       'When specified with --list, it displays the state of all groups. It can also be used to list groups with specific states. Valid values are Empty, NotReady, Stable, Assigning, Reconciling, and Dead.',
   },
-  members: flag('Describe members of the group. This option may be used with the --describe option only.'),
+  members: flag('Describe members of the group. This option may be used with the --describe option only.', {
+    onlyWith: ['describe'],
+  }),
   offsets: flag(
     'Describe the group and list all topic partitions in the group along with their offset information.This is the default sub-action and may be used with the --describe option only.',
+    { onlyWith: ['describe'] },
   ),
   topology: flag(
     "Describe the topology of the streams group, as recorded by the broker's topology description plugin. This option may be used with the '--describe' option only.",
+    { onlyWith: ['describe'] },
   ),
   'reset-offsets': flag(
     'Reset offsets of streams group. The instances should be inactive.\nHas 2 execution options: --dry-run to plan which offsets to reset, and --execute to update the offsets.\nIf you use --execute, all internal topics linked to the group will also be deleted.\nAdditionally, the --export option can be used to generate the offsets in CSV format for export to a file.\nYou must choose one of the following reset specifications: --to-datetime, --by-duration, --to-earliest, --to-latest, --shift-by, --from-file, --to-current, --to-offset.\nTo define the scope, use --all-input-topics or --input-topic. The scope must be specified unless you use --from-file.\nFails if neither --dry-run nor --execute is specified.',
@@ -61,6 +66,7 @@ export const STREAMS_GROUPS_OPTIONS = {
   ),
   verbose: flag(
     'Use with --describe --state to show group epoch and target assignment epoch.\nUse with --describe --members to show for each member the member epoch, target assignment epoch, current assignment, target assignment, and whether member is still using the classic rebalance protocol.\nUse with --describe --offsets and --describe to show leader epochs for each partition.',
+    { onlyWith: ['describe'] },
   ),
   'dry-run': flag('Only show results without executing changes on streams group. Supported operation: reset-offsets.'),
   execute: flag('Execute the offset reset operation. Supported operation: reset-offsets.'),

@@ -22,7 +22,7 @@ interface Options {
 }
 
 async function show(names: readonly string[], options: Options, io: ToolIo): Promise<void> {
-  const [{ withOwnAdmin }, { topicOverviews }, { overviewTable }] = await Promise.all([
+  const [{ withOwnAdmin }, { topicOverviews }, { overviewTable, transactionsNote }] = await Promise.all([
     import('../shared/admin/own-admin.ts'),
     import('./overview.ts'),
     import('./print.ts'),
@@ -33,6 +33,7 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
   if (options.output === 'json') printJson(io, topics);
   else if (topics.length > 0) io.stdout.write(await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
   else io.stderr.write('There are no topics yet; ottla topics --create --topic NAME makes one.\n');
+  if (io.terminal.stdout && options.output !== 'json') io.stdout.write(transactionsNote(topics));
 }
 
 async function empty(names: readonly string[], options: Options, io: ToolIo): Promise<void> {

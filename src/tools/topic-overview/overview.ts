@@ -1,12 +1,17 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
+import { byTopic } from '../../client/admin/group-by-topic.ts';
 import { listConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
 import { describeConsumerGroups, listGroups } from '../../client/admin/groups.ts';
 import { describeLogDirs } from '../../client/admin/log-dirs.ts';
 import { listOffsets, OffsetSpec } from '../../client/admin/offsets.ts';
+import { listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { describeTopics, listTopics, type TopicDescription } from '../../client/admin/topics.ts';
 import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../../client/index.ts';
+import { kindOf } from '../shared/admin/group-tools.ts';
+import { isOpen, transactionalProducers } from '../shared/records/open-transactions.ts';
 
 /** A group that reads a topic. */
 export interface TopicReader {
@@ -21,6 +26,8 @@ export interface TopicOverview {
   readonly partitions: number;
   /** Null when a partition has no leader. */
   readonly records: number | null;
+  /** Set when producers use transactions. `records` then also counts their markers and aborted records. */
+  readonly openTransactions?: number;
   /** The size of the partitions, with one replica of each; null when no broker reported it. */
   readonly sizeBytes: number | null;
   readonly cleanupPolicy: string;
@@ -84,13 +91,31 @@ async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise
   );
 }
 
+async function shareReadersOf(admin: KafkaClient, groupIds: readonly string[]): Promise<Map<string, TopicReader[]>> {
+  const offsets = await Promise.all(
+    groupIds.map((group) => listShareGroupOffsets(admin, group, EACH_BROKER).catch(() => [])),
+  );
+  const readers = new Map<string, TopicReader[]>();
+  groupIds.forEach((group, i) => {
+    for (const [topic, partitions] of byTopic(offsets[i] ?? [])) {
+      const lags = partitions.flatMap(({ lag }) => lag ?? []);
+      getOrInsert(readers, topic, () => []).push({
+        group,
+        lag: lags.length === 0 ? null : lags.reduce((a, b) => a + b),
+      });
+    }
+  });
+  return readers;
+}
+
 /** Returns the groups of each topic that have members or committed offsets. */
 async function readersOf(admin: KafkaClient, ends: Offsets): Promise<Map<string, TopicReader[]>> {
   const { groups } = await listGroups(admin, EACH_BROKER);
   const groupIds = groups
-    .filter(({ groupType }) => /^(?:|classic|consumer)$/.test(groupType))
+    .filter(({ groupType }) => /^(?:|classic|consumer|streams)$/i.test(groupType))
     .map((group) => group.groupId);
-  const readers = new Map<string, TopicReader[]>();
+  const shareGroupIds = groups.filter((group) => kindOf(group) === 'share').map((group) => group.groupId);
+  const readers = await shareReadersOf(admin, shareGroupIds.sort());
   if (groupIds.length === 0) return readers;
   const [committed, described] = await Promise.all([
     listConsumerGroupOffsets(admin, new Map(groupIds.map((groupId) => [groupId, undefined]))),
@@ -137,16 +162,18 @@ export async function topicOverviews(
   const partitions = described.flatMap(({ name, partitions: infos }) =>
     infos.filter(({ leader }) => leader !== null).map(({ partition }) => ({ topic: name, partition })),
   );
-  const [starts, ends, sizes, configs] = await Promise.all([
+  const [starts, ends, sizes, configs, producers] = await Promise.all([
     offsetsAt(admin, partitions, OffsetSpec.EARLIEST),
     offsetsAt(admin, partitions, OffsetSpec.LATEST),
     sizesOf(admin),
     configsOf(admin, topics),
+    transactionalProducers(admin, partitions).then(byTopic),
   ]);
   const readers = await readersOf(admin, ends);
   return described.map(({ name, partitions: infos }) => {
     const partitionNames = infos.map(({ partition }) => partitionName(name, partition));
     const config = configs.get(name);
+    const open = producers.get(name)?.filter(isOpen);
     return {
       topic: name,
       partitions: infos.length,
@@ -154,6 +181,7 @@ export async function topicOverviews(
         const [start, end] = [starts.get(partition), ends.get(partition)];
         return start === undefined || end === undefined ? undefined : end - start;
       }),
+      ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
       sizeBytes: sumOf(partitionNames, (partition) => sizes.get(partition)),
       cleanupPolicy: config?.get('cleanup.policy') ?? '',
       retentionMs: Number(config?.get('retention.ms') ?? Number.NaN),

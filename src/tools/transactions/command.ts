@@ -1,9 +1,11 @@
 import type { KafkaClient } from '../../client/index.ts';
+import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
 import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { KAFKA_COMMIT, KAFKA_VERSION } from '../shared/java/kafka-version.ts';
 import type { ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, parseArgparse } from '../shared/options/argparse-command.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
+import { failure } from './failure.ts';
 import { TRANSACTIONS_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
@@ -12,6 +14,10 @@ const SPEC: ArgparseSpec = {
   examples: [
     { does: 'see all transactional ids', line: '--bootstrap-server localhost:9092 list' },
     { does: 'look at one', line: '--bootstrap-server localhost:9092 describe --transactional-id payments' },
+    {
+      does: 'abort the open transaction of a producer that is gone',
+      line: '--bootstrap-server localhost:9092 forceTerminateTransaction --transactionalId payments',
+    },
     {
       does: 'find hanging transactions',
       line: '--bootstrap-server localhost:9092 find-hanging --broker-id 1',
@@ -26,6 +32,14 @@ export interface TransactionsRun {
   readonly io: ToolIo;
 }
 
+function adminProperties(path: string | undefined, io: ToolIo): Properties | undefined {
+  try {
+    return path === undefined ? undefined : readPropertiesFile(path, io.cwd);
+  } catch (error) {
+    throw failure('Failed to load admin client properties', error);
+  }
+}
+
 export const tool: Tool = {
   name: 'kafka-transactions',
   summary: 'show transactions and end those that hang',
@@ -38,7 +52,7 @@ export const tool: Tool = {
     const parsed = parseArgparse(SPEC, argv, io);
     const address = {
       bootstrapServer: parsed.valueOf('bootstrap-server'),
-      commandConfig: parsed.valueOf('command-config'),
+      properties: adminProperties(parsed.valueOf('command-config'), io),
     };
     const { SUBCOMMANDS } = await import('./subcommands.ts');
     try {

@@ -78,7 +78,7 @@ export const TRANSACTIONS_PARSER: ArgumentParser = {
           help: 'start offset of the transaction to abort',
         },
         { flags: ['--producer-id'], type: 'Long', metavar: 'PRODUCER_ID', help: 'producer id' },
-        { flags: ['--producer-epoch'], type: 'Integer', metavar: 'PRODUCER_EPOCH', help: 'producer epoch' },
+        { flags: ['--producer-epoch'], type: 'Short', metavar: 'PRODUCER_EPOCH', help: 'producer epoch' },
         { flags: ['--coordinator-epoch'], type: 'Integer', metavar: 'COORDINATOR_EPOCH', help: 'coordinator epoch' },
       ],
       groups: [

@@ -1,4 +1,4 @@
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashOrder, topicPartitionHash } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeProducers } from '../../client/admin/offsets.ts';
 import {
@@ -13,7 +13,7 @@ import { paddedTable } from '../shared/java/padded-table.ts';
 import { printJson } from '../shared/json-output.ts';
 import { terminalTable, writeTable } from '../shared/terminal/terminal.ts';
 import type { TransactionsRun } from './command.ts';
-import { failure, valueOrFailure } from './failure.ts';
+import { abortWording, coordinatorWording, failure, listWording, valueOrFailure } from './failure.ts';
 import { findHanging } from './find-hanging.ts';
 
 /** The columns that a narrow window omits. */
@@ -26,6 +26,14 @@ const NARROW: Readonly<Record<string, { leaveOut: number }>> = {
   ProducerEpoch: { leaveOut: 4 },
   ProducerId: { leaveOut: 5 },
 };
+
+/** Shows the times of a row as dates. */
+function readable(headers: readonly string[], row: readonly string[]): string[] {
+  return row.map((cell, i) => {
+    const isTime = /(?:Timestamp|StartTimeMs)$/.test(headers[i] ?? '') && Number(cell) > 0;
+    return isTime ? new Date(Number(cell)).toLocaleString('sv') : cell;
+  });
+}
 
 /** Prints a table: padded for a pipe, drawn for a terminal, objects for JSON. */
 async function printTable(
@@ -40,8 +48,13 @@ async function printTable(
     );
   } else if (io.terminal.stdout) {
     const head = headers.map((title) => ({ title, ...NARROW[title] }));
-    await writeTable(io, head, rows, 'Nothing was found.');
+    await writeTable(io, head, rows.map((row) => readable(headers, row)).sort(), 'Nothing was found.');
   } else io.stdout.write(paddedTable(headers, rows));
+}
+
+/** Tells a person what was done. Kafka's tool prints nothing. */
+function confirm({ io }: TransactionsRun, sentence: string): void {
+  if (io.terminal.stdout) io.stdout.write(`${sentence}\n`);
 }
 
 async function list(run: TransactionsRun): Promise<void> {
@@ -54,12 +67,9 @@ async function list(run: TransactionsRun): Promise<void> {
     throw failure('Failed to list transactions', error);
   });
   const rows = [...results].flatMap(([brokerId, result]) =>
-    valueOrFailure('Failed to list transactions', result).map(({ transactionalId, producerId, state }) => [
-      transactionalId,
-      String(brokerId),
-      String(producerId),
-      state,
-    ]),
+    valueOrFailure('Failed to list transactions', result, listWording(run, brokerId)).map(
+      ({ transactionalId, producerId, state }) => [transactionalId, String(brokerId), String(producerId), state],
+    ),
   );
   await printTable(run, ['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows);
 }
@@ -83,17 +93,11 @@ async function describe(run: TransactionsRun): Promise<void> {
   const results = await describeTransactions(admin, [id]).catch((error: unknown) => {
     throw failure(what, error);
   });
-  const found = results.get(id);
-  const isUnknown = found instanceof KafkaError && found.errorName === 'TRANSACTIONAL_ID_NOT_FOUND';
-  if (found === undefined || isUnknown) {
-    const text = `DescribeTransactions request for transactionalId \`${id}\` failed because the ID could not be found`;
-    throw failure(what, new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', text));
-  }
-  const result = valueOrFailure(what, found);
+  const found = results.get(id) ?? new KafkaError('TRANSACTIONAL_ID_NOT_FOUND');
+  const result = valueOrFailure(what, found, coordinatorWording('DescribeTransactions', id));
   const startMs = result.transactionStartTimeMs;
-  const partitions = inHashMapOrder(
-    result.topicPartitions.map(({ topic, partition }) => partitionName(topic, partition)),
-    (name) => name,
+  const partitions = inHashOrder(result.topicPartitions, ({ topic, partition }) =>
+    topicPartitionHash(topic, partition),
   );
   const row = [
     String(result.coordinatorId),
@@ -104,11 +108,11 @@ async function describe(run: TransactionsRun): Promise<void> {
     String(result.transactionTimeoutMs),
     startMs === -1 ? 'None' : String(startMs),
     startMs === -1 ? 'None' : String(io.clock.nowMs() - startMs),
-    partitions.join(','),
+    partitions.map(({ topic, partition }) => partitionName(topic, partition)).join(','),
   ];
   if (parsed.output === 'text' && io.terminal.stdout) {
     // One transaction with many values is printed with one line for each value.
-    const lines = row.map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
+    const lines = readable(DESCRIBE_HEADERS, row).map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
     io.stdout.write(await terminalTable(['What', { title: 'Value', shorten: 'end' }], lines, io.columns));
   } else await printTable(run, DESCRIBE_HEADERS, [row]);
 }
@@ -201,18 +205,21 @@ async function abort(run: TransactionsRun): Promise<void> {
     `producerEpoch=${producerEpoch}, coordinatorEpoch=${coordinatorEpoch})`;
   await abortTransaction(admin, { topic, partition, producerId: id, producerEpoch, coordinatorEpoch }).catch(
     (error: unknown) => {
-      throw failure(`Failed to abort transaction ${spec}`, error);
+      throw failure(`Failed to abort transaction ${spec}`, error, abortWording(run, spec, coordinatorEpoch));
     },
   );
+  confirm(run, `The transaction of producer ${id} is aborted in ${partitionName(topic, partition)}.`);
 }
 
-async function forceTerminate({ admin, parsed }: TransactionsRun): Promise<void> {
+async function forceTerminate(run: TransactionsRun): Promise<void> {
+  const { admin, parsed } = run;
   const id = parsed.valueOf('transactionalId') ?? '';
   const what = `Failed to force terminate transactionalId \`${id}\``;
   const results = await fenceProducers(admin, [id]).catch((error: unknown) => {
     throw failure(what, error);
   });
-  for (const result of results.values()) valueOrFailure(what, result);
+  for (const result of results.values()) valueOrFailure(what, result, coordinatorWording('InitProducerId', id));
+  confirm(run, `${id} has no open transaction now; a producer that used this id is fenced.`);
 }
 
 /** The subcommands by name. */

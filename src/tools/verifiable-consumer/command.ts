@@ -5,6 +5,7 @@ import { clientLogger } from '../shared/admin/client-logger.ts';
 import { EndRequest } from '../shared/end-request.ts';
 import { javaTrace } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
+import { printEvent } from '../shared/json-output.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../shared/options/argparse-command.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
@@ -82,12 +83,8 @@ class VerifiableRun {
     });
   }
 
-  print(name: string, fields: Readonly<Record<string, unknown>> = {}): void {
-    this.#io.stdout.write(`${JSON.stringify({ timestamp: this.#io.clock.nowMs(), name, ...fields })}\n`);
-  }
-
   printPartitions(name: string, partitions: readonly TopicPartition[]): void {
-    this.print(name, { partitions: partitions.map(({ topic, partition }) => ({ topic, partition })) });
+    printEvent(this.#io, name, { partitions: partitions.map(({ topic, partition }) => ({ topic, partition })) });
   }
 
   stop(): void {
@@ -131,8 +128,8 @@ class VerifiableRun {
       this.#stopped,
     ]);
     if (count === undefined || count === 0) return undefined;
-    for (const record of records) this.print('record_data', record);
-    this.print('records_consumed', { count, partitions: [...summaries.values()] });
+    for (const record of records) printEvent(this.#io, 'record_data', record);
+    printEvent(this.#io, 'records_consumed', { count, partitions: [...summaries.values()] });
     return [...summaries.values()];
   }
 
@@ -140,10 +137,10 @@ class VerifiableRun {
     const offsets = summaries.map(({ topic, partition, maxOffset }) => ({ topic, partition, offset: maxOffset + 1 }));
     try {
       await consumer.commit(offsets);
-      this.print('offsets_committed', { offsets, success: true });
+      printEvent(this.#io, 'offsets_committed', { offsets, success: true });
     } catch (error) {
       const text = error instanceof Error ? error.message : String(error);
-      this.print('offsets_committed', { offsets, error: text, success: false });
+      printEvent(this.#io, 'offsets_committed', { offsets, error: text, success: false });
     }
   }
 }
@@ -159,12 +156,12 @@ export const tool: Tool = {
     const endRequest = new EndRequest(
       io,
       () => {
-        run.print('shutdown_requested');
+        printEvent(io, 'shutdown_requested');
         run.stop();
       },
       () => void consumer?.close(0),
     );
-    run.print('startup_complete');
+    printEvent(io, 'startup_complete');
     consumer = await GroupConsumer.create(
       properties,
       { topics: [args.valueOf('topic') ?? ''] },
@@ -183,10 +180,10 @@ export const tool: Tool = {
       io.stderr.write(`${javaTrace(error)}\n`);
     }
     await consumer.close();
-    run.print('shutdown_complete');
+    printEvent(io, 'shutdown_complete');
     endRequest.release();
     // Kafka's tool prints this in its exit hook: at the very end, or earlier after a signal.
-    if (endRequest.exitCode === undefined) run.print('shutdown_requested');
+    if (endRequest.exitCode === undefined) printEvent(io, 'shutdown_requested');
     return endRequest.exitCode ?? 0;
   },
 };

@@ -11,6 +11,7 @@ export const VERIFIABLE_SHARE_CONSUMER_PARSER: ArgumentParser = {
     { flags: ['--group-id'], metavar: 'GROUP-ID', required: true, help: 'The group id of the share group' },
     {
       flags: ['--max-messages'],
+      type: 'Integer',
       metavar: 'MAX-MESSAGES',
       defaultValue: '-1',
       help: 'Consume this many messages. If -1 (the default), the share consumers will consume until the process is killed externally',

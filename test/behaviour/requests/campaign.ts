@@ -14,7 +14,8 @@ import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
 import { Bystander } from './bystander.ts';
 import { Findings } from './findings.ts';
 import { type GeneratedRequest, RequestGenerator } from './generator.ts';
-import { BYSTANDER_TOPIC, KnownValues } from './known-values.ts';
+import { Insider } from './insider.ts';
+import { BYSTANDER_TOPIC, INSIDER_TOPIC, KnownValues } from './known-values.ts';
 import { type Outcome, Requester } from './requester.ts';
 import type { Target } from './target.ts';
 import { wideRequests } from './wide.ts';
@@ -23,14 +24,27 @@ const CONNECTIONS = 12;
 const UNKNOWN_SERVER_ERROR = -1;
 const MAX_STALL_MS = 1000;
 const MAX_SUSPECTS = 60;
-const MAY_WAIT: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'JoinGroup', 'SyncGroup', 'DeleteRecords']);
+const MAY_WAIT: ReadonlySet<string> = new Set([
+  'Produce',
+  'Fetch',
+  'ShareFetch',
+  'JoinGroup',
+  'SyncGroup',
+  'DeleteRecords',
+]);
 /** A response counts as missing after this time, if the bystander was also served this many times since the request. */
 const PATIENCE_MS = 10_000;
 const PATIENCE_TURNS = 100;
 /** A response counts as missing after this time in any case. */
 const MAX_PATIENCE_MS = 100_000;
 /** Log lines that strange requests may cause. */
-const EXPECTED_LOG = /closing the connection|was not created automatically|a peer names .* as the leader of epoch/;
+const EXPECTED_LOG =
+  /closing the connection|was not created automatically|a peer names .* as the leader of epoch|gets no marker/;
+/**
+ * Kafka answers these with UNKNOWN_SERVER_ERROR, too: for a negative producer id or epoch, an unknown acquire mode, or share
+ * state that does not exist. An exception in their handlers still shows in the log.
+ */
+const MAY_FAIL_VAGUELY: ReadonlySet<string> = new Set(['WriteTxnMarkers', 'ShareFetch', 'ShareAcknowledge']);
 const BROKER_ID = 1;
 
 interface Listener {
@@ -50,6 +64,8 @@ export interface CampaignResult {
   readonly unanswered: number;
   /** The longest wait of the bystander. */
   readonly slowestMs: number;
+  /** The number of requests that had the ids of an open transaction, of acquired records, and of a streams member. */
+  readonly prepared: Insider['successes'];
 }
 
 export class Campaign {
@@ -57,7 +73,7 @@ export class Campaign {
   readonly #addresses: readonly string[];
   readonly #random: Random;
   readonly #known = new KnownValues();
-  readonly #generator: RequestGenerator;
+  readonly #apiNames: RegExp;
   readonly #findings: Findings;
   /** Requests that were in flight while the bystander had to wait long. */
   readonly #suspects = new Set<GeneratedRequest>();
@@ -65,24 +81,32 @@ export class Campaign {
   readonly #counts = { sent: 0, answered: 0, closed: 0, unanswered: 0 };
   #readLog = 0;
 
-  /** @param onFinding called at once for each new kind of problem */
-  constructor({ broker, controller }: Target, seed: number, onFinding: (finding: string) => void = () => {}) {
+  /**
+   * @param onFinding called at once for each new kind of problem
+   * @param apiNames only the APIs whose names match get requests
+   */
+  constructor(
+    { broker, controller }: Target,
+    seed: number,
+    onFinding: (finding: string) => void = () => {},
+    apiNames = /./,
+  ) {
     this.#findings = new Findings(onFinding);
     this.#broker = broker;
     this.#addresses = [broker.bootstrap, controller];
     this.#random = seededRandom(seed);
-    this.#generator = new RequestGenerator(this.#random, this.#known);
+    this.#apiNames = apiNames;
   }
 
   /** Sends `frames` requests. Each has up to two fields with strange values. */
   run(frames: number, onProgress: (sent: number) => void = () => {}): Promise<CampaignResult> {
-    return this.#besideBystander(async (listeners, bystander) => {
+    return this.#besideBystander(async (listeners, bystander, insider) => {
       const sendAll = async (): Promise<void> => {
         const requesters = listeners.map(({ address }) => new Requester(address));
         while (this.#counts.sent < frames && this.#isServing(bystander)) {
           const which = this.#random.int(4) === 0 ? this.#random.int(listeners.length) : 0;
-          const request = this.#next(at(listeners, which));
           this.#counts.sent++;
+          const request = await this.#next(at(listeners, which), insider);
           await this.#send(request, at(requesters, which), bystander);
           onProgress(this.#counts.sent);
         }
@@ -97,11 +121,11 @@ export class Campaign {
    * turn.
    */
   runWide(onProgress: (what: string, waitedMs: number) => void = () => {}): Promise<CampaignResult> {
-    return this.#besideBystander(async (listeners, bystander) => {
+    return this.#besideBystander(async (listeners, bystander, insider) => {
       for (const { address, apis: served } of listeners) {
         const requester = new Requester(address);
         for (const { schema, maxVersion } of served) {
-          for (const request of wideRequests(this.#generator, schema, maxVersion)) {
+          for await (const request of wideRequests((path) => this.#generator(path, insider), schema, maxVersion)) {
             if (takesBrokerOut(request) || !this.#isServing(bystander)) continue;
             const waiting = bystander.longestWait();
             await this.#send(request, requester, bystander);
@@ -118,7 +142,7 @@ export class Campaign {
   }
 
   async #besideBystander(
-    work: (listeners: readonly Listener[], bystander: Bystander) => Promise<void>,
+    work: (listeners: readonly Listener[], bystander: Bystander, insider: Insider) => Promise<void>,
   ): Promise<CampaignResult> {
     const connection = await connectTo(this.#broker.bootstrap);
     const listeners = await this.#findListeners(connection);
@@ -126,19 +150,33 @@ export class Campaign {
     const watched = bystander.run((waitedMs) => {
       if (waitedMs > MAX_STALL_MS) for (const request of this.#running) this.#suspects.add(request);
     });
-    await work(listeners, bystander);
+    const insider = new Insider(await connectTo(this.#broker.bootstrap), this.#random);
+    await work(
+      listeners.filter((listener) => listener.apis.length > 0),
+      bystander,
+      insider,
+    );
+    insider.close();
     bystander.stop();
     await watched;
     if (bystander.failure !== undefined) this.#findings.add(`the bystander is not served: ${bystander.failure}`, []);
     await this.#resendSuspects();
     this.#readErrors();
     const { answered, closed, unanswered } = this.#counts;
-    return { findings: this.#findings.all, answered, closed, unanswered, slowestMs: bystander.slowestMs };
+    return {
+      findings: this.#findings.all,
+      answered,
+      closed,
+      unanswered,
+      slowestMs: bystander.slowestMs,
+      prepared: insider.successes,
+    };
   }
 
   async #findListeners(bystander: KafkaConnection): Promise<Listener[]> {
     const metadata = await bystander.send(metadataRequest, metadataResponse, 12, { topics: null });
-    for (const topic of metadata.topics) if (topic.name === BYSTANDER_TOPIC) this.#known.ban(topic.topicId);
+    for (const topic of metadata.topics)
+      if (topic.name === BYSTANDER_TOPIC || topic.name === INSIDER_TOPIC) this.#known.ban(topic.topicId);
     this.#known.learn(metadataResponse.fields, { ...metadata });
     return Promise.all(
       this.#addresses.map(async (address) => {
@@ -153,7 +191,7 @@ export class Campaign {
           if (schema === undefined) throw new RangeError(`API ${apiKey} is served and has no schema`);
           return { schema, minVersion: Math.max(minVersion, schema.versions.min), maxVersion };
         });
-        return { address, apis: served };
+        return { address, apis: served.filter(({ schema }) => this.#apiNames.test(schema.name)) };
       }),
     );
   }
@@ -162,10 +200,18 @@ export class Campaign {
     return this.#broker.process.exit === undefined && bystander.failure === undefined;
   }
 
-  #next({ apis: served }: Listener): GeneratedRequest {
+  async #generator(path: string, insider: Insider | undefined): Promise<RequestGenerator> {
+    const fitting = await insider?.prepare(path).catch((error: unknown) => {
+      this.#findings.add(`the insider is not served: ${error}`, this.#running);
+    });
+    return new RequestGenerator(this.#random, this.#known, fitting ?? []);
+  }
+
+  async #next({ apis: served }: Listener, insider: Insider): Promise<GeneratedRequest> {
     const { schema, minVersion, maxVersion } = at(served, this.#random.int(served.length));
+    const generator = await this.#generator(schema.name, this.#random.int(3) > 0 ? insider : undefined);
     for (;;) {
-      const request = this.#generator.make(schema, minVersion + this.#random.int(maxVersion - minVersion + 1));
+      const request = generator.make(schema, minVersion + this.#random.int(maxVersion - minVersion + 1));
       if (!takesBrokerOut(request)) return request;
     }
   }
@@ -207,6 +253,7 @@ export class Campaign {
     // ApiVersions answers an unknown version in version 0.
     const answer = response.decode(reader, request.version) as Record<string, unknown>;
     this.#known.learn(response.fields, answer);
+    if (MAY_FAIL_VAGUELY.has(request.schema.name)) return;
     if (hasUnknownError(answer)) this.#findings.add(`UNKNOWN_SERVER_ERROR of ${request.schema.name}`, [request]);
   }
 

@@ -3,7 +3,7 @@ import type { Random } from '../../../src/base/random.ts';
 import { encodeRequest } from '../../../src/protocol/header.ts';
 import type { Field, Fields, MessageSchema } from '../../../src/protocol/schema.ts';
 import { includesVersion } from '../../../src/protocol/versions.ts';
-import type { KnownValues } from './known-values.ts';
+import type { FittingValues, KnownValues } from './known-values.ts';
 
 export type Body = Record<string, unknown>;
 
@@ -40,6 +40,8 @@ const STRINGS = [
   '\0',
   'a\nb',
   '__consumer_offsets',
+  '__transaction_state',
+  '__share_group_state',
   '__cluster_metadata',
   'ümläut 日本語 👍',
   NO_UTF8,
@@ -61,8 +63,11 @@ const MANY = 20_000;
 export class RequestGenerator {
   readonly #random: Random;
   readonly #known: KnownValues;
+  readonly #fitting: FittingValues;
 
-  constructor(random: Random, known: KnownValues) {
+  /** @param fitting values that belong together; they come before all others */
+  constructor(random: Random, known: KnownValues, fitting: FittingValues) {
+    this.#fitting = fitting;
     this.#random = random;
     this.#known = known;
   }
@@ -116,6 +121,9 @@ export class RequestGenerator {
 
   #value(field: Field, version: number, path: string, slots: Slot[]): unknown {
     const isNullable = includesVersion(field.nullable, version);
+    const choices = this.#fitting.find(([pattern]) => pattern.test(path))?.[1];
+    // The elements of an array have the path of the array.
+    if (choices !== undefined && (field.kind !== 'array' || Array.isArray(choices[0]))) return this.#pick(choices);
     if (field.kind === 'struct') {
       if (isNullable && this.#random.int(2) === 0) return null;
       return this.#struct(field.fields ?? {}, version, path, slots);

@@ -12,6 +12,8 @@ import { BatchBuilder, type BatchOptions } from '../../../src/records/batch-buil
 export const BYSTANDER_TOPIC = 'bystander';
 /** The topics with which the broker starts. */
 export const TOPICS = ['orders', 'compacted'];
+/** The topic of the insider. Only requests with the insider's ids name it, so that it stays usable. */
+export const INSIDER_TOPIC = 'inside';
 const NEW_TOPICS = Array.from({ length: 12 }, (_, i) => `new-${i}`);
 const GROUPS = ['billing', 'shipping', 'audit', 'search'];
 const MAX_SEEN = 24;
@@ -25,7 +27,7 @@ function encoded(schema: MessageSchema, version: number, body: object): Buffer {
   return writer.finishWhole();
 }
 
-function batch(options: BatchOptions, count = 3): Buffer {
+export function batch(options: BatchOptions, count = 3): Buffer {
   const builder = new BatchBuilder();
   for (let i = 0; i < count; i++) builder.append(Date.now(), Buffer.from(`key ${i}`), Buffer.from(`value ${i}`));
   return builder.finish(options);
@@ -49,7 +51,17 @@ const TOPIC_CONFIGS = ['retention.ms', 'cleanup.policy', 'max.message.bytes', 's
 const CONFIG_VALUES = ['1', '60000', 'delete', 'compact', 'gzip', 'true', '1048576', null];
 
 /** Values by the end of the path `API.field.field`; the first match counts. */
-const BY_NAME: readonly (readonly [RegExp, readonly unknown[]])[] = [
+export type FittingValues = readonly (readonly [RegExp, readonly unknown[]])[];
+
+const BY_NAME: FittingValues = [
+  [/copartitionGroups\.\w+$/, [0]],
+  [/sourceTopics$/, TOPICS],
+  [/(stateChangelogTopics|repartitionSourceTopics)\.name$|repartitionSinkTopics$/, NEW_TOPICS],
+  [/transactionalIds?$/i, ['payments', 'refunds']],
+  [/transactionalIdPattern$/, [null, 'transaction-.*']],
+  [/acknowledgeTypes$|deliveryState$/, [0, 1, 2, 3, 4]],
+  [/shareAcquireMode$/, [0, 1]],
+  [/topicConfigs\.key$/, TOPIC_CONFIGS],
   [/^CreateTopics\.topics\.name$/, [...NEW_TOPICS, ...TOPICS]],
   [/^DeleteTopics\..*(name|topicNames)$/, NEW_TOPICS],
   [/^CreateTopics\..*replicationFactor$/, [1, -1]],
@@ -61,7 +73,7 @@ const BY_NAME: readonly (readonly [RegExp, readonly unknown[]])[] = [
   [/configs\.value$/, CONFIG_VALUES],
   [/resourceName$/, [...TOPICS, '1', '', ...GROUPS]],
   [/resourceType$/, [2, 4, 8, 16, 32]],
-  [/(groupId|groups|groupsNames|coordinatorKeys|FindCoordinator\.key)$/, GROUPS],
+  [/(groupIds?|groups|groupsNames|coordinatorKeys|FindCoordinator\.key)$/, GROUPS],
   [/(groupInstanceId|instanceId)$/, [null, null, 'static-1', 'static-2']],
   [/protocolType$/, ['consumer']],
   [/(protocolName|protocols\.name)$/, ['range']],
@@ -77,7 +89,7 @@ const BY_NAME: readonly (readonly [RegExp, readonly unknown[]])[] = [
   [/(brokerId|nodeId|replicaId|leaderId|voterId|candidateId|brokerIds|replicas|newIsr)$/, [1, 1, 1, -1]],
   [/generationIdOrMemberEpoch$/, [-1, 0, 1]],
   [/(timestamp)$/, [-1, -2, -3, -4, -5, 0, 1_700_000_000_000]],
-  [/feature$/, ['metadata.version', 'kraft.version', 'group.version']],
+  [/feature$/, ['metadata.version', 'kraft.version', 'group.version', 'transaction.version']],
   [/(entityType)$/, ['client-id', 'user', 'ip']],
   [/(entityName)$/, [null, 'somebody', '127.0.0.1']],
 ];

@@ -1,7 +1,7 @@
 /**
- * `npm run fuzz -- [--frames N] [--seed N] [--wide]`: sends generated requests to a broker. Prints the problems, with the
- * frames that caused them. Ends with exit code 1 when there was one. --wide sends requests with the largest possible
- * arrays instead.
+ * `npm run fuzz -- [--frames N] [--seed N] [--wide] [--only PATTERN]`: sends generated requests to a broker. Prints the
+ * problems, with the frames that caused them. Ends with exit code 1 when there was one. --wide sends requests with the
+ * largest possible arrays instead. --only chooses APIs by their names.
  */
 import { parseArgs } from 'node:util';
 import { cpuMs, residentBytes } from '../../support/processes.ts';
@@ -15,6 +15,7 @@ const { values } = parseArgs({
   options: {
     frames: { type: 'string', default: '100000' },
     seed: { type: 'string', default: '1' },
+    only: { type: 'string', default: '.' },
     wide: { type: 'boolean', default: false },
   },
 });
@@ -28,8 +29,11 @@ function wholeNumber(name: string, text: string): number {
 async function main(): Promise<number> {
   const frames = wholeNumber('frames', values.frames);
   const target = await startTarget();
-  const campaign = new Campaign(target, wholeNumber('seed', values.seed), (finding) =>
-    process.stdout.write(`\n${finding}\n\n`),
+  const campaign = new Campaign(
+    target,
+    wholeNumber('seed', values.seed),
+    (finding) => process.stdout.write(`\n${finding}\n\n`),
+    new RegExp(values.only),
   );
   const startedMs = performance.now();
   let shownMs = startedMs;
@@ -57,7 +61,7 @@ async function main(): Promise<number> {
   }
   await target.broker.stop('SIGKILL');
   const { findings, ...counts } = result;
-  const outcome = Object.entries(counts).map(([name, count]) => `${name} ${count}`);
+  const outcome = Object.entries(counts).map(([name, count]) => `${name} ${JSON.stringify(count)}`);
   process.stdout.write(`${outcome.join(', ')}; ${findings.length} findings\n`);
   return findings.length === 0 ? 0 : 1;
 }

@@ -3,7 +3,7 @@
  * others for the generated requests.
  */
 import { freePort, type ServedBroker, serve } from '../../support/processes.ts';
-import { BYSTANDER_TOPIC, TOPICS } from './known-values.ts';
+import { BYSTANDER_TOPIC, INSIDER_TOPIC, TOPICS } from './known-values.ts';
 
 export interface Target {
   readonly broker: ServedBroker;
@@ -13,13 +13,17 @@ export interface Target {
 
 export async function startTarget(): Promise<Target> {
   const controller = `127.0.0.1:${await freePort()}`;
-  const topics = [`${BYSTANDER_TOPIC}:1`, ...TOPICS.map((name) => `${name}:2`)];
+  const topics = [`${BYSTANDER_TOPIC}:1`, ...[INSIDER_TOPIC, ...TOPICS].map((name) => `${name}:2`)];
   const properties = {
     'controller.listener.names': 'CONTROLLER',
     listeners: `CONTROLLER://${controller}`,
     'group.initial.rebalance.delay.ms': '0',
     // All groups are in one partition, so that costs that grow with their number become visible.
     'offsets.topic.num.partitions': '1',
+    'transaction.state.log.num.partitions': '1',
+    'share.coordinator.state.topic.num.partitions': '1',
+    // The insider leaves a session behind for each request.
+    'group.share.max.share.sessions': '1000000',
   };
   const broker = await serve([
     ...topics.flatMap((topic) => ['--topic', topic]),

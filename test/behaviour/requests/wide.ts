@@ -11,17 +11,17 @@ const NUMBERS: ReadonlySet<string> = new Set(['int32', 'uint32', 'int64']);
 const WAYS = ['with equal elements', 'with different elements', 'below a long name'] as const;
 
 /** Yields several requests for each array of the message. In each of them, that array has all the elements. */
-export function* wideRequests(
-  generator: RequestGenerator,
+export async function* wideRequests(
+  generatorFor: (path: string) => Promise<RequestGenerator>,
   schema: MessageSchema,
   version: number,
-): Iterable<GeneratedRequest> {
+): AsyncIterable<GeneratedRequest> {
   for (const path of arrayPaths(schema.fields, version, schema.name)) {
     for (const way of WAYS) {
-      const { body, slots } = generator.bodyWith(schema, version, path);
+      const { body, slots } = (await generatorFor(path)).bodyWith(schema, version, path);
       for (const slot of slots) {
         if (slot.path === path) {
-          const item = (slot.get() as unknown[])[0];
+          const item = (slot.get() as unknown[])[0] ?? slot.field.element?.defaultValue;
           const count = Math.floor(MAX_ELEMENTS / countElements(item));
           const { element } = slot.field;
           const isDifferent = way === 'with different elements' && element !== undefined;
@@ -62,6 +62,8 @@ function withOtherIdentity(field: Field, element: unknown, i: number): unknown {
   if (field.kind === 'uuid') return `${i.toString(36).padStart(21, '_')}A`;
   if (NUMBERS.has(field.kind)) return i;
   if (element === null || field.fields === undefined) return element;
+  // Ranges of offsets must ascend.
+  if ('lastOffset' in field.fields) return { ...(element as Body), firstOffset: 2 * i, lastOffset: 2 * i };
   const members = Object.entries(field.fields).filter(([name]) => Object.hasOwn(element as object, name));
   const [name, member] =
     members.find(([, { kind }]) => kind === 'string' || kind === 'uuid') ??

@@ -1,8 +1,9 @@
 /** Goal: a consumer group (KIP-848) moves partitions between members, and a partition never has two owners at a time. */
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../../src/base/kafka-error.ts';
-import { decodeRecord } from '../../../src/groups/group-records.ts';
+import { decodeConsumerRecord } from '../../../src/groups/consumer/consumer-records.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
+import { Reader } from '../../../src/protocol/reader.ts';
 import { GroupHarness } from '../harness.ts';
 import { Consumer, describeGroup, ORDERS_ID, PAYMENTS_ID, recordTypes, settle } from './consumers.ts';
 
@@ -263,9 +264,9 @@ test('after a restart the group has the same state, also in the middle of a reba
 test('a group record keeps all 64 bits of a hash', () => {
   const { key } = harnessRecord(3);
   const value = Buffer.from('0000000000050100' + '08' + 'ffeeddccbbaa9988', 'hex');
-  expect(decodeRecord(key, value)).toMatchObject({
-    kind: 'consumer',
-    record: { type: 'groupMetadata', value: { epoch: 5, metadataHash: 'ffeeddccbbaa9988' } },
+  expect(decodeConsumerRecord(3, new Reader(key.subarray(2)), value)).toMatchObject({
+    type: 'groupMetadata',
+    value: { epoch: 5, metadataHash: 'ffeeddccbbaa9988' },
   });
 });
 

@@ -1,6 +1,7 @@
 /** Goal: groups switch between the classic and the consumer protocol while their members keep working (KIP-848). */
+
 import { describe, expect, test } from 'vitest';
-import { MIGRATION_POLICIES } from '../../../src/groups/group-config.ts';
+import { defaultMembershipConfig, MIGRATION_POLICIES } from '../../../src/groups/group-config.ts';
 import { consumerProtocolAssignment } from '../../../src/protocol/consumer-protocol.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { Reader } from '../../../src/protocol/reader.ts';
@@ -159,7 +160,7 @@ describe('upgrade', () => {
     const connect = new GroupHarness().load();
     stableGroup(connect, 1, { protocolType: 'connect' });
     expect(new Consumer(connect, 'a').beat()).toBe(ErrorCode.GROUP_ID_NOT_FOUND);
-    const small = new GroupHarness({ consumerMaxSize: 1 }).load();
+    const small = new GroupHarness({ consumer: { ...defaultMembershipConfig, maxSize: 1 } }).load();
     stableGroup(small, 2);
     expect(new Consumer(small, 'a').beat()).toBe(ErrorCode.GROUP_ID_NOT_FOUND);
   });

@@ -1,5 +1,7 @@
 /** Goal: configs of a group override those of the broker, within the limits of the broker. */
+
 import { expect, test } from 'vitest';
+import { defaultMembershipConfig } from '../../../src/groups/group-config.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { GroupHarness } from '../harness.ts';
 import { Consumer, describeGroup } from './consumers.ts';
@@ -18,7 +20,9 @@ function heartbeatInterval(harness: GroupHarness): number {
 }
 
 test('the heartbeat interval comes from the group, or else from the broker', () => {
-  const harness = new GroupHarness({ consumerHeartbeatIntervalMs: 6_000 }).load();
+  const harness = new GroupHarness({
+    consumer: { ...defaultMembershipConfig, heartbeatIntervalMs: { value: 6_000, min: 5_000, max: 15_000 } },
+  }).load();
   expect(heartbeatInterval(harness)).toBe(6_000);
   harness.groupConfigs.set('group', new Map([['consumer.heartbeat.interval.ms', '7000']]));
   expect(heartbeatInterval(harness)).toBe(7_000);
@@ -79,7 +83,7 @@ test('a request for another assignor starts a new assignment', () => {
 });
 
 test('a full group accepts no more members', () => {
-  const harness = new GroupHarness({ consumerMaxSize: 1 }).load();
+  const harness = new GroupHarness({ consumer: { ...defaultMembershipConfig, maxSize: 1 } }).load();
   expect(new Consumer(harness, 'a').beat()).toBe(0);
   expect(new Consumer(harness, 'b').beat()).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED);
 });

@@ -58,7 +58,8 @@ async function consume(values: readonly string[], more: Partial<ConsumeOptions> 
   const options = {
     maxMessages: Number.POSITIVE_INFINITY,
     timeoutMs: undefined,
-    skipMessageOnError: false,
+    onError: undefined,
+    logger: 'org.apache.kafka.tools.consumer.ConsoleConsumer',
     commits: false,
     ...more,
   };
@@ -127,7 +128,7 @@ describe('a record that cannot be printed', () => {
   });
 
   test('is skipped with --skip-message-on-error', async () => {
-    const { io, loop } = await consume(['1234', 'AAAABBBB'], { maxMessages: 2, skipMessageOnError: true }, LONG);
+    const { io, loop } = await consume(['1234', 'AAAABBBB'], { maxMessages: 2, onError: 'skipping' }, LONG);
     await loop.run();
     expect(io.stdout.text).toBe('4702111234491826754\n');
     expect(io.stderr.text).toContain('ERROR Error processing message, skipping this message:  (');

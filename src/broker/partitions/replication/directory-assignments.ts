@@ -39,7 +39,9 @@ export class DirectoryAssignments {
 
   /** Schedules a report for the next turn, together with others. */
   assign(topicId: Uuid, partition: number, directoryId: Uuid): void {
-    this.#assignments.set(`${topicId}-${partition}`, { topicId, partition, directoryId });
+    const key = `${topicId}-${partition}`;
+    if (this.#assignments.get(key)?.directoryId === directoryId) return;
+    this.#assignments.set(key, { topicId, partition, directoryId });
     this.#sendIn(0);
   }
 

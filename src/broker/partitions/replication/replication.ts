@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/logger.ts';
+import type { LogManager } from '../../../log/log-manager.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../../../metadata/metadata-image.ts';
 import type { NodeAddress, NodeNetwork } from '../../../network/node-network.ts';
@@ -7,6 +8,7 @@ import type { ControllerChannel } from '../../controller-link/controller-channel
 import { AlterPartitionSender } from './alter-partition-sender.ts';
 import { DamageRepair } from './damage-repair.ts';
 import { DirectoryAssignments } from './directory-assignments.ts';
+import { DirectoryMoves } from './directory-moves.ts';
 import { ReplicaFetchers } from './replica-fetchers.ts';
 import { type ReplicaSelector, replicaSelector } from './replica-selector.ts';
 import { ReplicationQuota, throttledPartitions } from './replication-quota.ts';
@@ -17,6 +19,7 @@ export interface ReplicationOptions {
   readonly logger: Logger;
   readonly config: BrokerConfig;
   readonly image: MetadataImage;
+  readonly logManager: LogManager;
   readonly channel: Pick<ControllerChannel, 'alterPartition' | 'assignReplicasToDirs'>;
   readonly network: Pick<NodeNetwork, 'link'>;
   readonly interBrokerListenerName: string;
@@ -31,6 +34,7 @@ export class Replication {
   readonly fetchers: ReplicaFetchers;
   readonly alterPartitions: AlterPartitionSender;
   readonly directories: DirectoryAssignments;
+  readonly moves: DirectoryMoves;
   readonly repair: DamageRepair;
   readonly leaderQuota: ReplicationQuota;
   readonly followerQuota: ReplicationQuota;
@@ -47,6 +51,7 @@ export class Replication {
     this.selector = replicaSelector(config.stringOrNull('replica.selector.class'));
     this.alterPartitions = new AlterPartitionSender(options);
     this.directories = new DirectoryAssignments(options);
+    this.moves = new DirectoryMoves({ ...options, assignments: this.directories });
     this.repair = new DamageRepair({
       nodeId: options.nodeId,
       clock: options.clock,
@@ -111,6 +116,7 @@ export class Replication {
     this.fetchers.close();
     this.alterPartitions.close();
     this.directories.close();
+    this.moves.close();
     this.repair.close();
   }
 }

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../base/uuid.ts';
-import type { TopicPartitions } from '../consumer-member.ts';
+import type { TopicPartitions } from '../../modern/partitions.ts';
 import { assignRange } from './range-assignor.ts';
 import { assignUniform } from './uniform-assignor.ts';
 

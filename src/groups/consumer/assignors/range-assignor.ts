@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../base/uuid.ts';
-import { topicIdOrder } from '../hash-order.ts';
+import { topicIdOrder } from '../../modern/hash-order.ts';
 import type { GroupAssignment, GroupSpec, MemberSpec } from './assignor.ts';
 
 interface TopicRange {

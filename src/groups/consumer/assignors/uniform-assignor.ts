@@ -1,6 +1,6 @@
 import type { Uuid } from '../../../base/uuid.ts';
-import type { TopicPartitions } from '../consumer-member.ts';
-import { copyCapacity, partitionOrder, topicIdOrder } from '../hash-order.ts';
+import { copyCapacity, partitionOrder, topicIdOrder } from '../../modern/hash-order.ts';
+import type { TopicPartitions } from '../../modern/partitions.ts';
 import type { GroupAssignment, GroupSpec, MemberSpec } from './assignor.ts';
 import { assignHeterogeneous } from './uniform-heterogeneous.ts';
 
@@ -13,7 +13,7 @@ interface FreePartition {
 }
 
 interface Share {
-  readonly memberId: string;
+  readonly member: MemberSpec;
   readonly partitions: Map<Uuid, Set<number>>;
   /** The number of partitions that the member can still get. */
   readonly missing: number;
@@ -24,7 +24,8 @@ interface Share {
  * of their current partitions as possible.
  */
 export function assignUniform(group: GroupSpec): GroupAssignment {
-  const assignment = group.isHomogeneous ? assignHomogeneous(group) : assignHeterogeneous(group);
+  if (group.isHomogeneous) return assignHomogeneous(group);
+  const assignment = assignHeterogeneous(group);
   if (assignment.size === 0) return assignment;
   return new Map(
     group.members.map((member) => [member.memberId, inKafkaOrder(member, assignment.get(member.memberId))]),
@@ -49,22 +50,37 @@ function assignHomogeneous(group: GroupSpec): GroupAssignment {
   const { free, count } = countPartitions(group, topicIdOrder(topicIds));
   const quota = Math.floor(count / members.length);
   let withExtra = count % members.length;
+  const assignment = new Map<string, TopicPartitions>();
   const shares: Share[] = [];
   members.forEach((member, i) => {
     let hasExtra = withExtra > 0;
     const limit = hasExtra ? quota + 1 : quota;
-    const { partitions, size } = keepCurrent(member, topicIds, limit, free);
-    let missing = limit - size;
+    const { size, hasOtherTopics } = measure(member.current, topicIds);
+    let missing = Math.max(0, limit - size);
     // This member does not need its extra partition, because enough other members can take the extra ones.
     if (missing > 0 && hasExtra && members.length - i > withExtra) {
       missing--;
       hasExtra = false;
     }
     if (hasExtra) withExtra--;
-    shares.push({ memberId: member.memberId, partitions, missing });
+    assignment.set(member.memberId, member.current);
+    if (missing === 0 && size <= limit && !hasOtherTopics) return;
+    shares.push({ member, partitions: keepCurrent(member, topicIds, limit, free), missing });
   });
   assignFreePartitions(shares, free);
-  return new Map(shares.map(({ memberId, partitions }) => [memberId, partitions]));
+  for (const { member, partitions } of shares) assignment.set(member.memberId, inKafkaOrder(member, partitions));
+  return assignment;
+}
+
+/** Counts a member's partitions in the subscribed topics. */
+function measure(current: TopicPartitions, topicIds: ReadonlySet<Uuid>): { size: number; hasOtherTopics: boolean } {
+  let size = 0;
+  let hasOtherTopics = false;
+  for (const [topicId, partitions] of current) {
+    if (topicIds.has(topicId)) size += partitions.size;
+    else hasOtherTopics = true;
+  }
+  return { size, hasOtherTopics };
 }
 
 function countPartitions(group: GroupSpec, topicIds: readonly Uuid[]): { free: FreePartition[]; count: number } {
@@ -85,7 +101,7 @@ function keepCurrent(
   topicIds: ReadonlySet<Uuid>,
   limit: number,
   free: FreePartition[],
-): { partitions: Map<Uuid, Set<number>>; size: number } {
+): Map<Uuid, Set<number>> {
   const kept = new Map<Uuid, Set<number>>();
   let size = 0;
   for (const topicId of topicIdOrder(current.keys())) {
@@ -101,7 +117,7 @@ function keepCurrent(
     }
     if (partitions.size > 0) kept.set(topicId, partitions);
   }
-  return { partitions: kept, size };
+  return kept;
 }
 
 function partitionsOf(current: TopicPartitions, topicId: Uuid): number[] {

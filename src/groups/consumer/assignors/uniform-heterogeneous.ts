@@ -1,7 +1,7 @@
 /** The uniform assignor for members that subscribe to different topics. */
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import type { Uuid } from '../../../base/uuid.ts';
-import { compareTopicIds, partitionOrder } from '../hash-order.ts';
+import { compareTopicIds, partitionOrder } from '../../modern/hash-order.ts';
 import type { GroupAssignment, GroupSpec } from './assignor.ts';
 import { LoadOrder } from './load-order.ts';
 

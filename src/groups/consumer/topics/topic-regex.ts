@@ -18,15 +18,18 @@ function library(): Re2js {
  * separate thread.
  */
 const MAX_EXPANDED_LENGTH = 4096;
+const MAX_TOPIC_NAME_LENGTH = 249;
 
 /**
  * Compiles the pattern of a subscription. The syntax is RE2, as in Kafka; matching takes linear time. Throws KafkaError
  * INVALID_REGULAR_EXPRESSION when the pattern is not valid.
+ * @param longestName the length of the longest text to match. Texts longer than topic names allow only shorter patterns.
  */
-export function compileTopicRegex(regex: string): RE2JS {
+export function compileTopicRegex(regex: string, longestName = MAX_TOPIC_NAME_LENGTH): RE2JS {
+  const maxLength = MAX_EXPANDED_LENGTH * Math.min(1, MAX_TOPIC_NAME_LENGTH / longestName);
   const { RE2JS, RE2JSSyntaxException } = library();
   try {
-    if (regex.length > MAX_EXPANDED_LENGTH || expandedLength(regex) > MAX_EXPANDED_LENGTH)
+    if (regex.length > maxLength || expandedLength(regex) > maxLength)
       throw new RE2JSSyntaxException('expression is too long');
     return RE2JS.compile(regex);
   } catch (error) {

@@ -17,6 +17,7 @@ import { go, to } from '../route.ts';
 import { request, useAnswer, useLive } from '../server.ts';
 import { isOther, stateText } from './groups.tsx';
 import { MoveDialog } from './groups-move.tsx';
+import { SharePartitions } from './groups-share.tsx';
 import { Timeline } from './groups-timeline.tsx';
 
 const FIRST_PARTITIONS = 50;
@@ -67,10 +68,12 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
         <section class="panel">
           <p>{summaryText(detail)}</p>
           {findings.length > 0 && <Findings findings={findings} />}
-          {isOther(detail) && <OtherTool group={detail} hello={hello} />}
+          {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} hello={hello} />}
         </section>
       )}
-      {detail != null && detail.partitions.length > 0 && <Partitions group={detail} />}
+      {detail != null &&
+        detail.partitions.length > 0 &&
+        (detail.type === 'Share' ? <SharePartitions group={detail} /> : <Partitions group={detail} />)}
       {detail != null && detail.members.length > 0 && <Members group={detail} isInside={hello.isInside} />}
       {hello.isInside && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
       {isElsewhere && (
@@ -96,8 +99,8 @@ function OtherTool({ group, hello }: { readonly group: GroupDetail; readonly hel
   );
 }
 
-function lagText({ lag, isLagPartial }: GroupDetail): string {
-  if (lag === null) return isLagPartial ? 'nothing committed yet' : '';
+function lagText({ lag, isLagPartial, type }: GroupDetail): string {
+  if (lag === null) return isLagPartial ? `nothing ${type === 'Share' ? 'acknowledged' : 'committed'} yet` : '';
   if (lag === 0 && !isLagPartial) return 'nothing left to read';
   return `${isLagPartial ? 'at least ' : ''}${counted(lag, 'record')} behind`;
 }

@@ -15,7 +15,8 @@ export const QUICK = new Map([
 export interface ClusterNames {
   /** The topic names, sorted, without internal topics. */
   topic(): Promise<string[]>;
-  group(): Promise<string[]>;
+  /** The ids of the groups of some types, or of all groups. */
+  group(types?: readonly string[]): Promise<string[]>;
   partitionsOf(topic: string): Promise<string[]>;
   /** The topics for which a consumer group has committed offsets. */
   topicsOf(group: string): Promise<string[]>;
@@ -29,8 +30,8 @@ export function clusterNames(io: ToolIo, bootstrapServer: string | undefined, co
       const topics = await withAdmin(io, address, (admin) => listTopics(admin, { listInternal: false }));
       return topics.map(({ name }) => name).sort();
     },
-    group: async () => {
-      const { groups } = await withAdmin(io, address, (admin) => listGroups(admin));
+    group: async (types = []) => {
+      const { groups } = await withAdmin(io, address, (admin) => listGroups(admin, { types }));
       return groups.map(({ groupId }) => groupId).sort();
     },
     partitionsOf: async (topic) => {

@@ -90,12 +90,13 @@ function causeOf(error: unknown): unknown {
 
 /** Errors that the constructors of Kafka's clients report; errors from the checks of single settings are not wrapped. */
 const FOUND_BY_CONSTRUCTOR =
-  /^(?:No resolvable|Invalid (?:url|port) in|To use the group management|Heartbeat must|delivery\.timeout\.ms should|Class \S+ cannot be found)/;
+  /^(?:No resolvable|Invalid (?:url|port) in|To use the group management|You must provide a valid group|Heartbeat must|delivery\.timeout\.ms should|Class \S+ cannot be found)/;
 
 /** Converts a failure to create a client to the error that Kafka throws: errors from the constructor are wrapped. */
-export function constructionFailure(client: 'producer' | 'consumer', error: unknown): unknown {
+export function constructionFailure(client: 'producer' | 'consumer' | 'share consumer', error: unknown): unknown {
   if (!(error instanceof KafkaError) || !FOUND_BY_CONSTRUCTOR.test(error.message)) return error;
-  const text = `Failed to construct kafka ${client}\nCaused by: ${exceptionName(error)}: ${error.message}`;
+  const name = client === 'share consumer' ? 'Kafka share consumer' : `kafka ${client}`;
+  const text = `Failed to construct ${name}\nCaused by: ${exceptionName(error)}: ${error.message}`;
   return new JavaException('org.apache.kafka.common.KafkaException', text, { cause: error });
 }
 

@@ -8,7 +8,7 @@ export interface ArgumentDeclaration {
   readonly many?: true;
   /** True when the argument may be given several times; its values are collected. */
   readonly repeatable?: true;
-  readonly type?: 'Integer' | 'Long' | 'Double';
+  readonly type?: 'Short' | 'Integer' | 'Long' | 'Double';
   readonly choices?: readonly string[];
   readonly help: string;
   /** The value when the argument is absent. The help shows it if the parser shows defaults; for flags it shows `false`. */

@@ -206,6 +206,12 @@ class ArgumentScan {
     }
     if (type === undefined) return;
     const isNumber = type === 'Double' ? value.trim() !== '' && !Number.isNaN(Number(value)) : /^[+-]?\d+$/.test(value);
+    if (isNumber && type === 'Short' && (Number(value) << 16) >> 16 !== Number(value)) {
+      throw this.#fail(
+        `could not convert '${value}' to Short (Value out of range. Value:"${value}" Radix:10)`,
+        argument,
+      );
+    }
     if (isNumber) return;
     throw this.#fail(`could not convert '${value}' to ${type} (For input string: "${value}")`, argument);
   }

@@ -2,8 +2,11 @@
  * Goal: records that a disk has damaged are restored from another in-sync replica, on leaders and on followers. Until then
  * a read of them fails. When no other replica has them, the log continues without them.
  */
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
+import { silentLogger } from '../../../../src/base/logger.ts';
+import { CoordinatorHost } from '../../../../src/broker/partitions/coordinator-host.ts';
 import * as recordBatch from '../../../../src/records/record-batch.ts';
+import { forEachRecord } from '../../../../src/records/record-cursor.ts';
 import { ReplicaCluster } from './replica-cluster.ts';
 
 const clusters: ReplicaCluster[] = [];
@@ -136,4 +139,35 @@ test('a single replica serves its undamaged records and refuses the damaged ones
   expect(read(0).nextOffset).toBe(2);
   expect(() => read(2)).toThrow(/offset/);
   expect([read(3).nextOffset, log.logEndOffset]).toEqual([4, 7]);
+});
+
+test.each([
+  { what: 'waits for the repair of its records', isOtherBack: true, expected: 'abcdefg' },
+  { what: 'skips damaged records in the end when no replica restores them', isOtherBack: false, expected: 'abdefg' },
+])('a coordinator $what', async ({ isOtherBack, expected }) => {
+  const cluster = await clusterWithRecords([1, 2]);
+  cluster.kill(1);
+  damage(cluster, 1, A_RECORD, Buffer.from([0xff]));
+  cluster.start(1);
+  await untilBack(cluster, 1);
+  cluster.kill(2);
+  await cluster.until('broker 1 leads', () => cluster.leader()?.id === 1);
+  const leader = cluster.get(1);
+  const values: unknown[] = [];
+  const loader = {
+    isActive: true,
+    replayBatches: (batches: Buffer) => forEachRecord(batches, (cursor) => values.push(cursor.value())),
+    finish: vi.fn(),
+    fail: vi.fn(),
+  };
+  const host = new CoordinatorHost({
+    clock: leader.clock,
+    logger: silentLogger,
+    replicaManager: () => leader.replicaManager,
+  });
+  host.add('t', { onElection: () => loader, onResignation: vi.fn(), shutdown: vi.fn(), onTransactionMarker: vi.fn() });
+  host.leadershipChanged(leader.partition(), true);
+  if (isOtherBack) cluster.start(2);
+  await cluster.until('it has loaded', () => loader.finish.mock.calls.length > 0, 130_000);
+  expect(values.join('').replace(/[<>]/g, '')).toBe(expected);
 });

@@ -101,6 +101,7 @@ export class SimulatedBroker {
       replication: new Replication({
         ...common,
         config,
+        logManager: this.logManager,
         interBrokerListenerName: 'PLAINTEXT',
         network: { link: (_clientId, destination) => this.#link(destination) as never },
         channel: {

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vit
 import { tool as configs } from '../../../../src/tools/configs/command.ts';
 import { tool as consoleConsumer } from '../../../../src/tools/console-consumer/command.ts';
 import { tool as consumerGroups } from '../../../../src/tools/consumer-groups/command.ts';
+import { tool as delegationTokens } from '../../../../src/tools/delegation-tokens/command.ts';
 import { tool as deleteRecords } from '../../../../src/tools/delete-records/command.ts';
 import { tool as getOffsets } from '../../../../src/tools/get-offsets/command.ts';
 import { tool as leaderElection } from '../../../../src/tools/leader-election/command.ts';
-import { tool as shareGroups } from '../../../../src/tools/share-groups/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
 import { tool as topics } from '../../../../src/tools/topics/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
@@ -223,7 +223,7 @@ describe('at a terminal', () => {
   });
 
   test('an unavailable tool asks nothing', async () => {
-    const { code } = await runCaptured(shareGroups, ['--list'], atTerminal);
+    const { code } = await runCaptured(delegationTokens, ['--describe'], atTerminal);
     expect([code, person.asked]).toEqual([1, []]);
   });
 });

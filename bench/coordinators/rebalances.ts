@@ -1,0 +1,104 @@
+/** Measures a rebalance in each protocol: 100 members join an empty group, get 300 partitions, and leave. */
+
+import { encodeValue } from '../../src/coordinator/record-codec.ts';
+import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../src/protocol/consumer-protocol.ts';
+import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../src/protocol/messages/13-leave-group.ts';
+import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
+import type { KafkaConnection } from '../../test/support/raw-client.ts';
+import type { Row } from '../support.ts';
+import {
+  createTopic,
+  HALF,
+  LOWER,
+  onWarmBrokers,
+  range,
+  succeeded,
+  timed,
+  waitForGroupCoordinator,
+  withConnections,
+} from './harness.ts';
+import { ConsumerMember, type Member, NO_DELAYS, ShareMember, StreamsMember, settle } from './members.ts';
+
+const MEMBERS = 100;
+const PARTITIONS = 300;
+const TOPIC = 'wide';
+/** The operating system counts processor time in steps of 10 ms, so a round has several rebalances. */
+const REBALANCES = 15;
+
+type Rebalance = (connections: readonly KafkaConnection[], groupId: string) => Promise<void>;
+
+const classic: Rebalance = async (connections, groupId) => {
+  const protocols = [{ name: 'range', metadata: encodeValue(consumerProtocolSubscription, { topics: [TOPIC] }) }];
+  const request = {
+    groupId,
+    sessionTimeoutMs: 45_000,
+    rebalanceTimeoutMs: 60_000,
+    protocolType: 'consumer',
+    protocols,
+  };
+  const join = (connection: KafkaConnection, memberId: string) =>
+    connection.send(joinGroupRequest, joinGroupResponse, 9, { ...request, memberId });
+  const getId = async (connection: KafkaConnection) => ({
+    connection,
+    memberId: (await join(connection, '')).memberId,
+  });
+  const joinAndSync = async ({ connection, memberId }: { connection: KafkaConnection; memberId: string }) => {
+    const { members, generationId } = succeeded(await join(connection, memberId));
+    const assignments = members.map((member, i) => ({ memberId: member.memberId, assignment: assignmentOf(i) }));
+    succeeded(
+      await connection.send(syncGroupRequest, syncGroupResponse, 4, { groupId, memberId, generationId, assignments }),
+    );
+  };
+  // An empty group waits for nobody. A group with a leader waits for all members that have got an id.
+  const members = await Promise.all(connections.slice(0, 1).map(getId));
+  await Promise.all(members.map(joinAndSync));
+  members.push(...(await Promise.all(connections.slice(1).map(getId))));
+  await Promise.all(members.map(joinAndSync));
+  await Promise.all(
+    members.map(({ connection, memberId }) =>
+      connection.send(leaveGroupRequest, leaveGroupResponse, 5, { groupId, members: [{ memberId }] }),
+    ),
+  );
+};
+
+function assignmentOf(memberIndex: number): Buffer {
+  const partitions = range(PARTITIONS / MEMBERS).map((i) => i * MEMBERS + memberIndex);
+  return encodeValue(consumerProtocolAssignment, { assignedPartitions: [{ topic: TOPIC, partitions }] });
+}
+
+function byHeartbeats(Kind: new (connection: KafkaConnection, groupId: string, topic: string) => Member): Rebalance {
+  return async (connections, groupId) => {
+    const members = connections.map((connection) => new Kind(connection, groupId, TOPIC));
+    await settle(members, PARTITIONS);
+    await Promise.all(members.map((member) => member.leave()));
+  };
+}
+
+const PROTOCOLS = {
+  classic,
+  consumer: byHeartbeats(ConsumerMember),
+  share: byHeartbeats(ShareMember),
+  streams: byHeartbeats(StreamsMember),
+};
+
+export async function rebalances(runs: number): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const [protocol, rebalance] of Object.entries(PROTOCOLS)) {
+    const both = await onWarmBrokers(runs, NO_DELAYS, async (broker, admin, round) => {
+      if (round === 0) await createTopic(admin, TOPIC, PARTITIONS);
+      await waitForGroupCoordinator(admin, protocol);
+      return withConnections(broker, MEMBERS, (connections) =>
+        timed(broker, async () => {
+          for (const _ of range(REBALANCES)) await rebalance(connections, protocol);
+        }),
+      );
+    });
+    const name = `rebalance of a ${protocol} group`;
+    rows.push(
+      { name, unit: 'ms', ...both((m) => m.wallMs / REBALANCES), goal: LOWER },
+      { name: `broker CPU for the ${name}`, unit: 'ms', ...both((m) => m.cpuMs / REBALANCES), goal: HALF },
+    );
+  }
+  return rows;
+}

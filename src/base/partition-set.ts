@@ -1,0 +1,39 @@
+/** Some partitions of one topic. */
+export interface TopicPartitions {
+  readonly name: string;
+  readonly partitions: readonly number[];
+}
+
+/** A set of partitions. One key of topic and number would be the slowest part of a request with long topic names. */
+export class PartitionSet {
+  readonly #byTopic = new Map<string, Set<number>>();
+
+  constructor(topics: readonly TopicPartitions[] = []) {
+    for (const { name, partitions } of topics) for (const partition of partitions) this.add(name, partition);
+  }
+
+  get isEmpty(): boolean {
+    return this.#byTopic.size === 0;
+  }
+
+  has(topic: string, partition: number): boolean {
+    return this.#byTopic.get(topic)?.has(partition) === true;
+  }
+
+  add(topic: string, partition: number): void {
+    const ofTopic = this.#byTopic.get(topic);
+    if (ofTopic === undefined) this.#byTopic.set(topic, new Set([partition]));
+    else ofTopic.add(partition);
+  }
+
+  delete(topic: string, partition: number): void {
+    const ofTopic = this.#byTopic.get(topic);
+    if (ofTopic?.delete(partition) === true && ofTopic.size === 0) this.#byTopic.delete(topic);
+  }
+
+  toTopics(): TopicPartitions[] {
+    const topics: TopicPartitions[] = [];
+    for (const [name, partitions] of this.#byTopic) topics.push({ name, partitions: [...partitions] });
+    return topics;
+  }
+}

@@ -1,0 +1,38 @@
+import type { DeliverySettings } from '../../share/partition/settings.ts';
+import { isDone, type RecordRange, sizeOf } from '../../share/partition/window.ts';
+import type { ShareLeader } from './share-leader.ts';
+
+export type SharePartitionView = NonNullable<ReturnType<typeof viewOf>>;
+
+/** The first ranges hold up the others, so they matter most. */
+const MAX_RANGES = 50;
+
+/** A copy of a share partition's state for people; undefined while it loads. `nowMs` is monotonic. */
+export function viewOf(leader: ShareLeader, settings: DeliverySettings, nowMs: number) {
+  const { share, partition, endOffset } = leader;
+  if (share === undefined) return undefined;
+  const { window } = share;
+  const count = (state: RecordRange['state']): number =>
+    window.ranges.reduce((sum, range) => (range.state === state ? sum + sizeOf(range) : sum), 0);
+  const open = window.ranges.filter(({ state, deliveryCount }) => !isDone(state) && deliveryCount > 0);
+  const newCount = Math.max(0, endOffset - Math.max(window.endOffset, partition.log.logStartOffset));
+  return {
+    topic: partition.topic,
+    partition: partition.partition,
+    startOffset: window.startOffset,
+    lockedCount: count('acquired'),
+    waitingCount: count('available') + newCount,
+    isFull: window.size >= settings.maxRecordLocks,
+    maxRecordLocks: settings.maxRecordLocks,
+    deliveryCountLimit: settings.deliveryCountLimit,
+    deadLetterProblem: leader.deadLetters.lastProblem ?? null,
+    ranges: open.slice(0, MAX_RANGES).map(({ firstOffset, lastOffset, deliveryCount, state, memberId, lockEndMs }) => ({
+      firstOffset,
+      lastOffset,
+      deliveryCount,
+      state,
+      lock: state === 'acquired' ? { memberId, remainingMs: Math.max(0, Math.round(lockEndMs - nowMs)) } : null,
+    })),
+    omittedRangeCount: Math.max(0, open.length - MAX_RANGES),
+  };
+}

@@ -1,0 +1,91 @@
+/**
+ * AddPartitionsToTxn, key 24, versions 0-5: adds partitions to a transaction, all of them or none.
+ *
+ * v2: PRODUCER_FENCED. v4: the sender is a broker, which adds or verifies the partitions of several transactions (KIP-890).
+ */
+
+import { collector } from '../../base/collector.ts';
+import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
+import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import type { AddPartitionsToTxnRequest } from '../../protocol/messages/24-add-partitions-to-txn.ts';
+import {
+  addPartitionsToTxnRequest,
+  addPartitionsToTxnResponse,
+} from '../../protocol/messages/24-add-partitions-to-txn.ts';
+import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
+import { fencedAs } from '../../transactions/transaction-coordinator.ts';
+import type { PartitionErrors } from '../../transactions/types.ts';
+import { defineHandler } from '../requests/handler.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
+const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
+/** More writes would block other requests. The rest gets an error after which producers try again. */
+const MAX_TRANSACTIONS = 5000;
+
+interface TransactionResult {
+  readonly transactionalId: string;
+  readonly topicResults: ReturnType<typeof resultsOf>;
+}
+
+export const addPartitionsToTxn = defineHandler({
+  request: addPartitionsToTxnRequest,
+  response: addPartitionsToTxnResponse,
+  listeners: ['broker'],
+  handle(services, request, { apiVersion }, reply) {
+    if (apiVersion < FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS) {
+      const knowsFenced = apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
+      addForClient(services, request, (errorOf) =>
+        reply({ resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, errorOf, knowsFenced) }),
+      );
+      return;
+    }
+    const byId = new Map(request.transactions.map((transaction) => [transaction.transactionalId, transaction]));
+    const collect = collector<TransactionResult>(byId.size, (resultsByTransaction) => reply({ resultsByTransaction }));
+    [...byId].forEach(([transactionalId, transaction], i) => {
+      const done = (errorOf: PartitionErrors): void =>
+        collect(i, { transactionalId, topicResults: resultsOf(transaction.topics, errorOf) });
+      if (i >= MAX_TRANSACTIONS) done(() => ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+      else services.transactions.addOrVerify(transaction, FIRST_LEVEL_WITH_EPOCH_BUMP, done);
+    });
+  },
+  errorResponse: (error, request) => ({
+    errorCode: error.code,
+    resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, () => error.code),
+  }),
+});
+
+function addForClient(
+  services: BrokerServices,
+  request: AddPartitionsToTxnRequest,
+  done: (errorOf: PartitionErrors) => void,
+): void {
+  const topics = request.v3AndBelowTopics;
+  if (topics.some(({ name, partitions }) => INTERNAL_TOPICS.has(name) && partitions.length > 0)) {
+    done((topic, partition) => {
+      if (INTERNAL_TOPICS.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      const exists = services.replicaManager.exists(topic, partition);
+      return exists ? ErrorCode.OPERATION_NOT_ATTEMPTED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    });
+    return;
+  }
+  const transaction = {
+    transactionalId: request.v3AndBelowTransactionalId,
+    producerId: request.v3AndBelowProducerId,
+    producerEpoch: request.v3AndBelowProducerEpoch,
+    verifyOnly: false,
+    topics,
+  };
+  services.transactions.addOrVerify(transaction, 0, done);
+}
+
+function resultsOf(topics: readonly TopicPartitions[], errorOf: PartitionErrors, knowsFenced = true) {
+  return new PartitionSet(topics).toTopics().map(({ name, partitions }) => ({
+    name,
+    resultsByPartition: partitions.map((partitionIndex) => ({
+      partitionIndex,
+      partitionErrorCode: fencedAs(errorOf(name, partitionIndex), knowsFenced),
+    })),
+  }));
+}

@@ -1,0 +1,25 @@
+/**
+ * AddOffsetsToTxn, key 25, versions 0-4: adds a group's partition of `__consumer_offsets` to a transaction.
+ *
+ * v2: PRODUCER_FENCED. Clients of `transaction.version` 2 do not send this request.
+ */
+
+import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
+import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../protocol/messages/25-add-offsets-to-txn.ts';
+import { fencedAs } from '../../transactions/transaction-coordinator.ts';
+import { defineHandler } from '../requests/handler.ts';
+
+const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
+
+export const addOffsetsToTxn = defineHandler({
+  request: addOffsetsToTxnRequest,
+  response: addOffsetsToTxnResponse,
+  listeners: ['broker'],
+  handle({ groups, transactions }, request, { apiVersion }, reply) {
+    const topics = [{ name: OFFSETS_TOPIC, partitions: [groups.runtime.partitionFor(request.groupId)] }];
+    transactions.addPartitions(request, topics, 0, ({ errorCode }) =>
+      reply({ errorCode: fencedAs(errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
+    );
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

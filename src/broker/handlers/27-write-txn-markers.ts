@@ -1,0 +1,77 @@
+/**
+ * WriteTxnMarkers, key 27, versions 1-2: ends transactions in partitions that this broker leads. The sender is a
+ * coordinator, or a tool that aborts a hanging transaction (KIP-664).
+ *
+ * v2: a marker of `transaction.version` 2 must raise the epoch (KIP-1228).
+ */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
+import type { MarkerReport } from '../../transactions/types.ts';
+import { BatchErrors } from '../requests/batch-queue.ts';
+import { defineHandler } from '../requests/handler.ts';
+
+/** More writes would block other requests. The rest gets REQUEST_TIMED_OUT, and coordinators send it again. */
+const MAX_WRITES = 5000;
+
+export const writeTxnMarkers = defineHandler({
+  request: writeTxnMarkersRequest,
+  response: writeTxnMarkersResponse,
+  listeners: ['broker'],
+  handle({ transactionMarkers }, request, _context, reply) {
+    if (request.markers.some(({ producerId, producerEpoch }) => producerId < 0 || producerEpoch < 0)) {
+      // Kafka's own code fails here, and answers UNKNOWN_SERVER_ERROR.
+      throw new KafkaError('INVALID_REQUEST');
+    }
+    const errors = new BatchErrors<number>();
+    let writeCount = 0;
+    // The loop counts as one, so that the response waits for its end.
+    let unsettled = 1;
+    const settle = (): void => {
+      if (--unsettled === 0) reply(responseOf(errors));
+    };
+    for (const requested of request.markers) {
+      const {
+        producerId,
+        producerEpoch,
+        transactionResult: isCommit,
+        coordinatorEpoch,
+        transactionVersion,
+      } = requested;
+      const marker = { producerId, producerEpoch, isCommit, coordinatorEpoch, transactionVersion };
+      const report: MarkerReport = (topic, index, errorCode) => {
+        errors.set(producerId, topic, index, errorCode);
+        settle();
+      };
+      for (const { name, partitionIndexes } of requested.topics) {
+        for (const index of new Set(partitionIndexes)) {
+          unsettled++;
+          if (++writeCount > MAX_WRITES) report(name, index, ErrorCode.REQUEST_TIMED_OUT);
+          else transactionMarkers.write(marker, name, index, report);
+        }
+      }
+    }
+    settle();
+  },
+  errorResponse: (error, request) => ({
+    markers: request.markers.map(({ producerId, topics }) => ({
+      producerId,
+      topics: topics.map(({ name, partitionIndexes }) => ({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode: error.code })),
+      })),
+    })),
+  }),
+});
+
+function responseOf(errors: BatchErrors<number>) {
+  const markers = errors.entries().map(([producerId, topics]) => ({
+    producerId,
+    topics: [...topics].map(([name, partitions]) => ({
+      name,
+      partitions: [...partitions].map(([partitionIndex, errorCode]) => ({ partitionIndex, errorCode })),
+    })),
+  }));
+  return { markers };
+}

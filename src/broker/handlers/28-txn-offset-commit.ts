@@ -1,0 +1,51 @@
+/**
+ * TxnOffsetCommit, key 28, versions 0-6: stores offsets that become valid when their transaction commits.
+ *
+ * v3: the group checks the member (KIP-447). v4: TRANSACTION_ABORTABLE. v5: the request adds the group's partition to the
+ * transaction (KIP-890). v6: topics by id, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
+ */
+
+import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { VerifyProducer } from '../../groups/offsets/transactional-commit.ts';
+import { errorNameOf } from '../../protocol/error-codes.ts';
+import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../../protocol/messages/28-txn-offset-commit.ts';
+import { NO_SEQUENCE } from '../../records/record-batch.ts';
+import { defineHandler } from '../requests/handler.ts';
+import type { WriteToVerify } from '../requests/transaction-verifier.ts';
+
+const FIRST_VERSION_WITH_ABORTABLE = 4;
+const FIRST_VERSION_WITH_IMPLICIT_ADD = 5;
+
+export const txnOffsetCommit = defineHandler({
+  request: txnOffsetCommitRequest,
+  response: txnOffsetCommitResponse,
+  listeners: ['broker'],
+  handle({ groups, replicaManager, transactionVerifier }, request, { apiVersion, requestSizeBytes }, reply) {
+    const { transactionalId, producerId, producerEpoch } = request;
+    const sender = {
+      transactionalId,
+      producerId,
+      producerEpoch,
+      addsPartitions: apiVersion >= FIRST_VERSION_WITH_IMPLICIT_ADD,
+      knowsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
+      sizeBytes: requestSizeBytes,
+    };
+    const verify: VerifyProducer = (index, done) => {
+      const partition = replicaManager.getOrThrow(OFFSETS_TOPIC, index);
+      const write: WriteToVerify = { partition, firstSequence: NO_SEQUENCE, guard: undefined, errorCode: 0 };
+      transactionVerifier.verify(sender, [write], () => {
+        if (write.errorCode !== 0) done(new KafkaError(errorNameOf(write.errorCode)));
+        else done({ producerId, producerEpoch, verificationGuard: write.guard });
+      });
+    };
+    groups.commitInTransaction(request, apiVersion, verify, reply);
+  },
+  errorResponse: (error, request) => ({
+    topics: request.topics.map(({ name, topicId, partitions }) => ({
+      name,
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
+    })),
+  }),
+});

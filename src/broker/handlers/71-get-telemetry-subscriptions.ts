@@ -1,0 +1,16 @@
+/** GetTelemetrySubscriptions, key 71, version 0 (KIP-714): tells a client its instance id and the metrics to send. */
+import {
+  getTelemetrySubscriptionsRequest,
+  getTelemetrySubscriptionsResponse,
+} from '../../protocol/messages/71-get-telemetry-subscriptions.ts';
+import { defineHandler } from '../requests/handler.ts';
+
+export const getTelemetrySubscriptions = defineHandler({
+  request: getTelemetrySubscriptionsRequest,
+  response: getTelemetrySubscriptionsResponse,
+  listeners: ['broker'],
+  handle({ telemetry }, request, context, reply) {
+    reply(telemetry.subscribe(request.clientInstanceId, context));
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

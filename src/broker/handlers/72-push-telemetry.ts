@@ -1,0 +1,14 @@
+/** PushTelemetry, key 72, version 0 (KIP-714): takes the metrics of a client. */
+import { pushTelemetryRequest, pushTelemetryResponse } from '../../protocol/messages/72-push-telemetry.ts';
+import { defineHandler } from '../requests/handler.ts';
+
+export const pushTelemetry = defineHandler({
+  request: pushTelemetryRequest,
+  response: pushTelemetryResponse,
+  listeners: ['broker'],
+  handle({ telemetry }, request, context, reply) {
+    telemetry.push(request, context);
+    reply({});
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

@@ -1,0 +1,27 @@
+/**
+ * ShareGroupHeartbeat, key 76, version 1: a member of a share group (KIP-932) joins, reports its subscription and gets
+ * its assignment. It leaves with epoch -1. The error is UNSUPPORTED_VERSION while share.version is finalised at 0.
+ */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../../protocol/messages/76-share-group-heartbeat.ts';
+import { defineHandler } from '../requests/handler.ts';
+import { requireShareGroups } from './share-group-feature.ts';
+
+const MAX_MEMBER_ID_LENGTH = 36;
+
+export const shareGroupHeartbeat = defineHandler({
+  request: shareGroupHeartbeatRequest,
+  response: shareGroupHeartbeatResponse,
+  listeners: ['broker'],
+  handle(services, request, context, reply) {
+    requireShareGroups(services);
+    if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
+      throw new KafkaError('INVALID_REQUEST');
+    services.groups.share.heartbeat(request, context, reply);
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

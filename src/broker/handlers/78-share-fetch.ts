@@ -1,0 +1,48 @@
+/**
+ * ShareFetch, key 78, versions 1-2 (KIP-932). v2: the number of records can be an exact limit (KIP-1206), and a request
+ * can renew locks instead of fetching (KIP-1222).
+ */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts';
+import { FINAL_EPOCH, INITIAL_EPOCH } from '../delivery/share-session.ts';
+import { defineHandler } from '../requests/handler.ts';
+import { acknowledgeAll, shareMemberOf } from './share-acknowledgements.ts';
+import { ShareFetchCall } from './share-fetch-call.ts';
+
+export const shareFetch = defineHandler({
+  request: shareFetchRequest,
+  response: shareFetchResponse,
+  listeners: ['broker'],
+  handle(services, request, context, reply) {
+    const { shareDelivery, replicaManager, image } = services;
+    const { shareSessionEpoch: epoch, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs } = request;
+    const member = shareMemberOf(services, request);
+    const acknowledges = request.topics.some(({ partitions }) =>
+      partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+    );
+    const renewsAndFetches = isRenewAck && [maxBytes, minBytes, maxRecords, maxWaitMs].some((limit) => limit !== 0);
+    if (renewsAndFetches || (epoch === INITIAL_EPOCH && acknowledges)) throw new KafkaError('INVALID_REQUEST');
+    const session =
+      epoch === INITIAL_EPOCH
+        ? shareDelivery.openSession(member.groupId, member.memberId, context.link)
+        : shareDelivery.continueSession(member.groupId, member.memberId, epoch);
+    if (session === undefined) {
+      // The refusal waits, because clients try again at once.
+      const complete = (): void => reply({ errorCode: ErrorCode.SHARE_SESSION_LIMIT_REACHED });
+      replicaManager.purgatory.waitOrComplete(
+        { isReady: () => false, complete },
+        [shareDelivery],
+        maxWaitMs,
+        context.link,
+      );
+      return;
+    }
+    if (epoch !== FINAL_EPOCH) session.update(request, image);
+    context.connection.lastFetchMs = context.receivedAtMs;
+    const call = new ShareFetchCall({ services, request, context, reply, session, groupId: member.groupId });
+    if (acknowledges) acknowledgeAll(services, member, request, (results) => call.runAfter(results));
+    else call.run();
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

@@ -1,0 +1,25 @@
+/**
+ * WriteShareGroupState, key 85, versions 0-1: the leader of a partition stores the states of records (KIP-932). Apache
+ * Kafka's brokers may send several writes for one partition, and expect one answer. v1: the number of completed
+ * deliveries (KIP-1226).
+ */
+import {
+  writeShareGroupStateRequest,
+  writeShareGroupStateResponse,
+} from '../../protocol/messages/85-write-share-group-state.ts';
+import { combineWrites } from '../../share/state/state-batches.ts';
+import { defineHandler } from '../requests/handler.ts';
+import { answerEachPartition, failEachPartition } from './share-state-request.ts';
+
+export const writeShareGroupState = defineHandler({
+  request: writeShareGroupStateRequest,
+  response: writeShareGroupStateResponse,
+  listeners: ['broker'],
+  handle({ shareCoordinator }, request, _context, reply) {
+    answerEachPartition(request, reply, (key, last, done, earlier) => {
+      const ofSameState = earlier.filter(({ stateEpoch }) => stateEpoch === last.stateEpoch);
+      shareCoordinator.write(key, combineWrites(ofSameState, last), done);
+    });
+  },
+  errorResponse: failEachPartition,
+});

@@ -1,0 +1,78 @@
+/**
+ * StreamsGroupHeartbeat, key 88, versions 0-1: a thread of a Kafka Streams application joins with its topology, reports its
+ * tasks and gets new ones (KIP-1071). The broker creates the internal topics of the topology.
+ *
+ * v1: the response can ask for the description of the topology (KIP-1331) and names missing client tags. The error is
+ * UNSUPPORTED_VERSION while streams.version is 0, or when group.coordinator.rebalance.protocols does not contain `streams`.
+ */
+import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
+import type { HeartbeatResult } from '../../groups/streams/heartbeat.ts';
+import { StatusCode, summarize, type Topology } from '../../groups/streams/topology.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import {
+  streamsGroupHeartbeatRequest,
+  streamsGroupHeartbeatResponse,
+} from '../../protocol/messages/88-streams-group-heartbeat.ts';
+import { defineHandler } from '../requests/handler.ts';
+import type { BrokerServices } from '../requests/services.ts';
+import { requireStreamsGroups } from './consumer-group-feature.ts';
+import { noteFencing } from './fenced-members.ts';
+import { isValidTopicName } from './topic-names.ts';
+
+export const streamsGroupHeartbeat = defineHandler({
+  request: streamsGroupHeartbeatRequest,
+  response: streamsGroupHeartbeatResponse,
+  listeners: ['broker'],
+  handle(services, request, context, reply) {
+    requireStreamsGroups(services);
+    const errorMessage = request.topology && topicNameError(request.topology);
+    if (errorMessage !== null) {
+      reply({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY, errorMessage });
+      return;
+    }
+    services.groups.streams.heartbeat(request, context, (result) => {
+      noteFencing(services, context, request, result.errorCode);
+      reply(createMissingTopics(services, result));
+    });
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});
+
+function topicNameError({ subtopologies }: Topology): string | null {
+  const names = subtopologies.flatMap((sub) => [
+    ...sub.sourceTopics,
+    ...sub.repartitionSinkTopics,
+    ...[...sub.repartitionSourceTopics, ...sub.stateChangelogTopics].map(({ name }) => name),
+  ]);
+  const topics = [...new Set(names)];
+  const prohibited = topics.filter((topic) => INTERNAL_TOPICS.has(topic));
+  if (prohibited.length > 0) {
+    return `Use of Kafka internal topics ${prohibited.join(',')} in a Kafka Streams topology is prohibited.`;
+  }
+  const invalid = topics.filter((topic) => !isValidTopicName(topic));
+  return invalid.length > 0 ? `Topic names ${invalid.join(',')} are not valid topic names.` : null;
+}
+
+// The response does not wait for the controller. Later heartbeats tell the member why a topic was refused.
+function createMissingTopics(services: BrokerServices, result: HeartbeatResult): HeartbeatResult {
+  const { missingTopics = [], heartbeatIntervalMs = 0 } = result;
+  if (missingTopics.length === 0) return result;
+  const topics = missingTopics.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
+    name,
+    numPartitions: partitions,
+    replicationFactor: replicationFactor || undefined,
+    configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
+  }));
+  const refusals = services.createStreamsTopics(topics, 2 * heartbeatIntervalMs);
+  if (refusals.length === 0) return result;
+  const reasons = summarize(
+    refusals.map(({ name, reason }) => `${name} (${reason})`),
+    'more',
+  );
+  const statuses = result.status?.map((status) =>
+    status.statusCode === StatusCode.MISSING_INTERNAL_TOPICS
+      ? { ...status, statusDetail: `${status.statusDetail}; Creation failed: ${reasons}.` }
+      : status,
+  );
+  return { ...result, status: statuses };
+}

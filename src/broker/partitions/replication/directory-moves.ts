@@ -1,0 +1,213 @@
+import type { Clock, Timer } from '../../../base/clock.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import type { Logger } from '../../../base/logger.ts';
+import type { Uuid } from '../../../base/uuid.ts';
+import { isDiskFailure } from '../../../log/disk-watch.ts';
+import type { LogManager } from '../../../log/log-manager.ts';
+import type { FutureLog } from '../../../log/moves/future-logs.ts';
+import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
+import type { MetadataImage } from '../../../metadata/metadata-image.ts';
+import { supportsDirectoryAssignment } from '../../../metadata/record-versions.ts';
+import type { Partition } from '../partition.ts';
+import type { DirectoryAssignments } from './directory-assignments.ts';
+import { ReplicationQuota } from './replication-quota.ts';
+
+export interface DirectoryMovesOptions {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly config: BrokerConfig;
+  readonly image: MetadataImage;
+  readonly logManager: LogManager;
+  readonly assignments: Pick<DirectoryAssignments, 'assign' | 'forget'>;
+}
+
+interface Move {
+  readonly partition: Partition;
+  readonly path: string;
+  /** The copy; undefined until the move has its first turn. */
+  future: FutureLog | undefined;
+  /** A move copies, syncs the copy in the background, and then tells the controller. */
+  phase: 'copying' | 'syncing' | 'announced';
+  /** The monotonic time of the next step; infinite while the disk works. */
+  nextMs: number;
+}
+
+const RATE = 'replica.alter.log.dirs.io.max.bytes.per.second';
+/** Copying this many bytes takes a few milliseconds. */
+const MAX_STEP_BYTES = 4 * 1024 * 1024;
+/** A copy is synced in the background after this many bytes, so that the last sync, which blocks, is short. */
+const MAX_UNSYNCED_BYTES = 16 * MAX_STEP_BYTES;
+const POLL_MS = 20;
+const STORAGE_BACKOFF_MS = 5000;
+const MAX_PREFERENCES = 10_000;
+/** Creating a future folder waits for the disk. With more moves than this, each creates its folder in its own turn. */
+const MAX_IMMEDIATE_STARTS = 16;
+
+/**
+ * Moves replicas between the data dirs of this broker (KIP-113), one step in a turn, and keeps the controller informed about
+ * their places (KIP-858). The controller learns the new place before the log uses it. Otherwise a broker that restarts
+ * without the new data dir would create an empty log in the old one.
+ */
+export class DirectoryMoves {
+  readonly #options: DirectoryMovesOptions;
+  readonly #moves = new Map<Partition, Move>();
+  /** The data dirs for replicas that this broker does not have yet, by `topic-partition`. */
+  readonly #preferences = new Map<string, string>();
+  readonly #quota: ReplicationQuota;
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(options: DirectoryMovesOptions) {
+    const { clock, config } = options;
+    this.#options = options;
+    this.#quota = new ReplicationQuota({
+      clock,
+      rateBytesPerSecond: () => config.number(RATE),
+      throttledPartitions: () => '*',
+      windowSizeMs: config.number('alter.log.dirs.replication.quota.window.size.seconds') * 1000,
+      windowCount: config.number('alter.log.dirs.replication.quota.window.num'),
+    });
+  }
+
+  /** Remembers the data dir for a replica that a reassignment will bring. */
+  prefer(topicPartition: string, path: string): void {
+    this.#preferences.set(topicPartition, path);
+    if (this.#preferences.size <= MAX_PREFERENCES) return;
+    const [oldest = ''] = this.#preferences.keys();
+    this.#preferences.delete(oldest);
+  }
+
+  /** The data dir for a new log: the preferred one, or else the assigned one; undefined when any will do. */
+  pathForNewLog(topicPartition: string, assigned: Uuid | undefined): string | undefined {
+    const { directoryIds } = this.#options.logManager;
+    const preferred = this.#preferences.get(topicPartition);
+    this.#preferences.delete(topicPartition);
+    if (preferred !== undefined && directoryIds.has(preferred)) return preferred;
+    return [...directoryIds].find(([, id]) => id === assigned)?.[0];
+  }
+
+  /** Starts a move. A move to the present data dir ends a running one. Throws KAFKA_STORAGE_ERROR. */
+  start(partition: Partition, path: string): void {
+    const { logManager } = this.#options;
+    if (this.#moves.get(partition)?.path === path) return;
+    this.#moves.delete(partition);
+    this.report(partition);
+    logManager.futures.cancel(partition.log);
+    if (path === this.#pathOf(partition)) return;
+    if (logManager.hasOfflineDirectories) {
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `an offline data folder may hold another copy of ${partition}`);
+    }
+    const isImmediate = this.#moves.size < MAX_IMMEDIATE_STARTS;
+    this.#add(partition, path, isImmediate ? logManager.futures.start(partition.log, path) : undefined);
+  }
+
+  /** Starts a move again that the last process did not finish. Its copy is not used: the log may have changed since. */
+  resume(partition: Partition): void {
+    const path = this.#options.logManager.futures.interruptedTarget(partition.log.topicPartition);
+    if (path !== undefined && path !== this.#pathOf(partition)) this.#add(partition, path, undefined);
+  }
+
+  #add(partition: Partition, path: string, future: FutureLog | undefined): void {
+    this.#moves.set(partition, { partition, path, future, phase: 'copying', nextMs: 0 });
+    this.#runIn(0);
+  }
+
+  /** The data dir to which a partition moves; undefined when it does not move. */
+  targetOf(partition: Partition): string | undefined {
+    return this.#moves.get(partition)?.path;
+  }
+
+  forget(partition: Partition): void {
+    this.#moves.delete(partition);
+    this.#options.assignments.forget(partition.topicId, partition.partition);
+  }
+
+  /** Ends the moves to a data dir that has failed. */
+  directoryFailed(path: string): void {
+    for (const { partition } of [...this.#moves.values()].filter((move) => move.path === path)) {
+      this.#moves.delete(partition);
+      this.#options.logManager.futures.forget(partition.log);
+      this.report(partition);
+    }
+  }
+
+  /** Tells the controller a replica's data dir, unless the metadata has it. Returns true when there is nothing to tell. */
+  report(partition: Partition): boolean {
+    const { nodeId, logManager, image, assignments } = this.#options;
+    if (!supportsDirectoryAssignment(image.metadataVersion)) return true;
+    const move = this.#moves.get(partition);
+    const directoryId = logManager.directoryIds.get(move?.phase === 'announced' ? move.path : this.#pathOf(partition));
+    if (directoryId === undefined) return false;
+    const { topicId, partition: index, registration } = partition;
+    const isKnown = registration.directories[registration.replicas.indexOf(nodeId)] === directoryId;
+    if (isKnown) assignments.forget(topicId, index);
+    else assignments.assign(topicId, index, directoryId);
+    return isKnown;
+  }
+
+  #pathOf({ topic, partition }: Partition): string {
+    return this.#options.logManager.directoryOf(topic, partition) ?? '';
+  }
+
+  #runIn(delayMs: number): void {
+    this.#timer?.cancel();
+    if (this.#moves.size > 0 && !this.#isClosed) this.#timer = this.#options.clock.schedule(delayMs, () => this.#run());
+  }
+
+  #run(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const move = this.#quota.isExceeded ? undefined : [...this.#moves.values()].find(({ nextMs }) => nextMs <= nowMs);
+    if (move !== undefined) {
+      // The moves take turns, because one may never catch up with its producers.
+      this.#moves.delete(move.partition);
+      this.#moves.set(move.partition, move);
+      try {
+        this.#step(move, nowMs);
+      } catch (error) {
+        this.#failed(move, error);
+      }
+    }
+    this.#runIn(move === undefined ? POLL_MS : 0);
+  }
+
+  #step(move: Move, nowMs: number): void {
+    const { config, logManager, logger } = this.#options;
+    const { partition, path } = move;
+    move.future ??= logManager.futures.start(partition.log, path);
+    const { copy } = move.future;
+    if (copy.unsyncedBytes > (move.phase === 'syncing' ? 0 : MAX_UNSYNCED_BYTES)) {
+      move.nextMs = Number.POSITIVE_INFINITY;
+      copy.syncNext((error) => {
+        move.nextMs = 0;
+        if (error !== undefined) this.#failed(move, error);
+        this.#runIn(0);
+      });
+      return;
+    }
+    if (move.phase === 'syncing') move.phase = 'announced';
+    // A step takes a tenth of a second's quota at most.
+    this.#quota.record(copy.step(Math.min(MAX_STEP_BYTES, Math.floor(config.number(RATE) / 10) + 1)));
+    if (!copy.isComplete) return;
+    if (move.phase === 'copying') move.phase = 'syncing';
+    else if (this.report(partition) && logManager.futures.complete(partition.log)) {
+      this.#moves.delete(partition);
+      logger.info(`${partition} has moved to ${path}`);
+    } else move.nextMs = nowMs + POLL_MS;
+  }
+
+  // A full disk may get space again. A disk that has failed ends its moves.
+  #failed(move: Move, error: unknown): void {
+    const { clock, logger } = this.#options;
+    const { partition, path } = move;
+    if (this.#isClosed || this.#moves.get(partition) !== move) return;
+    move.nextMs = clock.monotonicMs() + STORAGE_BACKOFF_MS;
+    if (this.#pathOf(partition) === path) this.#moves.delete(partition);
+    else if (!isDiskFailure(error)) logger.error(`${partition} cannot be moved to ${path} now`, error);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+}

@@ -1,0 +1,135 @@
+import type { Callback } from '../../base/callback.ts';
+import { type Clock, soon } from '../../base/clock.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { MetadataImage } from '../../metadata/metadata-image.ts';
+import type { NodeAddress, NodeLink, NodeNetwork } from '../../network/node-network.ts';
+import { encodeRequest, readResponseHeader } from '../../protocol/header.ts';
+import { Reader } from '../../protocol/reader.ts';
+import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
+import type { ConnectionInfo, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
+
+export interface BrokerChannelOptions {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly image: MetadataImage;
+  readonly network: Pick<NodeNetwork, 'link'>;
+  readonly interBrokerListenerName: string;
+  /** The time limit of a request to another broker. */
+  readonly requestTimeoutMs: number;
+  /** Handles a request to this broker. */
+  handleFrame(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void;
+}
+
+const SIZE_BYTES = 4;
+const ALWAYS_CONNECTED: PeerLink = { isConnected: () => true, onClose: () => () => {} };
+
+/**
+ * Sends requests from this broker to any broker of the cluster. A request to this broker uses no socket, because a
+ * broker cannot always reach its own advertised address.
+ *
+ * Another broker handles the requests of one channel one by one. Requests that must not wait for each other need
+ * separate channels.
+ */
+export class BrokerChannel {
+  readonly #clientId: string;
+  readonly #options: BrokerChannelOptions;
+  readonly #links = new Map<number, NodeLink>();
+  readonly #ownConnection: ConnectionInfo;
+  #isClosed = false;
+
+  constructor(clientId: string, options: BrokerChannelOptions) {
+    this.#clientId = clientId;
+    this.#options = options;
+    this.#ownConnection = ownConnection(clientId, options);
+  }
+
+  /** The leader of a partition; undefined when it has none or does not exist. */
+  leaderOf(topic: string, partition: number): number | undefined {
+    const leader = this.#options.image.topic(topic)?.partitions[partition]?.leader ?? -1;
+    return leader < 0 ? undefined : leader;
+  }
+
+  /**
+   * Sends a request in the highest version that both brokers have. `done` is called once, never before this method
+   * returns, and not at all after {@link close}. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, UNSUPPORTED_VERSION.
+   */
+  send<Q extends Fields, P extends Fields>(
+    brokerId: number,
+    request: MessageSchema<Q>,
+    response: MessageSchema<P>,
+    body: InputFields<Q>,
+    done: Callback<DecodedFields<P>>,
+  ): void {
+    if (this.#isClosed) return;
+    const { nodeId, network, requestTimeoutMs } = this.#options;
+    if (brokerId === nodeId) {
+      this.#soon(() => this.#sendToSelf(request, response, body, (result) => this.#soon(() => done(result))));
+      return;
+    }
+    const link = getOrInsert(this.#links, brokerId, () =>
+      network.link(this.#clientId, () => this.#addressOf(brokerId)),
+    );
+    link.send(request, response, body, requestTimeoutMs, (result) => {
+      if (!this.#isClosed) done(result.error === undefined ? result.response : result.error);
+    });
+  }
+
+  #soon(work: () => void): void {
+    soon(() => {
+      if (!this.#isClosed) work();
+    });
+  }
+
+  #sendToSelf<Q extends Fields, P extends Fields>(
+    request: MessageSchema<Q>,
+    response: MessageSchema<P>,
+    body: InputFields<Q>,
+    done: Callback<DecodedFields<P>>,
+  ): void {
+    const version = request.versions.max;
+    const disconnect = (reason: string): void => done(new KafkaError('BROKER_NOT_AVAILABLE', reason));
+    const send = (chunks: Uint8Array[]): void => {
+      const reader = new Reader(Buffer.concat(chunks).subarray(SIZE_BYTES));
+      readResponseHeader(response, version, reader);
+      done(response.decode(reader, version));
+    };
+    const sink = { send, disconnect, nothing: () => disconnect('the request has no response') };
+    try {
+      const frame = Buffer.concat(encodeRequest(request, version, 0, this.#clientId, body)).subarray(SIZE_BYTES);
+      this.#options.handleFrame(frame, this.#ownConnection, sink, ALWAYS_CONNECTED);
+    } catch (error) {
+      disconnect(String(error));
+    }
+  }
+
+  #addressOf(id: number): NodeAddress | undefined {
+    const { image, interBrokerListenerName } = this.#options;
+    const endpoint = image.brokers.get(id)?.listeners.find(({ name }) => name === interBrokerListenerName);
+    return endpoint === undefined ? undefined : { id, host: endpoint.host, port: endpoint.port };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const link of this.#links.values()) link.close();
+  }
+}
+
+function ownConnection(clientId: string, { clock, interBrokerListenerName }: BrokerChannelOptions): ConnectionInfo {
+  return {
+    id: clientId,
+    localAddress: '127.0.0.1',
+    localPort: 0,
+    remoteAddress: '127.0.0.1',
+    remotePort: 0,
+    listener: { name: interBrokerListenerName, type: 'broker', securityProtocol: 'PLAINTEXT', boundHost: '' },
+    clientSoftwareName: 'unknown',
+    clientSoftwareVersion: 'unknown',
+    clientId,
+    requestCount: 0,
+    hasWorked: true,
+    lastFetchMs: -1,
+    fetched: [],
+    connectedMs: clock.nowMs(),
+  };
+}

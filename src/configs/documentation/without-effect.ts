@@ -1,0 +1,41 @@
+/** The configs of brokers, topics and groups that ottla accepts and does not use. `*` in a name stands for any text. */
+export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])[] = [
+  [
+    'ssl.* sasl.* delegation.token.* authorizer.class.name early.start.listeners connections.max.reauth.ms connection.failed.authentication.delay.ms',
+    'TLS, ACLs and logins other than PLAIN with sasl.jaas.config are not there yet',
+  ],
+  ['quota.* controller.quota.* max.connection.creation.rate', 'quotas of clients are stored, but not enforced yet'],
+  [
+    'remote.* log.remote.* *local.retention.* follower.fetch.last.tiered.offset.enable',
+    'tiered storage needs a Java plug-in',
+  ],
+  [
+    '*.policy.class.name *.providers principal.builder.class client.quota.callback.class group.share.*.class.name kafka.metrics.*',
+    'Java classes cannot be loaded',
+  ],
+  ['*.threads num.recovery.threads.per.data.dir *.assignor.offload.enable', 'one thread does all the work'],
+  ['queued.max.requests', 'requests do not wait for a thread, and queued.max.request.bytes limits their memory'],
+  ['*.purgatory.purge.interval.requests', 'a waiting request leaves all lists when it ends'],
+  ['*.append.linger.ms', 'records are appended without waiting for more'],
+  ['*.cached.buffer.max.bytes log.cleaner.io.buffer.*', 'ottla sizes these buffers by itself'],
+  ['*socket.*.buffer.bytes', 'Node.js cannot size the buffers of TCP sockets, so the operating system does'],
+  [
+    'socket.connection.setup.* controller.socket.timeout.ms',
+    'the timeout of each request to another node includes its connection',
+  ],
+  ['metrics.*', 'all metrics are recorded, and Prometheus computes the rates'],
+  ['controller.performance.*', 'the controller has no queue of its own, and the metrics show the times of requests'],
+  ['unstable.* transaction.two.phase.commit.enable', 'only released versions of requests and features are served'],
+  ['internal.metadata.*', "only Apache Kafka's own tests set them"],
+  ['*.warmup.replicas', 'no assignor of Kafka 4.4 gives out warm-up tasks'],
+  ['streams.assignor.name', 'sticky is the only assignor'],
+  ['*preallocate', 'a longer file would be sparse and reserve no space'],
+  ['compression.lz4.level', 'the LZ4 library has one level'],
+];
+
+/** The reason why a config has no effect; undefined when it has one. */
+export function reasonForNoEffect(name: string): string | undefined {
+  if (name === 'sasl.jaas.config') return undefined;
+  const pattern = (names: string): string => names.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll(' ', '|');
+  return WITHOUT_EFFECT.find(([names]) => new RegExp(`^(?:${pattern(names)})$`).test(name))?.[1];
+}

@@ -1,0 +1,94 @@
+/** The loggers of a node, whose levels are configs (KIP-412). */
+
+import { getOrInsert } from '../base/get-or-insert.ts';
+import type { Logger } from '../base/logger.ts';
+
+/** The levels from the most lines to the fewest. ottla writes no lines of the first and the last level. */
+export const LOG_LEVELS: readonly string[] = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'];
+export const ROOT_LOGGER = 'root';
+
+/** The logger of each part of a node, with the name that the same part has in Apache Kafka. */
+const NAME_BY_PART = {
+  node: 'kafka.server.BrokerServer',
+  listeners: 'kafka.network.SocketServer',
+  requests: 'kafka.request.logger',
+  replicas: 'kafka.server.ReplicaManager',
+  topics: 'state.change.logger',
+  logs: 'org.apache.kafka.storage.internals.log',
+  raft: 'org.apache.kafka.raft',
+  controller: 'org.apache.kafka.controller',
+  groups: 'org.apache.kafka.coordinator.group',
+  shareState: 'org.apache.kafka.coordinator.share',
+  transactions: 'kafka.coordinator.transaction',
+} as const;
+
+export type LoggingPart = keyof typeof NAME_BY_PART;
+
+export const LOGGER_NAMES: readonly string[] = [
+  ROOT_LOGGER,
+  'kafka',
+  'org.apache.kafka',
+  ...Object.values(NAME_BY_PART),
+];
+
+/** Passes the lines of one part on, as far as its level allows. */
+class PartLogger implements Logger {
+  debug: Logger['debug'];
+  readonly #output: Logger;
+  #levels: readonly string[] = [];
+
+  constructor(output: Logger, level: string) {
+    this.#output = output;
+    this.setLevel(level);
+  }
+
+  setLevel(level: string): void {
+    const output = this.#output;
+    this.#levels = LOG_LEVELS.slice(LOG_LEVELS.indexOf(level));
+    this.debug = this.#levels.includes('DEBUG')
+      ? (message) => (output.debug ?? output.info).call(output, message)
+      : undefined;
+  }
+
+  info(message: string): void {
+    if (this.#levels.includes('INFO')) this.#output.info(message);
+  }
+
+  warn(message: string): void {
+    if (this.#levels.includes('WARN')) this.#output.warn(message);
+  }
+
+  error(...line: Parameters<Logger['error']>): void {
+    if (this.#levels.includes('ERROR')) this.#output.error(...line);
+  }
+}
+
+/** All loggers of a node. A logger without a level of its own has that of its parent: `a.b` of `a`, and `a` of the root. */
+export class Loggers {
+  readonly #output: Logger;
+  readonly #levels: Map<string, string>;
+  readonly #loggers = new Map<string, PartLogger>();
+
+  constructor(output: Logger, rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG') {
+    this.#output = output;
+    this.#levels = new Map([[ROOT_LOGGER, rootLevel]]);
+  }
+
+  of(part: LoggingPart): Logger {
+    const name = NAME_BY_PART[part];
+    return getOrInsert(this.#loggers, name, () => new PartLogger(this.#output, this.levelOf(name)));
+  }
+
+  levelOf(name: string): string {
+    return (
+      this.#levels.get(name) ?? this.levelOf(name.includes('.') ? name.slice(0, name.lastIndexOf('.')) : ROOT_LOGGER)
+    );
+  }
+
+  /** Sets a level until the node stops. Null removes a logger's own level; the root must keep one. */
+  setLevel(name: string, level: string | null): void {
+    if (level === null) this.#levels.delete(name);
+    else this.#levels.set(name, level);
+    for (const [other, logger] of this.#loggers) logger.setLevel(this.levelOf(other));
+  }
+}

@@ -1,0 +1,91 @@
+/** TxnOffsetCommit: verifies the producer, checks the member, and writes the offsets as a part of the transaction. */
+import type { Callback } from '../../base/callback.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { coordinatorErrorCode } from '../../coordinator/errors.ts';
+import type { CoordinatorRuntime } from '../../coordinator/runtime.ts';
+import type { CoordinatorState, Reply, VerifiedProducer } from '../../coordinator/types.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import type {
+  TxnOffsetCommitRequest,
+  TxnOffsetCommitResponseInput,
+} from '../../protocol/messages/28-txn-offset-commit.ts';
+import type { ShardContext } from '../shard-context.ts';
+import type { GroupMetadataView } from '../types.ts';
+import { commitOffsets } from './commit.ts';
+import { existingTopicsToCommit } from './commit-request.ts';
+
+/** Older clients crash on COORDINATOR_LOAD_IN_PROGRESS (KAFKA-7296). */
+const FIRST_VERSION_WITH_LOADING_ERROR = 2;
+const FIRST_VERSION_WITH_TOPIC_IDS = 6;
+const FIRST_VERSION_WITH_STALE_MEMBER_EPOCH = 6;
+
+/** Asks the transaction coordinator whether the producer may write to a partition of `__consumer_offsets`. */
+export type VerifyProducer = (partition: number, done: Callback<VerifiedProducer>) => void;
+
+interface CommitEnvironment {
+  readonly runtime: Pick<CoordinatorRuntime<ShardContext & CoordinatorState>, 'onKey' | 'partitionFor'>;
+  readonly metadata: GroupMetadataView;
+  readonly verify: VerifyProducer;
+}
+
+export function commitInTransaction(
+  { runtime, metadata, verify }: CommitEnvironment,
+  request: TxnOffsetCommitRequest,
+  apiVersion: number,
+  reply: Reply<TxnOffsetCommitResponseInput>,
+): void {
+  const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
+  const { topics, answers } = existingTopicsToCommit(request, apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS, metadata);
+  const fail = (errorCode: number): TxnOffsetCommitResponseInput => {
+    const knownCode = errorCodeInVersion(errorCode, apiVersion);
+    for (const { name, topicId, partitions } of topics) answers.addError(name, topicId, partitions, knownCode);
+    return { topics: answers.topics };
+  };
+  const commit = {
+    groupId,
+    memberId,
+    groupInstanceId,
+    generationIdOrMemberEpoch,
+    retentionTimeMs: -1,
+    topics,
+    isTransactional: true,
+  };
+  const write = (shard: ShardContext, transaction: VerifiedProducer, answer: typeof reply): void => {
+    const decision = commitOffsets(shard, commit, apiVersion);
+    shard.perform({ records: decision.records, transaction }, (error) => {
+      if (error !== undefined) {
+        answer(fail(coordinatorErrorCode(error)));
+        return;
+      }
+      for (const { name, topicId, partitions } of decision.topics) answers.add(name, topicId, partitions);
+      answer({ topics: answers.topics });
+    });
+  };
+  if (topics.length === 0) reply({ topics: answers.topics });
+  else if (groupId === '') reply(fail(ErrorCode.INVALID_GROUP_ID));
+  else if (request.producerId < 0) reply(fail(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
+  else {
+    runtime.onKey(groupId, reply, fail, (_shard, answer) => {
+      verify(runtime.partitionFor(groupId), (producer) => {
+        if (producer instanceof KafkaError) answer(fail(coordinatorErrorCode(producer)));
+        // The group may have changed or moved during the verification.
+        else runtime.onKey(groupId, answer, fail, (shard) => write(shard, producer, answer));
+      });
+    });
+  }
+}
+
+function errorCodeInVersion(errorCode: number, apiVersion: number): number {
+  switch (errorCode) {
+    // The transaction coordinator did not answer. The client should try again without looking for another broker.
+    case ErrorCode.NETWORK_EXCEPTION:
+    case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
+      return apiVersion >= FIRST_VERSION_WITH_LOADING_ERROR
+        ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+        : ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    case ErrorCode.STALE_MEMBER_EPOCH:
+      return apiVersion >= FIRST_VERSION_WITH_STALE_MEMBER_EPOCH ? errorCode : ErrorCode.ILLEGAL_GENERATION;
+    default:
+      return errorCode;
+  }
+}

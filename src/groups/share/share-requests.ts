@@ -1,0 +1,112 @@
+import { inHashMapOrder } from '../../base/java-hash.ts';
+import type { CoordinatorRuntime } from '../../coordinator/runtime.ts';
+import type { Reply } from '../../coordinator/types.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import type {
+  ShareGroupHeartbeatRequest,
+  ShareGroupHeartbeatResponseInput,
+} from '../../protocol/messages/76-share-group-heartbeat.ts';
+import type {
+  ShareGroupDescribeRequest,
+  ShareGroupDescribeResponseInput,
+} from '../../protocol/messages/77-share-group-describe.ts';
+import type {
+  DescribeShareGroupOffsetsRequest,
+  DescribeShareGroupOffsetsResponseInput,
+} from '../../protocol/messages/90-describe-share-group-offsets.ts';
+import type {
+  AlterShareGroupOffsetsRequest,
+  AlterShareGroupOffsetsResponseInput,
+} from '../../protocol/messages/91-alter-share-group-offsets.ts';
+import type {
+  DeleteShareGroupOffsetsRequest,
+  DeleteShareGroupOffsetsResponseInput,
+} from '../../protocol/messages/92-delete-share-group-offsets.ts';
+import { errorFields, failureWithMessage } from '../answers.ts';
+import { describeEach } from '../modern/describe.ts';
+import { namedPartitions } from '../modern/partitions.ts';
+import type { GroupShard } from '../shard.ts';
+import type { ShardContext } from '../shard-context.ts';
+import type { GroupCoordinatorOptions, GroupRequestContext } from '../types.ts';
+import { alterOffsets, deleteOffsets } from './change-offsets.ts';
+import { describeOffsets, type RequestedTopics } from './describe-offsets.ts';
+import { shareGroupHeartbeat } from './heartbeat.ts';
+import { ShareGroup } from './share-group.ts';
+import { SIMPLE_ASSIGNOR } from './simple-assignor.ts';
+
+/** The requests about share groups that the group coordinator serves. The methods never throw. */
+export class ShareRequests {
+  readonly #runtime: CoordinatorRuntime<GroupShard>;
+  readonly #options: GroupCoordinatorOptions;
+
+  constructor(runtime: CoordinatorRuntime<GroupShard>, options: GroupCoordinatorOptions) {
+    this.#runtime = runtime;
+    this.#options = options;
+  }
+
+  heartbeat(
+    request: ShareGroupHeartbeatRequest,
+    context: GroupRequestContext,
+    reply: Reply<ShareGroupHeartbeatResponseInput>,
+  ): void {
+    this.#runtime.onKey(request.groupId, reply, failureWithMessage, (shard, answer) =>
+      shareGroupHeartbeat(shard, request, context, answer),
+    );
+  }
+
+  describe(
+    request: ShareGroupDescribeRequest,
+    _context: GroupRequestContext,
+    reply: Reply<ShareGroupDescribeResponseInput>,
+  ): void {
+    reply({ groups: describeEach(this.#runtime, request.groupIds, describeShareGroup) });
+  }
+
+  describeOffsets(
+    request: DescribeShareGroupOffsetsRequest,
+    _context: GroupRequestContext,
+    reply: Reply<DescribeShareGroupOffsetsResponseInput>,
+  ): void {
+    const allTopicsOf = (groupId: string): RequestedTopics => {
+      const { groups, metadata } = this.#runtime.stateFor(groupId);
+      const group = groups.get(groupId);
+      return group instanceof ShareGroup ? namedPartitions(group.statePartitions.initialized, metadata) : [];
+    };
+    describeOffsets(this.#options, request, allTopicsOf, reply);
+  }
+
+  alterOffsets(
+    request: AlterShareGroupOffsetsRequest,
+    _context: GroupRequestContext,
+    reply: Reply<AlterShareGroupOffsetsResponseInput>,
+  ): void {
+    const { groupId } = request;
+    if (groupId === '') reply(errorFields(ErrorCode.INVALID_GROUP_ID));
+    else this.#runtime.onKey(groupId, reply, errorFields, (shard, answer) => alterOffsets(shard, request, answer));
+  }
+
+  deleteOffsets(
+    request: DeleteShareGroupOffsetsRequest,
+    _context: GroupRequestContext,
+    reply: Reply<DeleteShareGroupOffsetsResponseInput>,
+  ): void {
+    const { groupId } = request;
+    if (groupId === '') reply(errorFields(ErrorCode.INVALID_GROUP_ID));
+    else this.#runtime.onKey(groupId, reply, errorFields, (shard, answer) => deleteOffsets(shard, request, answer));
+  }
+}
+
+function describeShareGroup({ groups, metadata }: ShardContext, groupId: string) {
+  const group = groups.get(groupId);
+  if (!(group instanceof ShareGroup)) {
+    const errorMessage = group === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a share group.`;
+    return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
+  }
+  const { state: groupState, groupEpoch, assignmentEpoch } = group;
+  const members = [...group.members.values()].map((member) => ({
+    ...member,
+    subscribedTopicNames: inHashMapOrder([...member.subscribedTopicNames], (name) => name),
+    assignment: { topicPartitions: namedPartitions(member.assignedPartitions, metadata) },
+  }));
+  return { groupId, groupState, groupEpoch, assignmentEpoch, assignorName: SIMPLE_ASSIGNOR, members };
+}

@@ -1,0 +1,150 @@
+/**
+ * The assignor `simple` (KIP-932). Every partition gets the same number of members: the smallest one that leaves no member
+ * without a partition. Members keep their partitions as far as the balance allows.
+ */
+
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import type { Uuid } from '../../base/uuid.ts';
+import { copyPartitions, type TopicPartitions } from '../modern/partitions.ts';
+
+export const SIMPLE_ASSIGNOR = 'simple';
+const CLASS_NAME = 'org.apache.kafka.coordinator.group.assignor.SimpleAssignor';
+
+/** Throws RangeError unless the value of group.share.assignors names this assignor. */
+export function validateShareAssignors(configured: readonly string[]): void {
+  const text = configured.join(',');
+  if (text === SIMPLE_ASSIGNOR || text === CLASS_NAME) return;
+  throw new RangeError(`group.share.assignors can only name simple, received ${JSON.stringify(text)}`);
+}
+
+export interface Subscriber {
+  readonly memberId: string;
+  readonly topicIds: ReadonlySet<Uuid>;
+  /** The member's current target assignment. */
+  readonly current: TopicPartitions;
+}
+
+/** A member during the assignment. Most members do not change, so the partitions are copied at the first change. */
+class Holder {
+  readonly subscriber: Subscriber;
+  /** The number of its partitions in the pool that is being divided, and in the pools before. */
+  count = 0;
+  earlierCount = 0;
+  #copy: Map<Uuid, Set<number>> | undefined;
+
+  constructor(subscriber: Subscriber, assignable: TopicPartitions) {
+    this.subscriber = subscriber;
+    for (const topicId of subscriber.current.keys()) {
+      if (!assignable.has(topicId) || !subscriber.topicIds.has(topicId)) this.#changeable().delete(topicId);
+    }
+  }
+
+  get target(): TopicPartitions {
+    return this.#copy ?? this.subscriber.current;
+  }
+
+  add(topicId: Uuid, partition: number): void {
+    getOrInsert(this.#changeable(), topicId, () => new Set()).add(partition);
+  }
+
+  remove(topicId: Uuid, partition: number): void {
+    const target = this.#changeable();
+    target.get(topicId)?.delete(partition);
+    if (target.get(topicId)?.size === 0) target.delete(topicId);
+  }
+
+  #changeable(): Map<Uuid, Set<number>> {
+    this.#copy ??= copyPartitions(this.subscriber.current);
+    return this.#copy;
+  }
+}
+
+/** The number of members that each partition of a topic still needs. */
+interface TopicVacancies {
+  readonly topicId: Uuid;
+  readonly byPartition: number[];
+}
+
+interface OpenSlot {
+  readonly topicId: Uuid;
+  readonly partition: number;
+  vacancies: number;
+}
+
+/**
+ * Returns the targets that differ from the current ones, by member id. As in Kafka, topics are balanced together only if
+ * all members have them all.
+ */
+export function assignSimple(
+  subscribers: readonly Subscriber[],
+  partitions: TopicPartitions,
+): Map<string, TopicPartitions> {
+  const holders = subscribers.map((subscriber) => new Holder(subscriber, partitions));
+  const subscribedTo = (topicId: Uuid) => holders.filter(({ subscriber }) => subscriber.topicIds.has(topicId));
+  if ([...partitions.keys()].every((topicId) => subscribedTo(topicId).length === holders.length)) {
+    divide(holders, partitions);
+  } else {
+    for (const [topicId, indexes] of partitions) {
+      const leastLoadedFirst = subscribedTo(topicId).sort((a, b) => a.earlierCount - b.earlierCount);
+      divide(leastLoadedFirst, new Map([[topicId, indexes]]));
+    }
+  }
+  const changed = holders.filter(({ subscriber, target }) => target !== subscriber.current);
+  return new Map(changed.map(({ subscriber, target }) => [subscriber.memberId, target]));
+}
+
+/** Each holder gets its quota of the pool, and some get one partition more. */
+function divide(holders: readonly Holder[], pool: TopicPartitions): void {
+  const partitionCount = [...pool.values()].reduce((sum, { size }) => sum + size, 0);
+  if (partitionCount === 0 || holders.length === 0) return;
+  const sharing = Math.ceil(holders.length / partitionCount);
+  const quota = Math.floor((sharing * partitionCount) / holders.length);
+  const topics = [...pool].map(([topicId, partitions]): TopicVacancies => {
+    const byPartition: number[] = new Array(partitions.size);
+    for (const partition of partitions) byPartition[partition] = sharing;
+    return { topicId, byPartition };
+  });
+  let extraCount = (sharing * partitionCount) % holders.length;
+  for (const holder of holders) {
+    holder.count = 0;
+    for (const topic of topics) keepCurrent(holder, topic, extraCount > 0 ? quota + 1 : quota);
+    if (holder.count > quota) extraCount--;
+  }
+  const slots: OpenSlot[] = [];
+  for (const { topicId, byPartition } of topics) {
+    byPartition.forEach((vacancies, partition) => {
+      if (vacancies > 0) slots.push({ topicId, partition, vacancies });
+    });
+  }
+  fill(holders, slots, quota);
+  fill(holders, slots, quota + 1);
+  for (const holder of holders) holder.earlierCount += holder.count;
+}
+
+function keepCurrent(holder: Holder, { topicId, byPartition }: TopicVacancies, limit: number): void {
+  const current = holder.subscriber.current.get(topicId);
+  if (current === undefined) return;
+  for (const partition of current) {
+    const vacancies = byPartition[partition] ?? 0;
+    if (vacancies === 0 || holder.count === limit) holder.remove(topicId, partition);
+    else {
+      byPartition[partition] = vacancies - 1;
+      holder.count++;
+    }
+  }
+}
+
+// Holders and slots both take turns. This spreads each topic over the members, and the members over the partitions.
+function fill(holders: readonly Holder[], slots: readonly OpenSlot[], limit: number): void {
+  const waitingHolders = holders.filter(({ count }) => count < limit);
+  const waitingSlots = slots.filter(({ vacancies }) => vacancies > 0).sort((a, b) => b.vacancies - a.vacancies);
+  for (const slot of waitingSlots) {
+    const index = waitingHolders.findIndex(({ target }) => target.get(slot.topicId)?.has(slot.partition) !== true);
+    const holder = waitingHolders[index];
+    if (holder === undefined) continue;
+    holder.add(slot.topicId, slot.partition);
+    waitingHolders.splice(index, 1);
+    if (++holder.count < limit) waitingHolders.push(holder);
+    if (--slot.vacancies > 0) waitingSlots.push(slot);
+  }
+}

@@ -1,0 +1,64 @@
+/** StreamsGroupDescribe for one group. */
+import { inHashMapOrder } from '../../base/java-hash.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import type { StreamsGroupDescribeResponseInput } from '../../protocol/messages/89-streams-group-describe.ts';
+import type { ShardContext } from '../shard-context.ts';
+import { STICKY_ASSIGNOR } from './sticky-assignor.ts';
+import { StreamsGroup } from './streams-group.ts';
+import type { StreamsGroupMember } from './streams-member.ts';
+import { compareNames, compareTasks, listTasks, NO_TASKS } from './tasks.ts';
+import { type InternalTopic, sortedById } from './topology.ts';
+
+type DescribedGroup = NonNullable<StreamsGroupDescribeResponseInput['groups']>[number];
+
+const DESCRIPTION_NOT_STORED = 1;
+const DESCRIPTION_AVAILABLE = 3;
+
+export function describeStreamsGroup(ctx: ShardContext, groupId: string, includesDescription: boolean): DescribedGroup {
+  const group = ctx.groups.get(groupId);
+  if (!(group instanceof StreamsGroup)) {
+    const errorMessage = `Group ${groupId} ${group === undefined ? 'not found' : 'is not a streams group'}.`;
+    return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
+  }
+  const topologyDescription = group.description.value ?? null;
+  const topologyDescriptionStatus = topologyDescription === null ? DESCRIPTION_NOT_STORED : DESCRIPTION_AVAILABLE;
+  return {
+    groupId,
+    groupState: group.state,
+    groupEpoch: group.metadata.epoch,
+    assignmentEpoch: group.assignmentEpoch,
+    assignorName: STICKY_ASSIGNOR,
+    topology: describeTopology(group),
+    members: [...group.members.values()].map((member) => describeMember(group, member)),
+    ...(includesDescription ? { topologyDescription, topologyDescriptionStatus } : {}),
+  };
+}
+
+// Internal topics have their numbers of partitions only after a heartbeat has found the topology ready.
+function describeTopology({ topology, fitted }: StreamsGroup) {
+  if (topology === undefined) return null;
+  const isReady = fitted !== undefined && fitted.problem === undefined;
+  const byName = (topics: readonly InternalTopic[]) => [...topics].sort((a, b) => compareNames(a.name, b.name));
+  return {
+    epoch: topology.epoch,
+    subtopologies: sortedById(isReady ? [...fitted.subtopologies.values()] : topology.subtopologies).map((sub) => ({
+      subtopologyId: sub.subtopologyId,
+      sourceTopics: [...new Set(sub.sourceTopics)].sort(),
+      repartitionSinkTopics: [...new Set(sub.repartitionSinkTopics)].sort(),
+      repartitionSourceTopics: byName(sub.repartitionSourceTopics),
+      stateChangelogTopics: byName(sub.stateChangelogTopics),
+    })),
+  };
+}
+
+function describeMember(group: StreamsGroup, member: StreamsGroupMember) {
+  const session = group.sessions.get(member.memberId);
+  return {
+    ...member,
+    clientTags: inHashMapOrder(member.clientTags, ({ key }) => key),
+    taskOffsets: [...(session?.taskOffsets?.values() ?? [])].sort(compareTasks),
+    taskEndOffsets: [...(session?.taskEndOffsets?.values() ?? [])].sort(compareTasks),
+    assignment: listTasks(member.tasks),
+    targetAssignment: listTasks(group.targets.get(member.memberId) ?? NO_TASKS),
+  };
+}

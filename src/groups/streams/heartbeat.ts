@@ -1,0 +1,260 @@
+/** StreamsGroupHeartbeat (KIP-1071). A member joins with its topology, reports the tasks that it runs, and gets its tasks. */
+import { isDeepStrictEqual } from 'node:util';
+import { inHashMapOrder } from '../../base/java-hash.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
+import type {
+  StreamsGroupHeartbeatRequest,
+  StreamsGroupHeartbeatResponseInput,
+} from '../../protocol/messages/88-streams-group-heartbeat.ts';
+import { settingsOf } from '../modern/settings.ts';
+import type { ShardContext } from '../shard-context.ts';
+import type { GroupRequestContext } from '../types.ts';
+import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
+import { admit, leave, requestShutdown, scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
+import { reconcile } from './reconcile.ts';
+import { requireStreamsGroup, StreamsGroup } from './streams-group.ts';
+import {
+  hasSameAssignment,
+  hasSameAssignorInput,
+  hasSameEndpoint,
+  hasSameMetadata,
+  type StreamsGroupMember,
+} from './streams-member.ts';
+import { newCurrentAssignmentRecord, newMemberMetadataRecord, newTopologyRecord } from './streams-records.ts';
+import { type GroupDraft, nextEpoch, scheduleFirstAssignment, type Target, updateTarget } from './target-assignment.ts';
+import { taskSettingsOf } from './task-settings.ts';
+import { bySubtopology, hasSameTasks, listTasks, type TaskOffsets } from './tasks.ts';
+import { type InternalTopic, inputTopics, type Status, StatusCode, sortedById, type Topology } from './topology.ts';
+
+const FIRST_VERSION_WITH_MISSING_CLIENT_TAGS = 1;
+const FIRST_VERSION_WITH_DESCRIPTION = 1;
+/** A status can contain names that clients chose, and it must fit into a string of the protocol. */
+const MAX_NAMES_LENGTH = 1000;
+
+export interface HeartbeatResult extends StreamsGroupHeartbeatResponseInput {
+  /** The internal topics that the broker must create. */
+  readonly missingTopics?: readonly InternalTopic[];
+}
+
+interface HeartbeatDecision extends CoordinatorWrite {
+  readonly response: HeartbeatResult;
+}
+
+/** The effects of one heartbeat. */
+interface Step extends GroupDraft {
+  readonly request: StreamsGroupHeartbeatRequest;
+  readonly formerId: string;
+  readonly before: StreamsGroupMember;
+  readonly after: StreamsGroupMember;
+  readonly groupEpoch: number;
+  readonly target: Target;
+  readonly taskOffsets: TaskOffsets | undefined;
+  readonly taskEndOffsets: TaskOffsets | undefined;
+  /** True when the member must hear its tasks. */
+  readonly hasNewTasks: boolean;
+  readonly endpointInformationEpoch: number;
+}
+
+/** Decides a valid heartbeat. Throws KafkaError when the group does not accept it. */
+export function decideHeartbeat(
+  ctx: ShardContext,
+  request: StreamsGroupHeartbeatRequest,
+  context: GroupRequestContext,
+): HeartbeatDecision {
+  const { groupId, memberId, memberEpoch } = request;
+  if (memberEpoch < 0) {
+    return { ...leave(ctx, requireStreamsGroup(ctx, groupId), request), response: { memberId, memberEpoch } };
+  }
+  const step = decideStep(ctx, request, context);
+  const response = responseOf(ctx, step, context.apiVersion);
+  addEvents(ctx, step);
+  return { records: step.records, response, onApplied: () => updateSession(ctx, step, response) };
+}
+
+function decideStep(ctx: ShardContext, request: StreamsGroupHeartbeatRequest, context: GroupRequestContext): Step {
+  const { groupId, memberId } = request;
+  const records: CoordinatorRecord[] = [];
+  const group = findGroup(ctx, request, records);
+  const { member: before, formerId } = admit(ctx, group, request, records);
+  const member = withRequestFields(before, request, context);
+  const isSame = hasSameMetadata(before, member);
+  if (!isSame) records.push(newMemberMetadataRecord(groupId, member));
+  const fitted = group.fit(ctx, agreeOnTopology(group, request.topology, records));
+  if (fitted.problem === undefined) validateOwnedTasks(request, fitted);
+  const session = group.sessions.get(memberId);
+  const taskOffsets = readTaskOffsets(request.taskOffsets) ?? session?.taskOffsets;
+  const taskEndOffsets = readTaskOffsets(request.taskEndOffsets) ?? session?.taskEndOffsets;
+  const draft = { group, fitted, settings: taskSettingsOf(ctx, groupId), records };
+  const groupEpoch = nextEpoch(draft, request.instanceId === null ? !isSame : !hasSameAssignorInput(before, member));
+  const target = updateTarget(ctx, draft, groupEpoch, { member, formerId, taskOffsets });
+  const after = reconcile({
+    member,
+    targetEpoch: target.epoch,
+    target: target.tasks,
+    owned: ownedTasks(request),
+    holdersOf: (id) => group.holdersOf(id),
+  });
+  if (!hasSameAssignment(member, after)) records.push(newCurrentAssignmentRecord(groupId, after));
+  const haveTasksChanged = !hasSameTasks(before.tasks, after.tasks);
+  const hasEndpointChanged = !hasSameEndpoint(before, after) || (haveTasksChanged && after.userEndpoint !== null);
+  return {
+    request,
+    formerId,
+    before,
+    after,
+    groupEpoch,
+    target,
+    taskOffsets,
+    taskEndOffsets,
+    // A member with an older epoch has missed a response. Kafka does not repeat the tasks, and they would never run.
+    hasNewTasks: request.memberEpoch === 0 || request.memberEpoch < before.memberEpoch || haveTasksChanged,
+    endpointInformationEpoch: group.endpointInformationEpoch + Number(hasEndpointChanged),
+    ...draft,
+  };
+}
+
+// An application changes from the classic protocol while it is stopped. Its offsets stay.
+function findGroup(
+  ctx: ShardContext,
+  { groupId, memberEpoch }: StreamsGroupHeartbeatRequest,
+  records: CoordinatorRecord[],
+): StreamsGroup {
+  const group = ctx.groups.get(groupId);
+  if (memberEpoch === 0 && (group === undefined || (group.type === 'classic' && group.isEmpty))) {
+    records.push(...(group?.tombstones() ?? []));
+    return new StreamsGroup(groupId);
+  }
+  if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Streams group ${groupId} not found.`);
+  return requireStreamsGroup(ctx, groupId);
+}
+
+// The first member sets the topology. A later one must have the same topology, or one with an older epoch.
+function agreeOnTopology(group: StreamsGroup, offered: Topology | null, records: CoordinatorRecord[]): Topology {
+  const { topology } = group;
+  if (topology === undefined) {
+    if (offered === null)
+      throw new KafkaError('FENCED_MEMBER_EPOCH', 'The group has no topology. The member must rejoin.');
+    records.push(newTopologyRecord(group.groupId, offered));
+    return offered;
+  }
+  if (offered === null || offered.epoch < topology.epoch) return topology;
+  const isEqual = isDeepStrictEqual(sortedById(offered.subtopologies), sortedById(topology.subtopologies));
+  if (isEqual && offered.epoch === topology.epoch) return topology;
+  throw new KafkaError('INVALID_REQUEST', 'Topology updates are not supported yet.');
+}
+
+function responseOf(ctx: ShardContext, step: Step, apiVersion: number): HeartbeatResult {
+  const { group, fitted, settings, request, after, endpointInformationEpoch } = step;
+  const canDescribe = apiVersion >= FIRST_VERSION_WITH_DESCRIPTION && after.topologyEpoch >= fitted.topology.epoch;
+  return {
+    memberId: after.memberId,
+    memberEpoch: after.memberEpoch,
+    heartbeatIntervalMs: settingsOf(ctx, group).heartbeatIntervalMs,
+    taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
+    acceptableRecoveryLag: settings.acceptableRecoveryLag,
+    status: statusesOf(step, apiVersion),
+    topologyDescriptionRequired: canDescribe && group.description.isDue(ctx),
+    // The number starts to count when the group exists.
+    endpointInformationEpoch: ctx.groups.get(group.groupId) === group ? endpointInformationEpoch : 0,
+    partitionsByUserEndpoint:
+      endpointInformationEpoch === request.endpointInformationEpoch ? null : endpointsOf(ctx, step),
+    missingTopics: fitted.missingTopics,
+    ...(step.hasNewTasks ? listTasks(after.tasks) : {}),
+  };
+}
+
+function statusesOf({ group, fitted, settings, request, after, target }: Step, apiVersion: number): Status[] {
+  const statuses: Status[] = [];
+  const add = (statusCode: number, statusDetail: string) => statuses.push({ statusCode, statusDetail });
+  const { epoch } = fitted.topology;
+  if (after.topologyEpoch < epoch) {
+    add(
+      StatusCode.STALE_TOPOLOGY,
+      `The member's topology epoch ${after.topologyEpoch} is behind the group's topology epoch ${epoch}.`,
+    );
+  }
+  if (target.delayedBy !== undefined) {
+    add(StatusCode.ASSIGNMENT_DELAYED, `Assignment delayed due to the configured ${target.delayedBy}.`);
+  }
+  if (fitted.problem !== undefined) statuses.push(fitted.problem);
+  if (group.shutdownMemberId !== undefined || request.shutdownApplication) {
+    const memberId = (group.shutdownMemberId ?? after.memberId).slice(0, MAX_NAMES_LENGTH);
+    add(
+      StatusCode.SHUTDOWN_APPLICATION,
+      `Streams group member ${memberId} encountered a fatal error and requested a shutdown for the entire application.`,
+    );
+  }
+  if (apiVersion < FIRST_VERSION_WITH_MISSING_CLIENT_TAGS || settings.rackAwareTags.length === 0) return statuses;
+  const keys = new Set(after.clientTags.map(({ key }) => key));
+  const missing = settings.rackAwareTags.filter((tag) => !keys.has(tag)).join(', ');
+  if (missing !== '') {
+    add(
+      StatusCode.MISSING_CLIENT_TAGS,
+      `Missing required client tags for rack-aware standby assignment: [${missing.slice(0, MAX_NAMES_LENGTH)}]. ` +
+        "Configure them via 'client.tag.<tagKey>' in your Streams config.",
+    );
+  }
+  return statuses;
+}
+
+// Interactive queries use these lists to find the instance that has the state of a key.
+function endpointsOf(ctx: ShardContext, step: Step) {
+  const others = [...step.group.members.values()].filter(({ memberId }) => memberId !== step.formerId);
+  return [...others, step.after].flatMap((member) => {
+    const { userEndpoint } = member;
+    if (userEndpoint === null) return [];
+    const activePartitions = partitionsOf(ctx, step, member, 'active');
+    return { userEndpoint, activePartitions, standbyPartitions: partitionsOf(ctx, step, member, 'copies') };
+  });
+}
+
+// The topics of a subtopology can have different sizes, so not every task reads each of them.
+function partitionsOf(ctx: ShardContext, { fitted }: Step, member: StreamsGroupMember, kind: 'active' | 'copies') {
+  const selected = [...member.tasks.values()].filter(({ role }) => (role === 'activeTasks') === (kind === 'active'));
+  return [...bySubtopology(selected)].flatMap(([subtopologyId, tasks]) => {
+    const subtopology = fitted.subtopologies.get(subtopologyId);
+    const topics = subtopology === undefined ? [] : inHashMapOrder(inputTopics(subtopology), (topic) => topic);
+    return topics.flatMap((topic) => {
+      const count = ctx.metadata.partitionCount(topic);
+      const partitions = tasks
+        .slice(0, count)
+        .map((task) => task.partition)
+        .filter((partition) => partition < count);
+      return partitions.length === 0 ? [] : { topic, partitions };
+    });
+  });
+}
+
+function addEvents(ctx: ShardContext, step: Step): void {
+  const { group, after, formerId, groupEpoch } = step;
+  const { groupId } = group;
+  if (ctx.groups.get(groupId)?.type === 'classic') ctx.events.add(groupId, 'other', 'becomes a streams group');
+  if (!group.members.has(after.memberId)) {
+    ctx.events.add(groupId, 'joined', formerId === after.memberId ? 'joins' : `takes the place of ${formerId}`, after);
+  }
+  if (groupEpoch !== group.metadata.epoch) {
+    const { problem } = step.fitted;
+    const waiting = problem === undefined ? '' : ` and cannot run yet: ${problem.statusDetail}`;
+    ctx.events.add(groupId, 'rebalance', `is in epoch ${groupEpoch}${waiting}`, { generation: groupEpoch });
+  }
+  if (step.hasNewTasks)
+    ctx.events.assigned(groupId, after, after.memberEpoch, partitionsOf(ctx, step, after, 'active'));
+}
+
+/** Changes the state that no record has, after the records are applied. */
+function updateSession(ctx: ShardContext, step: Step, response: HeartbeatResult): void {
+  const { request, before, after, settings } = step;
+  // The records may have created a new group object.
+  const group = requireStreamsGroup(ctx, request.groupId);
+  const session = group.sessionOf(after.memberId);
+  session.taskOffsets = step.taskOffsets;
+  session.taskEndOffsets = step.taskEndOffsets;
+  group.endpointInformationEpoch = response.endpointInformationEpoch ?? 0;
+  scheduleSession(ctx, group, after.memberId);
+  if (!hasSameAssignment(before, after)) scheduleRebalanceTimeout(ctx, group, after);
+  if (step.target.delayedBy === 'initial rebalance delay')
+    scheduleFirstAssignment(ctx, group, settings.initialRebalanceDelayMs);
+  if (request.shutdownApplication) requestShutdown(ctx, group, after.memberId);
+  if (response.topologyDescriptionRequired === true) group.description.noteRequest(ctx);
+}

@@ -1,0 +1,282 @@
+/**
+ * The task assignor `sticky`. A task goes to a member that has its state, as long as that member has no more than its share.
+ * Other tasks go to the process with the fewest tasks for each thread. No process gets two copies of a task.
+ */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { inHashMapOrder, javaStringHash } from '../../base/java-hash.ts';
+import { type AssignedTask, compareTasks, inRole, type Task, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
+
+export const STICKY_ASSIGNOR = 'sticky';
+
+export interface MemberSpec {
+  readonly memberId: string;
+  readonly processId: string;
+  readonly tasks: Tasks;
+  /** The state that the member has on its disk, also of tasks that it does not run. */
+  readonly taskOffsets: TaskOffsets | undefined;
+}
+
+export interface SubtopologySpec {
+  readonly subtopologyId: string;
+  readonly taskCount: number;
+  readonly isStateful: boolean;
+}
+
+/** An instance of the application. Each of its threads is a member. */
+interface Process {
+  readonly threads: Thread[];
+  taskCount: number;
+  /** The threads by load; undefined after a load has changed outside the queue. */
+  queue?: LoadQueue<Thread> | undefined;
+}
+
+interface Thread {
+  readonly member: MemberSpec;
+  readonly process: Process;
+  readonly tasks: AssignedTask[];
+}
+
+/** A task of the topology, with the objects that all assignments share. */
+interface KnownTask extends Task {
+  readonly isStateful: boolean;
+  readonly active: AssignedTask;
+  readonly standby: AssignedTask;
+}
+
+/** A task during one assignment. */
+interface Slot {
+  readonly task: KnownTask;
+  /** The thread that runs the task now. */
+  owner: Thread | undefined;
+  /** The threads that have state of the task. */
+  readonly copies: { thread: Thread; isStandby: boolean; offset: number }[];
+  /** The processes that have got the task in this assignment. */
+  readonly processes: Process[];
+}
+
+type Role = 'active' | 'standby';
+
+/** Assigns the tasks of one topology. It lists them once, because every member that joins causes an assignment. */
+export class StickyAssignor {
+  readonly #tasks: readonly KnownTask[];
+  readonly #positions: ReadonlyMap<string, number>;
+
+  constructor(subtopologies: readonly SubtopologySpec[]) {
+    this.#tasks = tasksOf(subtopologies);
+    this.#positions = new Map(this.#tasks.map(({ id }, position) => [id, position]));
+  }
+
+  assign(members: readonly MemberSpec[], standbyReplicas: number): readonly Pick<Thread, 'member' | 'tasks'>[] {
+    const slots = this.#tasks.map((task): Slot => ({ task, owner: undefined, copies: [], processes: [] }));
+    const stateful = standbyReplicas === 0 ? [] : slots.filter(({ task }) => task.isStateful);
+    const placement = new Placement(members, slots.length, stateful.length * standbyReplicas);
+    for (const thread of placement.threads) this.#noteState(thread, slots);
+    for (const { copies } of slots) {
+      if (copies.length > 1) copies.sort((a, b) => Number(b.isStandby) - Number(a.isStandby) || b.offset - a.offset);
+    }
+    placement.placeActive(slots);
+    placement.placeStandby(stateful.reverse(), standbyReplicas);
+    return placement.threads;
+  }
+
+  #noteState(thread: Thread, slots: readonly Slot[]): void {
+    const { tasks, taskOffsets } = thread.member;
+    for (const { id, role } of tasks.values()) {
+      const slot = slots[this.#positions.get(id) ?? slots.length];
+      if (role === 'standbyTasks')
+        slot?.copies.push({ thread, isStandby: true, offset: taskOffsets?.get(id)?.offset ?? 0 });
+      else if (role === 'activeTasks' && slot !== undefined) slot.owner = thread;
+    }
+    taskOffsets?.forEach(({ offset }, id) => {
+      const slot = slots[this.#positions.get(id) ?? slots.length];
+      if (tasks.get(id)?.role !== 'standbyTasks') slot?.copies.push({ thread, isStandby: false, offset });
+    });
+  }
+}
+
+// The order is by partition, so that a member that must give up tasks keeps some of each subtopology.
+function tasksOf(subtopologies: readonly SubtopologySpec[]): KnownTask[] {
+  const tasks: KnownTask[] = [];
+  for (const { subtopologyId, taskCount, isStateful } of subtopologies) {
+    for (let partition = 0; partition < taskCount; partition++) {
+      const task = { id: taskId(subtopologyId, partition), subtopologyId, partition };
+      tasks.push({ isStateful, active: inRole(task, 'activeTasks'), standby: inRole(task, 'standbyTasks'), ...task });
+    }
+  }
+  return tasks.sort((a, b) => a.partition - b.partition || compareTasks(a, b));
+}
+
+// This order decides between equal loads. Kafka has the processes in a HashMap with room for the members. It fills the
+// map with computeIfAbsent, which adds at the front of a bucket and grows the map only in the next call.
+function inKafkaOrder(processes: ReadonlyMap<string, Process>, threads: readonly Thread[]): Process[] {
+  const capacity = 2 ** Math.ceil(Math.log2(threads.length));
+  const sizeAtLastCall = processes.size - Number(threads.at(-1)?.process.threads.length === 1);
+  const mask = (sizeAtLastCall > 0.75 * capacity ? 2 * capacity : capacity) - 1;
+  return [...processes]
+    .map(([processId, process]) => {
+      const hash = javaStringHash(processId);
+      return { process, bucket: (hash ^ (hash >>> 16)) & mask };
+    })
+    .reverse()
+    .sort((a, b) => a.bucket - b.bucket)
+    .map(({ process }) => process);
+}
+
+const processLoad = (process: Process): number => process.taskCount / process.threads.length;
+const threadLoad = (thread: Thread): number => thread.tasks.length;
+const compareSlots = (a: Slot, b: Slot): number => compareTasks(a.task, b.task);
+
+class Placement {
+  readonly threads: readonly Thread[];
+  readonly #processes: readonly Process[];
+  readonly #activeShare: Share;
+  readonly #totalShare: Share;
+
+  constructor(members: readonly MemberSpec[], activeCount: number, standbyCount: number) {
+    const processes = new Map<string, Process>();
+    this.threads = inHashMapOrder(members, (member) => member.memberId).map((member) => {
+      const process = getOrInsert(processes, member.processId, () => ({ threads: [], taskCount: 0, queue: undefined }));
+      const thread = { member, process, tasks: [] };
+      process.threads.push(thread);
+      return thread;
+    });
+    this.#processes = inKafkaOrder(processes, this.threads);
+    this.#activeShare = new Share(activeCount, members.length);
+    this.#totalShare = new Share(activeCount + standbyCount, members.length);
+  }
+
+  placeActive(slots: readonly Slot[]): void {
+    const moving = slots.filter((slot) => !this.#offer(slot, 'active', slot.owner));
+    const withoutState = moving.filter((slot) => !this.#offer(slot, 'active', this.#bestCopy(slot)));
+    this.#spread(withoutState.sort(compareSlots), 'active');
+  }
+
+  placeStandby(slots: readonly Slot[], replicas: number): void {
+    const withoutState: Slot[] = [];
+    for (const slot of slots) {
+      for (let i = 0; i < Math.min(replicas, this.#processes.length - 1); i++) {
+        if (this.#offer(slot, 'standby', slot.owner)) continue;
+        if (!this.#offer(slot, 'standby', this.#bestCopy(slot))) withoutState.push(slot);
+      }
+    }
+    this.#spread(withoutState.sort(compareSlots).reverse(), 'standby');
+  }
+
+  #bestCopy(slot: Slot): Thread | undefined {
+    let best: Thread | undefined;
+    for (const { thread } of slot.copies) {
+      if (slot.processes.includes(thread.process)) continue;
+      best ??= thread;
+      if (processLoad(thread.process) < processLoad(best.process) && threadLoad(thread) < threadLoad(best))
+        best = thread;
+    }
+    return best;
+  }
+
+  /** Gives the task to the thread if it has room. Returns false otherwise. */
+  #offer(slot: Slot, role: Role, thread: Thread | undefined): boolean {
+    if (thread === undefined || slot.processes.includes(thread.process)) return false;
+    if (threadLoad(thread) >= (role === 'active' ? this.#activeShare : this.#totalShare).size) return false;
+    this.#give(slot, role, thread);
+    thread.process.queue = undefined;
+    return true;
+  }
+
+  #spread(slots: readonly Slot[], role: Role): void {
+    if (slots.length === 0) return;
+    const processes = new LoadQueue(this.#processes, processLoad);
+    for (const slot of slots) {
+      processes.useLightest((process) => {
+        if (slot.processes.includes(process)) return false;
+        process.queue ??= new LoadQueue(process.threads, threadLoad);
+        process.queue.useLightest((thread) => {
+          this.#give(slot, role, thread);
+          return true;
+        });
+        return true;
+      });
+    }
+  }
+
+  #give(slot: Slot, role: Role, thread: Thread): void {
+    thread.tasks.push(slot.task[role]);
+    thread.process.taskCount++;
+    slot.processes.push(thread.process);
+    if (role === 'active') this.#activeShare.noteLoad(threadLoad(thread));
+    this.#totalShare.noteLoad(threadLoad(thread));
+  }
+}
+
+/** The number of tasks that a member may keep. It falls by one when enough members have the rounded-up number. */
+class Share {
+  #taskCount: number;
+  #memberCount: number;
+
+  constructor(taskCount: number, memberCount: number) {
+    this.#taskCount = taskCount;
+    this.#memberCount = memberCount;
+  }
+
+  get size(): number {
+    return this.#memberCount === 0 ? 0 : Math.ceil(this.#taskCount / this.#memberCount);
+  }
+
+  noteLoad(load: number): void {
+    if (load !== this.size) return;
+    this.#taskCount -= load;
+    this.#memberCount--;
+  }
+}
+
+/** A binary heap with the lightest item on top. */
+class LoadQueue<T> {
+  readonly #heap: T[] = [];
+  readonly #load: (item: T) => number;
+
+  constructor(items: readonly T[], load: (item: T) => number) {
+    this.#load = load;
+    for (const item of items) this.#add(item);
+  }
+
+  /** Calls `use` with the items from the lightest on, until it returns true. It may change the load of its item. */
+  useLightest(use: (item: T) => boolean): void {
+    const removed: T[] = [];
+    for (let item = this.#removeTop(); item !== undefined; item = this.#removeTop()) {
+      removed.push(item);
+      if (use(item)) break;
+    }
+    for (const item of removed.reverse()) this.#add(item);
+  }
+
+  #add(item: T): void {
+    let at = this.#heap.push(item) - 1;
+    while (at > 0 && this.#raise(at)) at = (at - 1) >> 1;
+  }
+
+  #removeTop(): T | undefined {
+    const top = this.#heap[0];
+    const last = this.#heap.pop();
+    if (last === undefined || this.#heap.length === 0) return top;
+    this.#heap[0] = last;
+    let at = this.#lighterChild(0);
+    while (this.#raise(at)) at = this.#lighterChild(at);
+    return top;
+  }
+
+  #lighterChild(at: number): number {
+    const left = this.#heap[2 * at + 1];
+    const right = this.#heap[2 * at + 2];
+    return left !== undefined && right !== undefined && this.#load(right) < this.#load(left) ? 2 * at + 2 : 2 * at + 1;
+  }
+
+  /** Swaps an item with its parent if it is lighter. Returns false otherwise. */
+  #raise(at: number): boolean {
+    const parentAt = (at - 1) >> 1;
+    const item = this.#heap[at];
+    const parent = this.#heap[parentAt];
+    if (item === undefined || parent === undefined || this.#load(item) >= this.#load(parent)) return false;
+    this.#heap[at] = parent;
+    this.#heap[parentAt] = item;
+    return true;
+  }
+}

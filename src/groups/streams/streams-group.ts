@@ -1,0 +1,263 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { TimerSlot } from '../../coordinator/timer-slot.ts';
+import type { CoordinatorRecord } from '../../coordinator/types.ts';
+import type { Group } from '../group.ts';
+import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
+import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
+import type { OffsetsToCommit } from '../offsets/commit.ts';
+import type { StoredOffset } from '../offsets/offset-store.ts';
+import type { ShardContext } from '../shard-context.ts';
+import { scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
+import type { TaskHolder } from './reconcile.ts';
+import { StickyAssignor } from './sticky-assignor.ts';
+import { MemberState, NO_ASSIGNMENT, newStreamsGroupMember, type StreamsGroupMember } from './streams-member.ts';
+import {
+  type GroupMetadata,
+  groupTombstones,
+  memberTombstones,
+  type StreamsRecord,
+  StreamsRecordType,
+} from './streams-records.ts';
+import { readTasks, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
+import { type ConfiguredTopology, configureTopology, inputTopics, requiredTopics, type Topology } from './topology.ts';
+import { DescriptionSlot } from './topology-description.ts';
+
+/** The data of a member that no record has. */
+interface MemberSession {
+  readonly sessionTimer: TimerSlot;
+  readonly rebalanceTimer: TimerSlot;
+  taskOffsets?: TaskOffsets | undefined;
+  taskEndOffsets?: TaskOffsets | undefined;
+}
+
+/** A topology, fitted to the topics that have this hash. */
+export interface FittedTopology extends ConfiguredTopology {
+  readonly topology: Topology;
+  readonly metadataHash: string;
+  /** It has no tasks while the topology is not ready. */
+  readonly assignor: StickyAssignor;
+}
+
+/** The threads of a Kafka Streams application (KIP-1071). */
+export class StreamsGroup implements Group {
+  readonly groupId: string;
+  readonly type = 'streams';
+  readonly protocolType = 'streams';
+  readonly knowsSubscriptions = true;
+  readonly canExpire = true;
+
+  // Only records change these fields. Epochs start at 1, because a member that waits for its first tasks cannot have 0.
+  metadata: GroupMetadata = {
+    epoch: 1,
+    metadataHash: NO_METADATA_HASH,
+    validatedTopologyEpoch: -1,
+    lastAssignmentConfigs: [],
+    storedDescriptionTopologyEpoch: -1,
+    failedDescriptionTopologyEpoch: -1,
+  };
+  topology: Topology | undefined;
+  assignmentEpoch = 1;
+  assignmentTimestampMs = 0;
+  readonly members = new Map<string, StreamsGroupMember>();
+  readonly targets = new Map<string, Tasks>();
+  readonly #staticMembers = new Map<string, StreamsGroupMember>();
+  readonly #holders = new Map<string, TaskHolder[]>();
+  readonly #subtopologyIdsByTopic = new Map<string, string>();
+
+  // These fields are lost when the coordinator moves, as in Kafka.
+  /** The member that asked all members to stop. */
+  shutdownMemberId: string | undefined;
+  /** Grows when an endpoint or its tasks change. A member with another number gets all endpoints. */
+  endpointInformationEpoch = 0;
+  /** The result of the last {@link fit}. */
+  fitted: FittedTopology | undefined;
+  readonly initialDelayTimer = new TimerSlot();
+  readonly description = new DescriptionSlot();
+  readonly sessions = new Map<string, MemberSession>();
+  #fittedTopicChanges = -1;
+
+  constructor(groupId: string) {
+    this.groupId = groupId;
+  }
+
+  get isEmpty(): boolean {
+    return this.members.size === 0;
+  }
+
+  get state(): string {
+    if (this.isEmpty) return 'Empty';
+    if (this.topology?.epoch !== this.metadata.validatedTopologyEpoch) return 'NotReady';
+    if (this.metadata.epoch > this.assignmentEpoch) return 'Assigning';
+    for (const { state, memberEpoch } of this.members.values()) {
+      if (state !== MemberState.Stable || memberEpoch !== this.assignmentEpoch) return 'Reconciling';
+    }
+    return 'Stable';
+  }
+
+  /** Throws UNKNOWN_MEMBER_ID. */
+  member(memberId: string): StreamsGroupMember {
+    const member = this.members.get(memberId);
+    if (member !== undefined) return member;
+    throw new KafkaError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`);
+  }
+
+  staticMember(instanceId: string): StreamsGroupMember | undefined {
+    return this.#staticMembers.get(instanceId);
+  }
+
+  holdersOf(id: string): readonly TaskHolder[] {
+    return this.#holders.get(id) ?? [];
+  }
+
+  sessionOf(memberId: string): MemberSession {
+    return getOrInsert(this.sessions, memberId, () => ({
+      sessionTimer: new TimerSlot(),
+      rebalanceTimer: new TimerSlot(),
+    }));
+  }
+
+  /** Fits the topology to the present topics. The result is kept until they change. Throws STREAMS_INVALID_TOPOLOGY. */
+  fit({ metadata, topicHashes }: ShardContext, topology: Topology): FittedTopology {
+    if (this.fitted?.topology === topology && this.#fittedTopicChanges === metadata.topicChanges) return this.fitted;
+    const metadataHash = topicHashes.groupHash(requiredTopics(topology));
+    if (this.fitted?.topology !== topology || this.fitted.metadataHash !== metadataHash) {
+      const configured = configureTopology(topology, (topic) => metadata.partitionCount(topic));
+      const ready = configured.problem === undefined ? [...configured.subtopologies.values()] : [];
+      const assignor = new StickyAssignor(
+        ready.map((sub) => ({ ...sub, isStateful: sub.stateChangelogTopics.length > 0 })),
+      );
+      this.fitted = { topology, metadataHash, assignor, ...configured };
+    }
+    this.#fittedTopicChanges = metadata.topicChanges;
+    return this.fitted;
+  }
+
+  isSubscribedTo(topic: string): boolean {
+    return !this.isEmpty && this.#subtopologyIdsByTopic.has(topic);
+  }
+
+  validateCommit(_ctx: ShardContext, commit: OffsetsToCommit, apiVersion: number): void {
+    validateMemberCommit(this, commit, apiVersion);
+  }
+
+  validateFetch(memberId: string | null, memberEpoch: number): void {
+    validateMemberFetch(this, memberId, memberEpoch);
+  }
+
+  offsetOwner(memberId: string): OffsetOwner {
+    const { memberEpoch, tasks, tasksPendingRevocation } = this.member(memberId);
+    return {
+      memberEpoch,
+      isClassic: false,
+      assignmentEpoch: ({ name }, partition) => {
+        const subtopologyId = this.#subtopologyIdsByTopic.get(name);
+        if (subtopologyId === undefined) return undefined;
+        const id = taskId(subtopologyId, partition);
+        return [tasks.get(id), tasksPendingRevocation.get(id)].find((task) => task?.role === 'activeTasks')?.epoch;
+      },
+    };
+  }
+
+  retentionStart(): (offset: StoredOffset) => number {
+    return (offset) => offset.commitTimestampMs;
+  }
+
+  tombstones(): CoordinatorRecord[] {
+    const { groupId, members } = this;
+    return [...[...members.keys()].flatMap((id) => memberTombstones(groupId, id)), ...groupTombstones(groupId)];
+  }
+
+  start(ctx: ShardContext): void {
+    for (const member of this.members.values()) {
+      scheduleSession(ctx, this, member.memberId);
+      scheduleRebalanceTimeout(ctx, this, member);
+    }
+  }
+
+  stop(): void {
+    this.cancelTimers();
+  }
+
+  cancelTimers(): void {
+    this.initialDelayTimer.cancel();
+    for (const memberId of this.sessions.keys()) this.#endSession(memberId);
+  }
+
+  /** Applies a record. After compaction, the records of a group can have any order. */
+  replay(record: StreamsRecord): void {
+    switch (record.type) {
+      case StreamsRecordType.GroupMetadata:
+        this.metadata = record.value ?? this.metadata;
+        break;
+      case StreamsRecordType.Topology:
+        this.topology = record.value ?? undefined;
+        this.#subtopologyIdsByTopic.clear();
+        for (const subtopology of record.value?.subtopologies ?? []) {
+          for (const topic of inputTopics(subtopology))
+            this.#subtopologyIdsByTopic.set(topic, subtopology.subtopologyId);
+        }
+        break;
+      case StreamsRecordType.TargetAssignmentMetadata:
+        this.assignmentEpoch = record.value?.assignmentEpoch ?? -1;
+        this.assignmentTimestampMs = record.value?.assignmentTimestamp ?? 0;
+        break;
+      case StreamsRecordType.TargetAssignment:
+        if (record.value === null) this.targets.delete(record.memberId);
+        else this.targets.set(record.memberId, readTasks(record.value));
+        break;
+      case StreamsRecordType.MemberMetadata:
+        if (record.value === null) this.#removeMember(record.memberId);
+        else this.#updateMember(record.memberId, record.value);
+        break;
+      case StreamsRecordType.CurrentAssignment:
+        if (record.value === null && !this.members.has(record.memberId)) break;
+        this.#updateMember(record.memberId, record.value ?? NO_ASSIGNMENT);
+    }
+  }
+
+  #updateMember(memberId: string, fields: Partial<StreamsGroupMember>): void {
+    const member = { ...(this.members.get(memberId) ?? newStreamsGroupMember(memberId)), ...fields };
+    this.#removeFromIndexes(memberId);
+    this.members.set(memberId, member);
+    const { instanceId, processId } = member;
+    if (instanceId !== null) this.#staticMembers.set(instanceId, member);
+    for (const { id, role } of [...member.tasks.values(), ...member.tasksPendingRevocation.values()]) {
+      getOrInsert(this.#holders, id, () => []).push({ memberId, processId, role });
+    }
+  }
+
+  #removeMember(memberId: string): void {
+    this.#removeFromIndexes(memberId);
+    this.#endSession(memberId);
+    this.members.delete(memberId);
+    if (this.isEmpty) this.shutdownMemberId = undefined;
+  }
+
+  #removeFromIndexes(memberId: string): void {
+    const member = this.members.get(memberId);
+    if (member === undefined) return;
+    const { instanceId } = member;
+    if (instanceId !== null && this.staticMember(instanceId) === member) this.#staticMembers.delete(instanceId);
+    for (const id of [...member.tasks.keys(), ...member.tasksPendingRevocation.keys()]) {
+      const others = this.holdersOf(id).filter((holder) => holder.memberId !== memberId);
+      if (others.length > 0) this.#holders.set(id, others);
+      else this.#holders.delete(id);
+    }
+  }
+
+  #endSession(memberId: string): void {
+    const session = this.sessions.get(memberId);
+    session?.sessionTimer.cancel();
+    session?.rebalanceTimer.cancel();
+    this.sessions.delete(memberId);
+  }
+}
+
+/** Throws GROUP_ID_NOT_FOUND, also for a group of another type. */
+export function requireStreamsGroup(ctx: ShardContext, groupId: string): StreamsGroup {
+  const group = ctx.groups.get(groupId);
+  if (group instanceof StreamsGroup) return group;
+  const reason = group === undefined ? 'not found' : 'is not a streams group';
+  throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} ${reason}.`);
+}

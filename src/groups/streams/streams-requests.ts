@@ -1,0 +1,89 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { coordinatorErrorCode } from '../../coordinator/errors.ts';
+import type { CoordinatorRuntime } from '../../coordinator/runtime.ts';
+import type { Reply } from '../../coordinator/types.ts';
+import { errorCodeOf } from '../../protocol/error-codes.ts';
+import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
+import type {
+  StreamsGroupDescribeRequest,
+  StreamsGroupDescribeResponseInput,
+} from '../../protocol/messages/89-streams-group-describe.ts';
+import type {
+  StreamsGroupTopologyDescriptionUpdateRequest,
+  StreamsGroupTopologyDescriptionUpdateResponseInput,
+} from '../../protocol/messages/93-streams-group-topology-description-update.ts';
+import { failure, failureWithMessage } from '../answers.ts';
+import { describeEach } from '../modern/describe.ts';
+import { requireNotEmpty } from '../modern/members.ts';
+import type { GroupShard } from '../shard.ts';
+import type { GroupRequestContext } from '../types.ts';
+import { describeStreamsGroup } from './describe.ts';
+import { decideHeartbeat, type HeartbeatResult } from './heartbeat.ts';
+import { validateHeartbeat } from './heartbeat-request.ts';
+import { requireStreamsGroup } from './streams-group.ts';
+import type { StreamsTaskConfig } from './task-settings.ts';
+import { storeDescription } from './topology-description.ts';
+
+/** The requests of streams groups. The methods never throw; an error is in the response. */
+export class StreamsRequests {
+  readonly #runtime: CoordinatorRuntime<GroupShard>;
+  readonly #config: StreamsTaskConfig;
+
+  constructor(runtime: CoordinatorRuntime<GroupShard>, config: StreamsTaskConfig) {
+    this.#runtime = runtime;
+    this.#config = config;
+  }
+
+  heartbeat(request: StreamsGroupHeartbeatRequest, context: GroupRequestContext, reply: Reply<HeartbeatResult>): void {
+    if (isRefused(reply, () => validateHeartbeat(request))) return;
+    this.#runtime.onKey(request.groupId, reply, failureWithMessage, (shard, answer) => {
+      const decision = decideHeartbeat(shard, request, context);
+      shard.perform(decision, (error) =>
+        answer(error === undefined ? decision.response : failure(coordinatorErrorCode(error))),
+      );
+    });
+  }
+
+  describe(
+    request: StreamsGroupDescribeRequest,
+    _context: GroupRequestContext,
+    reply: Reply<StreamsGroupDescribeResponseInput>,
+  ): void {
+    const groups = describeEach(this.#runtime, request.groupIds, (shard, groupId) =>
+      describeStreamsGroup(shard, groupId, request.includeTopologyDescription),
+    );
+    reply({ groups });
+  }
+
+  updateDescription(
+    request: StreamsGroupTopologyDescriptionUpdateRequest,
+    _context: GroupRequestContext,
+    reply: Reply<StreamsGroupTopologyDescriptionUpdateResponseInput>,
+  ): void {
+    const { groupId } = request;
+    const validate = (): void => {
+      if (!this.#config.keepsDescriptions) {
+        const message = 'The broker has no streams group topology description plugin configured.';
+        throw new KafkaError('UNSUPPORTED_VERSION', message);
+      }
+      requireNotEmpty(request.memberId, 'MemberId');
+      requireNotEmpty(groupId, 'GroupId');
+    };
+    if (isRefused(reply, validate)) return;
+    this.#runtime.onKey(groupId, reply, failureWithMessage, (shard, answer) => {
+      const decision = storeDescription(requireStreamsGroup(shard, groupId), request);
+      shard.perform(decision, (error) => answer(failure(coordinatorErrorCode(error))));
+    });
+  }
+}
+
+// Every broker refuses an invalid request, not only the coordinator.
+function isRefused(reply: Reply<ReturnType<typeof failureWithMessage>>, validate: () => void): boolean {
+  try {
+    validate();
+    return false;
+  } catch (error) {
+    reply(failureWithMessage(errorCodeOf(error), error instanceof KafkaError ? error.detail : null));
+    return true;
+  }
+}

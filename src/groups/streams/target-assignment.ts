@@ -1,0 +1,102 @@
+/** Decides when a streams group gets a new epoch and a new target assignment. */
+import type { CoordinatorRecord } from '../../coordinator/types.ts';
+import { assignmentDelayMs } from '../modern/settings.ts';
+import type { ShardContext } from '../shard-context.ts';
+import type { Sender } from './membership.ts';
+import type { MemberSpec } from './sticky-assignor.ts';
+import type { FittedTopology, StreamsGroup } from './streams-group.ts';
+import {
+  newGroupMetadataRecord,
+  newTargetAssignmentEpochRecord,
+  newTargetAssignmentRecord,
+} from './streams-records.ts';
+import { assignmentConfigs, type TaskSettings, taskSettingsOf } from './task-settings.ts';
+import { NO_TASKS, type TaskOffsets, type Tasks } from './tasks.ts';
+
+/** A group while a decision about it is made. The steps of the decision add their records. */
+export interface GroupDraft {
+  readonly group: StreamsGroup;
+  readonly fitted: FittedTopology;
+  readonly settings: TaskSettings;
+  readonly records: CoordinatorRecord[];
+}
+
+/** The sender of a heartbeat, with the fields and task offsets of its request. */
+interface UpdatedSender extends Sender {
+  readonly taskOffsets: TaskOffsets | undefined;
+}
+
+/** The tasks that one member is to have. */
+export interface Target {
+  readonly epoch: number;
+  readonly tasks: Tasks;
+  /** The setting for which the next assignment waits. */
+  readonly delayedBy?: 'initial rebalance delay' | 'assignment interval';
+}
+
+/** Returns the group's epoch. It grows when a member, a topic or a setting has changed. */
+export function nextEpoch(draft: GroupDraft, hasMemberChanged: boolean): number {
+  const { groupId, metadata } = draft.group;
+  const { metadataHash, problem, topology } = draft.fitted;
+  const validatedTopologyEpoch = problem === undefined ? topology.epoch : -1;
+  const configs = assignmentConfigs(draft.settings);
+  const stored = metadata.lastAssignmentConfigs ?? [];
+  const isUnchanged =
+    metadataHash === metadata.metadataHash &&
+    validatedTopologyEpoch === metadata.validatedTopologyEpoch &&
+    configs.length === stored.length &&
+    configs.every(({ key, value }) => stored.some((config) => config.key === key && config.value === value));
+  if (isUnchanged && !hasMemberChanged) return metadata.epoch;
+  const epoch = metadata.epoch + 1;
+  const changes = { epoch, metadataHash, validatedTopologyEpoch, lastAssignmentConfigs: configs };
+  draft.records.push(newGroupMetadataRecord(groupId, { ...metadata, ...changes }));
+  return epoch;
+}
+
+/** Returns the sender's target. Computes a new assignment when the group's epoch needs one and no delay holds it back. */
+export function updateTarget(ctx: ShardContext, draft: GroupDraft, groupEpoch: number, sender: UpdatedSender): Target {
+  const { group, settings } = draft;
+  const present = { epoch: group.assignmentEpoch, tasks: group.targets.get(sender.formerId) ?? NO_TASKS };
+  if (group.initialDelayTimer.isSet || (group.isEmpty && settings.initialRebalanceDelayMs > 0)) {
+    return { ...present, delayedBy: 'initial rebalance delay' };
+  }
+  if (group.assignmentEpoch >= groupEpoch) return present;
+  if (assignmentDelayMs(ctx, group) > 0) return { ...present, delayedBy: 'assignment interval' };
+  return { epoch: groupEpoch, tasks: assign(ctx, draft, groupEpoch, sender) };
+}
+
+/** Assigns the tasks when the initial delay is over. If the records are not written, the next heartbeat does it. */
+export function scheduleFirstAssignment(ctx: ShardContext, group: StreamsGroup, delayMs: number): void {
+  if (group.initialDelayTimer.isSet) return;
+  group.initialDelayTimer.set(ctx.timers, delayMs, () => {
+    const { fitted, metadata } = group;
+    if (metadata.epoch <= group.assignmentEpoch || fitted?.metadataHash !== metadata.metadataHash) return;
+    const records: CoordinatorRecord[] = [];
+    assign(ctx, { group, fitted, settings: taskSettingsOf(ctx, group.groupId), records }, metadata.epoch);
+    ctx.perform({ records });
+  });
+}
+
+/** Adds records for the targets that change. Returns the sender's target. */
+function assign(ctx: ShardContext, draft: GroupDraft, epoch: number, sender?: UpdatedSender): Tasks {
+  const { group, fitted, records } = draft;
+  const members: MemberSpec[] = [];
+  for (const { memberId, processId, tasks } of group.members.values()) {
+    if (memberId === sender?.formerId || memberId === sender?.member.memberId) continue;
+    members.push({ memberId, processId, tasks, taskOffsets: group.sessions.get(memberId)?.taskOffsets });
+  }
+  if (sender !== undefined) {
+    const { memberId, processId, tasks } = sender.member;
+    members.push({ memberId, processId, tasks, taskOffsets: sender.taskOffsets });
+  }
+  let senderTarget = NO_TASKS;
+  for (const { member, tasks } of fitted.assignor.assign(members, draft.settings.standbyReplicas)) {
+    const isSender = member.memberId === sender?.member.memberId;
+    const stored = group.targets.get(isSender ? sender.formerId : member.memberId);
+    const isSame = stored?.size === tasks.length && tasks.every(({ id, role }) => stored.get(id)?.role === role);
+    if (!isSame) records.push(newTargetAssignmentRecord(group.groupId, member.memberId, tasks));
+    if (isSender) senderTarget = new Map(tasks.map((task) => [task.id, task]));
+  }
+  records.push(newTargetAssignmentEpochRecord(group.groupId, epoch, ctx.clock.nowMs()));
+  return senderTarget;
+}

@@ -1,0 +1,147 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { DataDirectories } from '../data-directories.ts';
+import type { DataDirectory } from '../data-directory.ts';
+import type { LogCleaner } from '../log-cleaner.ts';
+import { guarded } from '../log-core.ts';
+import { partitionOfFutureDirectory } from '../log-files.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import { markedPath, removeLater } from '../retired-directory.ts';
+import type { LogCopy } from './log-copy.ts';
+
+export interface FutureLogsOptions {
+  readonly directories: DataDirectories;
+  readonly cleaner: LogCleaner;
+  /** Called when a log has moved to another data directory. */
+  readonly onMoved: (home: DataDirectory, log: PartitionLog) => void;
+}
+
+/** The copy of a log in the data directory to which it moves. */
+export interface FutureLog {
+  readonly target: DataDirectory;
+  readonly copy: LogCopy;
+}
+
+interface FoundFolder {
+  readonly target: DataDirectory;
+  readonly folder: string;
+}
+
+/** The folders `<topic>-<partition>.<id>-future` of logs that move to another data directory (KIP-113). */
+export class FutureLogs {
+  readonly #options: FutureLogsOptions;
+  readonly #futures = new Map<PartitionLog, FutureLog>();
+  /** The folders of an earlier process, by `topic-partition`. */
+  readonly #found = new Map<string, FoundFolder>();
+
+  constructor(options: FutureLogsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Takes a future folder that was found at the start. When its log exists nowhere, the last process ended between the two
+   * renames of {@link complete}. Then the folder gets the log's name, which is returned.
+   */
+  recover(target: DataDirectory, name: string): string | undefined {
+    const { online, hasOffline, environment } = this.#options.directories;
+    const { fileSystem } = environment;
+    const found = partitionOfFutureDirectory(name);
+    if (found === undefined) return undefined;
+    const logName = `${found.topic}-${found.partition}`;
+    const folder = `${target.path}/${name}`;
+    if (hasOffline || online.some(({ path }) => fileSystem.exists(`${path}/${logName}`))) {
+      this.#found.set(logName, { target, folder });
+      return undefined;
+    }
+    fileSystem.rename(folder, `${target.path}/${logName}`);
+    fileSystem.syncDirectory(target.path);
+    return logName;
+  }
+
+  /** The path of the data directory to which a partition was moving when the last process ended. */
+  interruptedTarget(topicPartition: string): string | undefined {
+    return this.#found.get(topicPartition)?.target.path;
+  }
+
+  get(log: PartitionLog): FutureLog | undefined {
+    return this.#futures.get(log);
+  }
+
+  /** Starts an empty copy in the data directory at `path`, instead of any other. Throws KAFKA_STORAGE_ERROR. */
+  start(log: PartitionLog, path: string): FutureLog {
+    const { directories, cleaner } = this.#options;
+    this.cancel(log);
+    const target = directories.online.find((directory) => directory.path === path);
+    if (target === undefined) throw new KafkaError('KAFKA_STORAGE_ERROR', `Log directory ${path} is offline`);
+    const folder = markedPath(directories.environment, path, log, 'future');
+    // The folder is known before it exists, so that it is removed when the disk refuses its first file.
+    this.#found.set(log.topicPartition, { target, folder });
+    const future = { target, copy: log.copyTo(folder) };
+    this.#found.delete(log.topicPartition);
+    cleaner.giveUp(log);
+    this.#futures.set(log, future);
+    return future;
+  }
+
+  /** Removes the copy of a log, if it has one. Throws KAFKA_STORAGE_ERROR. */
+  cancel(log: PartitionLog): void {
+    const { environment } = this.#options.directories;
+    const { fileSystem } = environment;
+    const future = this.#futures.get(log);
+    const known =
+      future === undefined ? this.#found.get(log.topicPartition) : { ...future, folder: future.copy.folder };
+    if (known === undefined) return;
+    this.forget(log);
+    const { target, folder } = known;
+    if (target.hasFailed || !fileSystem.exists(folder)) return;
+    guarded(`removing ${folder}`, () => {
+      const retired = markedPath(environment, target.path, log, 'delete');
+      fileSystem.rename(folder, retired);
+      removeLater(environment, retired, log.config.fileDeleteDelayMs);
+      fileSystem.syncDirectory(target.path);
+    });
+  }
+
+  /** Forgets the copy of a log and keeps its files. */
+  forget(log: PartitionLog): void {
+    this.#futures.delete(log);
+    this.#found.delete(log.topicPartition);
+  }
+
+  /**
+   * Replaces a log's folder with its complete copy; false when that is not possible at this moment. The old folder is renamed
+   * first, so a crash never leaves two logs of one partition. Throws the errors of the disks.
+   */
+  complete(log: PartitionLog): boolean {
+    const { directories, cleaner, onMoved } = this.#options;
+    const { environment } = directories;
+    const { fileSystem } = environment;
+    const { topicPartition, directory: former } = log;
+    const future = this.#futures.get(log);
+    const source = directories.online.find(({ logs }) => logs.has(topicPartition));
+    if (future === undefined || source === undefined || source.hasFailed || future.target.hasFailed) return false;
+    const { target, copy } = future;
+    if (!copy.finish()) return false;
+    const retired = markedPath(environment, source.path, log, 'delete');
+    const directory = `${target.path}/${topicPartition}`;
+    target.logs.set(topicPartition, log);
+    try {
+      // Recovery needs the log's offsets in the new place: without them, deleted records would come back.
+      target.checkpointAll((other) => cleaner.checkpointOf(other));
+      fileSystem.syncDirectory(target.path);
+      fileSystem.rename(former, retired);
+      fileSystem.syncDirectory(source.path);
+      fileSystem.rename(copy.folder, directory);
+    } catch (error) {
+      target.logs.delete(topicPartition);
+      if (fileSystem.exists(retired)) fileSystem.rename(retired, former);
+      throw error;
+    }
+    this.forget(log);
+    source.logs.delete(topicPartition);
+    onMoved(target, log);
+    copy.switchTo(directory);
+    fileSystem.syncDirectory(target.path);
+    removeLater(environment, retired, log.config.fileDeleteDelayMs);
+    return true;
+  }
+}

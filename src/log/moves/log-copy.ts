@@ -1,0 +1,202 @@
+import type { FileHandle, FileSystem } from '../../base/file-system.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { LogCore } from '../log-core.ts';
+import {
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_SUFFIX,
+  offsetFileName,
+  offsetOfFileName,
+  PARTITION_METADATA,
+} from '../log-files.ts';
+import type { LogSegment } from '../log-segment.ts';
+
+/** The files beside a segment's records. */
+const SIDE_FILE = /^\d{20}\.(index|timeindex|txnindex|snapshot)$/;
+
+interface SegmentCopy {
+  readonly segment: LogSegment;
+  sizeBytes: number;
+  /** True when copied bytes have changed in the log. */
+  isStale: boolean;
+}
+
+/**
+ * A copy of a log's files in another folder, made in steps while the log is in use. It copies bytes, not batches. So the log
+ * can continue on the copy with all that it has in memory: producers, open transactions, the positions of readers. At every
+ * moment the copy is the beginning of the log, without a hole. All methods throw the errors of the disk.
+ */
+export class LogCopy {
+  readonly folder: string;
+  readonly #core: LogCore;
+  readonly #fileSystem: FileSystem;
+  /** The copies of the log's first segments, in their order. */
+  readonly #copies: SegmentCopy[] = [];
+  /** The size and time that each side file had when it was copied, by its name. */
+  readonly #stamps = new Map<string, string>();
+  readonly #unsynced = new Set<string>();
+  #unsyncedBytes = 0;
+  #isComplete = false;
+
+  constructor(core: LogCore, folder: string) {
+    this.folder = folder;
+    this.#core = core;
+    this.#fileSystem = core.environment.fileSystem;
+    this.#fileSystem.makeDirectory(folder);
+    const metadata = this.#fileSystem.readFile(`${core.directory}/${PARTITION_METADATA}`);
+    this.#fileSystem.writeFileAtomically(`${folder}/${PARTITION_METADATA}`, metadata);
+    core.onRewrite = (offset) => {
+      const copy = this.#copies.findLast(({ segment }) => segment.baseOffset <= offset);
+      if (copy !== undefined && offset < this.#endOf(copy.segment)) copy.isStale = true;
+    };
+  }
+
+  #endOf(segment: LogSegment): number {
+    return segment.following?.baseOffset ?? Number.POSITIVE_INFINITY;
+  }
+
+  get sizeBytes(): number {
+    return this.#copies.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  }
+
+  /** The number of offsets that are not copied yet. Within a segment it is estimated from the bytes. */
+  get offsetLag(): number {
+    const { logEndOffset, logStartOffset } = this.#core;
+    const last = this.#copies.at(-1);
+    if (last === undefined) return logEndOffset - logStartOffset;
+    const { segment, sizeBytes } = last;
+    const endOffset = Math.min(this.#endOf(segment), logEndOffset);
+    const missingShare = sizeBytes >= segment.sizeBytes ? 0 : 1 - sizeBytes / segment.sizeBytes;
+    return logEndOffset - endOffset + Math.ceil(Math.max(0, endOffset - segment.baseOffset) * missingShare);
+  }
+
+  /** True when the last step has reached the end of the log. */
+  get isComplete(): boolean {
+    return this.#isComplete;
+  }
+
+  get unsyncedBytes(): number {
+    return this.#unsyncedBytes;
+  }
+
+  /** Copies about `maxBytes`. Returns the number of copied bytes. */
+  step(maxBytes: number): number {
+    const { segments } = this.#core;
+    this.#isComplete = false;
+    segments.finishSwap();
+    this.#removeStale();
+    const before = this.#unsyncedBytes;
+    const room = (): number => maxBytes - (this.#unsyncedBytes - before);
+    for (const segment of segments.all.slice(Math.max(0, this.#copies.length - 1))) {
+      if (room() <= 0 || !this.#copyRecords(segment, room())) break;
+      if (segment === segments.active) this.#isComplete = true;
+      // The offset index comes last: Apache Kafka rebuilds the others only when that one is missing.
+      else
+        for (const suffix of ['.txnindex', '.timeindex', '.snapshot', '.index'])
+          this.#copySideFile(offsetFileName(segment.baseOffset, suffix));
+    }
+    return this.#unsyncedBytes - before;
+  }
+
+  // Retention removes segments at the start. Truncation and repair change later ones.
+  #removeStale(): void {
+    const { all, first } = this.#core.segments;
+    const expiredCount = this.#copies.filter(({ segment }) => segment.baseOffset < first.baseOffset).length;
+    if (expiredCount > 0) this.#removeFiles((offset) => offset < first.baseOffset);
+    this.#copies.splice(0, expiredCount);
+    const stale = this.#copies.find(({ segment, isStale }, i) => isStale || segment !== all[i]);
+    if (stale === undefined) return;
+    this.#removeFiles((offset) => offset >= stale.segment.baseOffset);
+    this.#copies.splice(this.#copies.indexOf(stale));
+  }
+
+  #removeFiles(isUnwanted: (offset: number) => boolean): void {
+    for (const name of this.#fileSystem.list(this.folder)) {
+      const offset = offsetOfFileName(name);
+      if (offset !== undefined && isUnwanted(offset)) this.#remove(name);
+    }
+  }
+
+  #remove(name: string): void {
+    this.#fileSystem.remove(`${this.folder}/${name}`);
+    this.#stamps.delete(name);
+    this.#unsynced.delete(name);
+  }
+
+  // Returns true when the whole segment is copied.
+  #copyRecords(segment: LogSegment, maxBytes: number): boolean {
+    const last = this.#copies.at(-1);
+    const copy = last?.segment === segment ? last : { segment, sizeBytes: 0, isStale: false };
+    const bytes = Buffer.allocUnsafe(Math.min(maxBytes, segment.sizeBytes - copy.sizeBytes));
+    if (segment.file.handle().read(bytes, 0, bytes.length, copy.sizeBytes) < bytes.length) {
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `${segment.path} was cut by another program`);
+    }
+    if (bytes.length > 0 || copy !== last)
+      this.#write(offsetFileName(segment.baseOffset, LOG_SUFFIX), bytes, copy.sizeBytes);
+    if (copy !== last) this.#copies.push(copy);
+    copy.sizeBytes += bytes.length;
+    return copy.sizeBytes === segment.sizeBytes;
+  }
+
+  #copySideFile(name: string): void {
+    const path = `${this.#core.directory}/${name}`;
+    if (!this.#fileSystem.exists(path)) return;
+    const stamp = `${this.#fileSystem.fileSizeBytes(path)} ${this.#fileSystem.modifiedMs(path)}`;
+    if (this.#stamps.get(name) === stamp) return;
+    this.#write(name, this.#fileSystem.readFile(path), 0);
+    this.#stamps.set(name, stamp);
+  }
+
+  #write(name: string, bytes: Buffer, position: number): void {
+    this.#use(name, (file) => {
+      file.truncate(position);
+      file.write([bytes], position);
+    });
+    this.#unsynced.add(name);
+    this.#unsyncedBytes += bytes.length;
+  }
+
+  #use(name: string, run: (file: FileHandle) => void): void {
+    const file = this.#fileSystem.open(`${this.folder}/${name}`, 'write');
+    try {
+      run(file);
+    } finally {
+      file.close();
+    }
+  }
+
+  /** Syncs one of the copied files without blocking the event loop. No step may run before `done` is called. */
+  syncNext(done: (error: Error | undefined) => void): void {
+    const [name = PARTITION_METADATA] = this.#unsynced;
+    const file = this.#fileSystem.open(`${this.folder}/${name}`, 'write');
+    file.syncInBackground((error) => {
+      file.close();
+      if (error === undefined) this.#unsynced.delete(name);
+      if (this.#unsynced.size === 0) this.#unsyncedBytes = 0;
+      done(error);
+    });
+  }
+
+  /**
+   * Copies the remaining small files and syncs everything. It must follow a complete step in the same turn. Returns false
+   * while a file of the log is being synced: it stays open meanwhile, and later writes would reach the old file.
+   */
+  finish(): boolean {
+    const { segments, directory, isChanged } = this.#core;
+    if (segments.all.some((segment) => segment.isBeingSynced)) return false;
+    // This cuts the indexes, which are long sparse files. The next append extends them again.
+    if (isChanged) segments.active.seal();
+    const isSideFile = (name: string): boolean => SIDE_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT;
+    const names = new Set(this.#fileSystem.list(directory).filter(isSideFile).reverse());
+    for (const name of [...this.#stamps.keys()]) if (!names.has(name)) this.#remove(name);
+    for (const name of names) this.#copySideFile(name);
+    for (const name of this.#unsynced) this.#use(name, (file) => file.sync());
+    this.#fileSystem.syncDirectory(this.folder);
+    return true;
+  }
+
+  /** Lets the log continue on the copy, whose folder was renamed to `directory`. */
+  switchTo(directory: string): void {
+    this.#core.onRewrite = undefined;
+    this.#core.moveTo(directory);
+  }
+}

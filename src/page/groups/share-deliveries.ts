@@ -1,0 +1,54 @@
+/** The locks of a share group, for the page and for kafka-share-groups. No API of Kafka shows them. */
+
+import { partitionName } from '../../client/types.ts';
+import { count, counted, durationText, nameText } from '../../doctor/words.ts';
+import type { ExplainedDeliveries, PartitionDeliveries } from '../api.ts';
+import { askPage } from '../http/ask-page.ts';
+import { byPartition } from './group-facts.ts';
+
+type Members = readonly { readonly memberId: string; readonly clientId: string }[];
+
+/** A frozen broker must not hold up the answers of the others. */
+const PATIENCE_MS = 1000;
+
+/** Asks ottla's brokers at these addresses. The partitions of a broker that does not answer are missing. */
+export async function askForDeliveries(addresses: readonly string[], groupId: string): Promise<PartitionDeliveries[]> {
+  const path = `/_/groups/${encodeURIComponent(groupId)}/deliveries`;
+  const answers = await Promise.all(addresses.map((address) => askPage(address, path, PATIENCE_MS)));
+  return answers.flatMap((answer) => (Array.isArray(answer) ? (answer as PartitionDeliveries[]) : []));
+}
+
+export function explainDeliveries(found: readonly PartitionDeliveries[], members: Members): ExplainedDeliveries {
+  const partitions = found.toSorted(byPartition);
+  const rows = partitions.flatMap(({ topic, partition, ranges, deliveryCountLimit }) =>
+    ranges.map((range) => {
+      const { firstOffset, lastOffset, deliveryCount } = range;
+      const offsets = firstOffset === lastOffset ? `${firstOffset}` : `${firstOffset}-${lastOffset}`;
+      const delivered = `${deliveryCount} of ${deliveryCountLimit} times`;
+      return { topic, partition, firstOffset, offsets, delivered, state: stateText(range, members) };
+    }),
+  );
+  return { partitions, rows, notes: partitions.flatMap(notesOf) };
+}
+
+function stateText({ state, lock }: PartitionDeliveries['ranges'][number], members: Members): string {
+  if (lock === null)
+    return state === 'archiving' ? 'on the way to the dead-letter topic' : 'waiting for another delivery';
+  const { memberId, remainingMs } = lock;
+  const clientId = members.find((member) => member.memberId === memberId)?.clientId;
+  const isClear = members.filter((member) => member.clientId === clientId).length === 1;
+  return `locked by ${nameText((isClear && clientId) || memberId)}, ${durationText(remainingMs)} left`;
+}
+
+function notesOf(deliveries: PartitionDeliveries): string[] {
+  const { isFull, waitingCount, startOffset, maxRecordLocks, deadLetterProblem, omittedRangeCount } = deliveries;
+  const name = partitionName(deliveries.topic, deliveries.partition);
+  const notes: string[] = [];
+  if (isFull && waitingCount > 0) {
+    const limit = `share.partition.max.record.locks is ${count(maxRecordLocks)}`;
+    notes.push(`New records of ${name} wait until offset ${startOffset} is finished, because ${limit}.`);
+  }
+  if (deadLetterProblem !== null) notes.push(`Dead letters of ${name} were dropped: ${deadLetterProblem}.`);
+  if (omittedRangeCount > 0) notes.push(`${name} has ${counted(omittedRangeCount, 'more range')} in flight.`);
+  return notes;
+}

@@ -1,0 +1,146 @@
+/** Decides which records a fetch gets, by the rules of Kafka's SharePartition.acquire. Nothing is changed here. */
+
+import type { LogBatches } from './log-batches.ts';
+import type { DeliverySettings } from './settings.ts';
+import { type DeliveryBatch, isAvailable, type OffsetRange, type RecordRange, sizeOf, type Window } from './window.ts';
+
+/** The wishes of a member that fetches. */
+export interface Demand {
+  readonly memberId: string;
+  readonly maxRecords: number;
+  /** The preferred number of records in one acquired range. */
+  readonly batchSize: number;
+  /** True when `maxRecords` is exact (KIP-1206). Otherwise the last batch is delivered whole. */
+  readonly isRecordLimit: boolean;
+}
+
+export interface AcquiredRecords extends OffsetRange {
+  readonly deliveryCount: number;
+}
+
+/** Records to deliver. A delivery count of 0 marks the rest of a batch that the record limit has cut off. */
+export interface Delivery extends AcquiredRecords {
+  readonly batch: DeliveryBatch;
+}
+
+/** The limits of one fetch. A full window takes no new records, but its own records can be delivered again. */
+function limitsOf(window: Window, { maxRecordLocks }: DeliverySettings, maxRecords: number) {
+  const room = maxRecordLocks - window.size;
+  return room > 0
+    ? { maxRecords: Math.min(maxRecords, room), lastOffset: Number.POSITIVE_INFINITY }
+    : { maxRecords, lastOffset: window.endOffset - 1 };
+}
+
+/** The last offset that a fetch needs from the log. */
+export function lastNeededOffset(window: Window, settings: DeliverySettings, demand: Demand): number {
+  const limits = limitsOf(window, settings, demand.maxRecords);
+  let missing = limits.maxRecords;
+  let last: RecordRange | undefined;
+  for (const range of window.ranges) {
+    if (!isAvailable(range)) continue;
+    if (missing <= 0 && range.batch !== last?.batch) break;
+    const mayCut = demand.isRecordLimit || range.batch === undefined;
+    if (mayCut && sizeOf(range) >= missing) return range.firstOffset + missing - 1;
+    missing -= sizeOf(range);
+    last = range;
+  }
+  const needsNew = missing > 0 && limits.lastOffset >= window.endOffset;
+  return needsNew || last === undefined ? window.endOffset + missing - 1 : last.lastOffset;
+}
+
+/** Chooses among the records in `batches`: first those of the window, then new ones. */
+export class Acquisition {
+  readonly deliveries: Delivery[] = [];
+  readonly #batches: LogBatches;
+  readonly #demand: Demand;
+  readonly #deliveryCountLimit: number;
+  readonly #lastOffset: number;
+  #missing: number;
+
+  constructor(window: Window, batches: LogBatches, settings: DeliverySettings, demand: Demand) {
+    const limits = limitsOf(window, settings, demand.maxRecords);
+    this.#batches = batches;
+    this.#demand = demand;
+    this.#deliveryCountLimit = settings.deliveryCountLimit;
+    this.#lastOffset = Math.min(batches.lastOffset, limits.lastOffset);
+    this.#missing = limits.maxRecords;
+    const available = window.overlapping(batches).filter(isAvailable);
+    let start = 0;
+    for (const [i, { batch, firstOffset, lastOffset }] of available.entries()) {
+      if (this.#missing <= 0) break;
+      if (batch === undefined) this.#deliverNew(firstOffset, Math.min(lastOffset, this.#lastOffset));
+      else if (available[i + 1]?.batch === batch) continue;
+      else this.#deliverAgain(batch, available.slice(start, i + 1));
+      start = i + 1;
+    }
+    if (this.#missing > 0) this.#deliverNew(window.endOffset, this.#lastOffset);
+  }
+
+  #deliverNew(from: number, maxOffset: number): void {
+    const { isRecordLimit, batchSize } = this.#demand;
+    const end = Math.min(maxOffset, this.#batches.lastOfBatchWith(from + this.#missing - 1)) + 1;
+    const step = isRecordLimit ? end - from : Math.max(1, batchSize);
+    for (let first = from; first < end; ) {
+      const next = Math.min(end, this.#batches.baseOffsetAfter(first + step - 1));
+      const size = next - first;
+      const count = isRecordLimit ? Math.min(size, this.#missing) : size;
+      const batch = { size, isSplit: count < size };
+      this.#add(batch, first, count, 1);
+      if (count < size) this.#add(batch, first + count, size - count, 0);
+      first = next;
+    }
+  }
+
+  // A record that makes its consumer crash must not use up the deliveries of its neighbours. So from half of the limit
+  // on, each delivery has half as many records and nothing else, and the last delivery has a single record.
+  #deliverAgain(batch: DeliveryBatch, ranges: readonly RecordRange[]): void {
+    const limit = this.#deliveryCountLimit;
+    const throttledFrom = Math.max(2, Math.ceil(limit / 2));
+    const throttled = ranges.find(({ deliveryCount }) => deliveryCount >= throttledFrom);
+    let maxCount = this.#demand.isRecordLimit ? this.#missing : batch.size;
+    if (throttled !== undefined) {
+      this.#missing = 0;
+      if (this.deliveries.length > 0) return;
+    }
+    let total = 0;
+    for (const range of ranges) {
+      const { firstOffset, lastOffset, deliveryCount } = range;
+      if (limit > 2 && deliveryCount === limit - 1) maxCount = 1;
+      else if (range === throttled) {
+        maxCount = Math.min(maxCount, Math.max(1, batch.size >> (deliveryCount - throttledFrom + 1)));
+      }
+      const count = Math.min(maxCount - total, Math.min(lastOffset, this.#lastOffset) - firstOffset + 1);
+      if (count <= 0) return;
+      this.#add(batch, firstOffset, count, deliveryCount + 1);
+      total += count;
+    }
+  }
+
+  #add(batch: DeliveryBatch, first: number, count: number, deliveryCount: number): void {
+    const last = this.deliveries.at(-1);
+    const continues = last?.batch === batch && last.deliveryCount === deliveryCount && last.lastOffset + 1 === first;
+    if (continues) this.deliveries.pop();
+    const firstOffset = continues ? last.firstOffset : first;
+    this.deliveries.push({ firstOffset, lastOffset: first + count - 1, deliveryCount, batch });
+    this.#missing -= count;
+  }
+}
+
+/** Divides deliveries into the parts outside and inside the aborted batches. All lists are sorted. */
+export function separateAborted(deliveries: readonly Delivery[], abortedBatches: readonly OffsetRange[]) {
+  const acquired: AcquiredRecords[] = [];
+  const aborted: OffsetRange[] = [];
+  let next = 0;
+  for (const { firstOffset: start, lastOffset: last, deliveryCount } of deliveries) {
+    for (let firstOffset = start; firstOffset <= last && deliveryCount > 0; ) {
+      while ((abortedBatches[next]?.lastOffset ?? firstOffset) < firstOffset) next++;
+      const batch = abortedBatches[next] ?? { firstOffset: last + 1, lastOffset: last };
+      const isAborted = batch.firstOffset <= firstOffset;
+      const lastOffset = Math.min(last, isAborted ? batch.lastOffset : batch.firstOffset - 1);
+      if (isAborted) aborted.push({ firstOffset, lastOffset });
+      else acquired.push({ firstOffset, lastOffset, deliveryCount });
+      firstOffset = lastOffset + 1;
+    }
+  }
+  return { acquired, aborted };
+}

@@ -1,0 +1,96 @@
+/** The records of a dead-letter topic (KIP-1191). Names and texts of the headers are Kafka's. */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import { BatchBuilder } from '../../records/batch-builder.ts';
+import { BATCH_HEADER_SIZE, lastOffset } from '../../records/record-batch.ts';
+import { RecordCursor } from '../../records/record-cursor.ts';
+import type { AcquiredRecords } from './acquisition.ts';
+
+/** Records that are never delivered again: a member has rejected them, or they have reached the delivery count limit. */
+export interface DeadRecords extends AcquiredRecords {
+  readonly isRejected: boolean;
+}
+
+export interface DeadLetterSource {
+  readonly groupId: string;
+  readonly topic: string;
+  readonly partition: number;
+  /** Reads the first batch that ends at or after an offset. Undefined when records are not copied. */
+  readonly readBatch: ((offset: number) => Buffer | undefined) | undefined;
+}
+
+/** Building a batch holds up all other work, and so does reading the records for it. */
+const MAX_LETTERS_PER_BATCH = 1000;
+const MAX_READ_BYTES_PER_BATCH = 4 * 1024 * 1024;
+/** The lengths of a header's name and value take at most this many bytes. */
+const HEADER_OVERHEAD = 4;
+
+/** Makes batches with one letter for each dead offset. */
+export class DeadLetters {
+  readonly #source: DeadLetterSource;
+  /** The records without a letter, the first ones at the end. */
+  readonly #remaining: DeadRecords[];
+  readonly #cursor = new RecordCursor();
+  #nextOffset = 0;
+  /** The last offset of the cursor's batch. */
+  #readOffset = -1;
+  #readBytes = 0;
+  #hasRecord = false;
+
+  constructor(source: DeadLetterSource, records: readonly DeadRecords[]) {
+    this.#source = source;
+    this.#remaining = [...records].sort((a, b) => b.firstOffset - a.firstOffset);
+  }
+
+  /** The next batch; undefined after the last. The letter of a record that is gone or too large has only headers. */
+  nextBatch(timestamp: number, maxBytes: number): Buffer | undefined {
+    const builder = new BatchBuilder();
+    const cursor = this.#cursor;
+    this.#readBytes = 0;
+    while (builder.recordCount < MAX_LETTERS_PER_BATCH && this.#readBytes < MAX_READ_BYTES_PER_BATCH) {
+      const records = this.#remaining.at(-1);
+      if (records === undefined) break;
+      const offset = Math.max(this.#nextOffset, records.firstOffset);
+      const headers = this.#headers(records, offset);
+      const emptyBytes = headers.reduce(
+        (sum, { key, value }) => sum + key.length + value.length + HEADER_OVERHEAD,
+        BatchBuilder.upperBound(0, 0),
+      );
+      const fullBytes = this.#seek(offset) ? emptyBytes + cursor.headersStart - cursor.keyStart : maxBytes;
+      const isCopied = BATCH_HEADER_SIZE + fullBytes <= maxBytes;
+      if (builder.recordCount > 0 && builder.sizeBytes + (isCopied ? fullBytes : emptyBytes) > maxBytes) break;
+      builder.append(timestamp, isCopied ? cursor.key() : null, isCopied ? cursor.value() : null, headers);
+      this.#nextOffset = offset + 1;
+      if (offset >= records.lastOffset) this.#remaining.pop();
+    }
+    return builder.recordCount === 0 ? undefined : builder.finish();
+  }
+
+  /** Moves the cursor forward to the record at `offset`; false when that cannot be read. */
+  #seek(offset: number): boolean {
+    const cursor = this.#cursor;
+    try {
+      if (offset > this.#readOffset) {
+        const batch = this.#source.readBatch?.(offset);
+        if (batch === undefined) return false;
+        this.#readOffset = lastOffset(batch, 0);
+        cursor.open(batch, 0);
+        this.#readBytes += cursor.buffer.length;
+        this.#hasRecord = cursor.next();
+      }
+      while (this.#hasRecord && cursor.offset < offset) this.#hasRecord = cursor.next();
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      this.#hasRecord = false;
+    }
+    return this.#hasRecord && cursor.offset === offset;
+  }
+
+  #headers({ deliveryCount, isRejected }: DeadRecords, offset: number) {
+    const { topic, partition, groupId: group } = this.#source;
+    const message = isRejected ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.';
+    return Object.entries({ topic, partition, offset, group, 'delivery.count': deliveryCount, message }).map(
+      ([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) }),
+    );
+  }
+}

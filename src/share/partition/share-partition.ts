@@ -1,0 +1,237 @@
+import type { Callback } from '../../base/callback.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { ShareStateWrite, StateBatch } from '../persister.ts';
+import { type AcknowledgementBatch, AcknowledgeType, checkAcknowledgements } from './acknowledgement.ts';
+import { type AcquiredRecords, Acquisition, type Demand, separateAborted } from './acquisition.ts';
+import type { DeadRecords } from './dead-letters.ts';
+import type { LogBatches } from './log-batches.ts';
+import type { DeliverySettings } from './settings.ts';
+import {
+  isAvailable,
+  isLocked,
+  type OffsetRange,
+  RECORD_STATES,
+  type RecordRange,
+  type RecordState,
+  type Window,
+} from './window.ts';
+
+/** The surroundings of a share partition. No method calls `done` before it has returned. */
+export interface SharePartitionHost {
+  readonly clock: Clock;
+  settings(): DeliverySettings;
+  write(state: Omit<ShareStateWrite, 'stateEpoch' | 'leaderEpoch'>, done: Callback<undefined>): void;
+  /** Writes dead letters. Calls `done` also when that is impossible. */
+  sendDeadLetters(records: readonly DeadRecords[], done: () => void): void;
+  /** Called after each write: records may be available again, or the window may have room. */
+  changed(): void;
+}
+
+interface Transition {
+  readonly range: RecordRange;
+  readonly state: RecordState;
+  readonly isRejected: boolean;
+}
+
+const MAX_INT32 = 0x7fffffff;
+
+/**
+ * The delivery of one partition's records to one share group (KIP-932). Locks exist only here. The end of a delivery is
+ * first written to the share coordinator, and then applied.
+ */
+export class SharePartition {
+  /** Read only. */
+  readonly window: Window;
+  readonly #host: SharePartitionHost;
+  /** One timer serves all locks. An acknowledgement does not move it, so it often finds nothing to do. */
+  #lockTimer: Timer | undefined;
+  #lockTimerEndMs = Number.POSITIVE_INFINITY;
+  #isClosed = false;
+
+  constructor(host: SharePartitionHost, window: Window) {
+    this.#host = host;
+    this.window = window;
+    // The last leader may have stopped before it wrote these dead letters. Their cause is not stored.
+    const { deliveryCountLimit } = host.settings();
+    this.#sendDeadLetters(
+      window.ranges.map((range) => ({
+        range,
+        state: range.state,
+        isRejected: range.deliveryCount < deliveryCountLimit,
+      })),
+    );
+  }
+
+  /** True when no write and no dead letter is on its way. */
+  get isSettled(): boolean {
+    return this.window.ranges.every(({ state, nextState }) => state !== 'archiving' && nextState === undefined);
+  }
+
+  /** The offset to read from; undefined while the window is full and none of its records is available. */
+  get fetchOffset(): number | undefined {
+    const { nextOffset, endOffset, size } = this.window;
+    return nextOffset < endOffset || size < this.#host.settings().maxRecordLocks ? nextOffset : undefined;
+  }
+
+  /** Forgets deleted records when one of them would be delivered next. */
+  followLogStart(logStartOffset: number): void {
+    const { window } = this;
+    if (logStartOffset <= window.startOffset || logStartOffset <= window.nextOffset) return;
+    window.dropBefore(logStartOffset);
+    window.dropDone();
+  }
+
+  /** Locks records for a member. `batches` were read from {@link fetchOffset}. */
+  acquire(demand: Demand, batches: LogBatches): AcquiredRecords[] {
+    const { window } = this;
+    const settings = this.#host.settings();
+    if (batches.firstOffset > window.nextOffset) this.#skipCompacted(batches.firstOffset);
+    const { deliveries } = new Acquisition(window, batches, settings, demand);
+    const lockEndMs = this.#newLockEndMs();
+    window.extendTo((deliveries.at(-1)?.lastOffset ?? -1) + 1);
+    window.isolate(deliveries, (range, { batch, deliveryCount }) => {
+      range.batch = batch;
+      if (deliveryCount === 0) return;
+      range.state = 'acquired';
+      range.deliveryCount = deliveryCount;
+      range.memberId = demand.memberId;
+      range.lockEndMs = lockEndMs;
+    });
+    const { acquired, aborted } = separateAborted(deliveries, batches.aborted);
+    this.#skip(aborted);
+    return acquired;
+  }
+
+  #skipCompacted(endOffset: number): void {
+    this.window.extendTo(endOffset);
+    const gone = this.window.overlapping({ firstOffset: 0, lastOffset: endOffset - 1 }).filter(isAvailable);
+    this.#skip(
+      gone.map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset: Math.min(lastOffset, endOffset - 1) })),
+    );
+  }
+
+  // Nothing is written: the next leader finds the same in the log.
+  #skip(parts: readonly OffsetRange[]): void {
+    this.window.isolate(parts, (range) => {
+      range.state = 'archived';
+    });
+    this.window.dropDone();
+  }
+
+  /**
+   * Applies all acknowledgements or none. After a failed write the member still holds the locks. Calls `done` at once when
+   * there is nothing to write.
+   */
+  acknowledge(memberId: string, batches: readonly AcknowledgementBatch[], done: Callback<undefined>): void {
+    const acknowledgements = checkAcknowledgements(this.window, memberId, batches, this.#host.settings().mayRenew);
+    if (acknowledgements instanceof KafkaError) {
+      done(acknowledgements);
+      return;
+    }
+    const transitions: Transition[] = [];
+    this.window.isolate(acknowledgements, (range, { type }) => {
+      if (type === AcknowledgeType.renew) range.lockEndMs = this.#newLockEndMs();
+      else transitions.push(this.#transition(range, type));
+    });
+    this.#write(transitions, done);
+  }
+
+  /** Releases all records that a member holds. */
+  releaseAll(memberId: string): void {
+    // A failed write gives records back to the member, so the locks of running acknowledgements end, too.
+    for (const range of this.window.ranges) if (range.memberId === memberId) range.lockEndMs = 0;
+    this.#expireLocks();
+  }
+
+  #transition(range: RecordRange, type: number): Transition {
+    const { deliveryCountLimit, deadLetterTopic } = this.#host.settings();
+    const isRejected = type === AcknowledgeType.reject;
+    if (type === AcknowledgeType.accept) return { range, state: 'acknowledged', isRejected };
+    if (type === AcknowledgeType.gap) return { range, state: 'archived', isRejected };
+    if (!isRejected && range.deliveryCount < deliveryCountLimit) return { range, state: 'available', isRejected };
+    return { range, state: deadLetterTopic === undefined ? 'archived' : 'archiving', isRejected };
+  }
+
+  /** Writes transitions and then applies them. Without `done` nobody could try again, so they apply even after an error. */
+  #write(transitions: readonly Transition[], done?: Callback<undefined>): void {
+    if (transitions.length === 0 || this.#isClosed) {
+      done?.(this.#isClosed ? new KafkaError('NOT_LEADER_OR_FOLLOWER') : undefined);
+      return;
+    }
+    for (const { range, state } of transitions) range.nextState = state;
+    const { startOffset, doneCount } = this.window;
+    const deliveryCompleteCount = Math.min(doneCount, MAX_INT32);
+    this.#host.write({ startOffset, deliveryCompleteCount, stateBatches: stateBatchesOf(transitions) }, (error) => {
+      for (const { range } of transitions) range.nextState = undefined;
+      if (!this.#isClosed) {
+        if (error === undefined || done === undefined) this.#apply(transitions);
+        else this.#expireLocks();
+        this.#host.changed();
+      }
+      done?.(error);
+    });
+  }
+
+  #apply(transitions: readonly Transition[]): void {
+    for (const { range, state } of transitions) range.state = state;
+    this.window.dropDone();
+    this.#sendDeadLetters(transitions);
+  }
+
+  #sendDeadLetters(transitions: readonly Transition[]): void {
+    const dead = transitions.filter(({ state }) => state === 'archiving');
+    if (dead.length === 0) return;
+    this.#host.sendDeadLetters(
+      dead.map(({ range: { firstOffset, lastOffset, deliveryCount }, isRejected }) => ({
+        firstOffset,
+        lastOffset,
+        deliveryCount,
+        isRejected,
+      })),
+      () => this.#write(dead.map((transition) => ({ ...transition, state: 'archived' }))),
+    );
+  }
+
+  #newLockEndMs(): number {
+    const endMs = this.#host.clock.monotonicMs() + this.#host.settings().lockDurationMs;
+    this.#checkLocksAt(endMs);
+    return endMs;
+  }
+
+  #checkLocksAt(endMs: number): void {
+    if (endMs >= this.#lockTimerEndMs) return;
+    const { clock } = this.#host;
+    this.#lockTimer?.cancel();
+    this.#lockTimerEndMs = endMs;
+    this.#lockTimer = clock.schedule(Math.ceil(endMs - clock.monotonicMs()), () => {
+      this.#lockTimerEndMs = Number.POSITIVE_INFINITY;
+      this.#expireLocks();
+    });
+  }
+
+  #expireLocks(): void {
+    const nowMs = this.#host.clock.monotonicMs();
+    const expired: Transition[] = [];
+    for (const range of this.window.ranges.filter(isLocked)) {
+      if (range.lockEndMs <= nowMs) expired.push(this.#transition(range, AcknowledgeType.release));
+      else this.#checkLocksAt(range.lockEndMs);
+    }
+    this.#write(expired);
+  }
+
+  /** Stops the timer. Running acknowledgements are still answered. */
+  close(): void {
+    this.#isClosed = true;
+    this.#lockTimer?.cancel();
+  }
+}
+
+function stateBatchesOf(transitions: readonly Transition[]): StateBatch[] {
+  return transitions.map(({ range: { firstOffset, lastOffset, deliveryCount }, state }) => ({
+    firstOffset,
+    lastOffset,
+    deliveryState: RECORD_STATES.indexOf(state),
+    deliveryCount,
+  }));
+}

@@ -1,0 +1,172 @@
+import type { StateBatch } from '../persister.ts';
+
+/** The states of a record; the index is Kafka's number. An `archiving` record is on its way to the dead-letter topic. */
+export const RECORD_STATES = ['available', 'acquired', 'acknowledged', 'archiving', 'archived'] as const;
+export type RecordState = (typeof RECORD_STATES)[number];
+
+export interface OffsetRange {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+}
+
+/** Records that were first delivered together. They are also delivered again together (Kafka's InFlightBatch). */
+export interface DeliveryBatch {
+  readonly size: number;
+  /** True when its records were treated one by one. Kafka has other error messages then. */
+  isSplit: boolean;
+}
+
+/** Neighbouring records that are equal in everything. */
+export interface RecordRange {
+  firstOffset: number;
+  lastOffset: number;
+  state: RecordState;
+  /** The state that is being written. Nothing else may change or cut the range until the write has ended. */
+  nextState: RecordState | undefined;
+  deliveryCount: number;
+  /** The owner of the lock and its monotonic end; valid while the range is acquired. */
+  memberId: string;
+  lockEndMs: number;
+  /** Undefined for records that count as new. */
+  batch: DeliveryBatch | undefined;
+}
+
+export const sizeOf = ({ firstOffset, lastOffset }: OffsetRange): number => lastOffset - firstOffset + 1;
+export const isDone = (state: RecordState): boolean => state === 'acknowledged' || state === 'archived';
+export const isAvailable = ({ state }: RecordRange): boolean => state === 'available';
+export const isLocked = ({ state, nextState }: RecordRange): boolean => state === 'acquired' && nextState === undefined;
+
+/**
+ * The records in flight: sorted ranges that cover all offsets from the start to the end. Records before the start are
+ * done, and records from the end on are new.
+ */
+export class Window {
+  #ranges: RecordRange[] = [];
+  #startOffset: number;
+  #endOffset: number;
+
+  /** Locks are not stored, so the stored batches may have holes. Their records count as new. */
+  constructor(startOffset: number, stored: readonly StateBatch[]) {
+    this.#startOffset = startOffset;
+    this.#endOffset = startOffset;
+    for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stored) {
+      this.extendTo(firstOffset);
+      const range = this.extendTo(lastOffset + 1);
+      if (range === undefined) continue;
+      const state = RECORD_STATES[deliveryState] ?? 'available';
+      range.state = state === 'acquired' ? 'available' : state;
+      range.deliveryCount = deliveryCount;
+      range.batch = { size: sizeOf(range), isSplit: false };
+    }
+    this.dropDone();
+  }
+
+  get ranges(): readonly RecordRange[] {
+    return this.#ranges;
+  }
+
+  get startOffset(): number {
+    return this.#startOffset;
+  }
+
+  /** The offset after the last range. */
+  get endOffset(): number {
+    return this.#endOffset;
+  }
+
+  get size(): number {
+    return this.#endOffset - this.#startOffset;
+  }
+
+  /** The first offset that can be acquired. */
+  get nextOffset(): number {
+    return this.#ranges.find(isAvailable)?.firstOffset ?? this.#endOffset;
+  }
+
+  /** The number of records that are done, or will be when the running writes succeed. */
+  get doneCount(): number {
+    let count = 0;
+    for (const range of this.#ranges) if (isDone(range.nextState ?? range.state)) count += sizeOf(range);
+    return count;
+  }
+
+  /** Adds the new records before `endOffset` as one range. Returns undefined when there are none. */
+  extendTo(endOffset: number): RecordRange | undefined {
+    if (endOffset <= this.#endOffset) return undefined;
+    const range: RecordRange = {
+      firstOffset: this.#endOffset,
+      lastOffset: endOffset - 1,
+      state: 'available',
+      nextState: undefined,
+      deliveryCount: 0,
+      memberId: '',
+      lockEndMs: 0,
+      batch: undefined,
+    };
+    this.#ranges.push(range);
+    this.#endOffset = endOffset;
+    return range;
+  }
+
+  /** The ranges that have an offset in common with the given one. */
+  overlapping({ firstOffset, lastOffset }: OffsetRange): RecordRange[] {
+    if (lastOffset < firstOffset || lastOffset < this.#startOffset) return [];
+    return this.#ranges.slice(this.#indexOf(firstOffset), this.#indexOf(lastOffset) + 1);
+  }
+
+  #indexOf(offset: number): number {
+    let low = 0;
+    let high = this.#ranges.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#ranges[middle]?.lastOffset ?? offset) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /**
+   * Cuts ranges at the borders of `parts`, and calls `visit` with each range inside a part. The parts are sorted, do not
+   * overlap, and cover only available or locked records. All are cut in one pass, because a request can have 100,000.
+   */
+  isolate<T extends OffsetRange>(parts: readonly T[], visit: (range: RecordRange, part: T) => void): void {
+    if (parts.length === 0) return;
+    const ranges: RecordRange[] = [];
+    const cutBefore = (range: RecordRange, offset: number): RecordRange => {
+      const front = { ...range, lastOffset: offset - 1 };
+      range.firstOffset = offset;
+      if (range.batch !== undefined) range.batch.isSplit = true;
+      ranges.push(front);
+      return front;
+    };
+    let next = 0;
+    for (const range of this.#ranges) {
+      for (let part = parts[next]; part !== undefined && part.firstOffset <= range.lastOffset; part = parts[++next]) {
+        if (part.lastOffset < range.firstOffset) continue;
+        if (part.firstOffset > range.firstOffset) cutBefore(range, part.firstOffset);
+        if (part.lastOffset >= range.lastOffset) {
+          visit(range, part);
+          break;
+        }
+        visit(cutBefore(range, part.lastOffset + 1), part);
+      }
+      ranges.push(range);
+    }
+    this.#ranges = ranges;
+  }
+
+  /** Moves the start past the records that are done. */
+  dropDone(): void {
+    this.dropBefore(this.#ranges.find(({ state }) => !isDone(state))?.firstOffset ?? this.#endOffset);
+  }
+
+  /** Moves the start to `offset`, whatever the state of the records before it is. */
+  dropBefore(offset: number): void {
+    if (offset <= this.#startOffset) return;
+    this.#ranges.splice(0, this.#indexOf(offset));
+    const [first] = this.#ranges;
+    if (first !== undefined) first.firstOffset = offset;
+    this.#startOffset = offset;
+    this.#endOffset = Math.max(this.#endOffset, offset);
+  }
+}

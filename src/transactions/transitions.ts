@@ -1,0 +1,193 @@
+/**
+ * The rules of transactions (KIP-98, KIP-360, KIP-890). Each function decides the next state of a transactional id, and
+ * changes nothing.
+ *
+ *     Empty ─▶ Ongoing ─▶ PrepareCommit ─▶ CompleteCommit ─▶ Ongoing …
+ *                     └─▶ PrepareAbort  ─▶ CompleteAbort  ─▶ Ongoing …
+ */
+import { PartitionSet, type TopicPartitions } from '../base/partition-set.ts';
+import type { TransactionProducer } from '../coordinator/types.ts';
+import type { ErrorName } from '../protocol/error-codes.ts';
+import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../records/record-batch.ts';
+import { FIRST_LEVEL_WITH_EPOCH_BUMP, isPrepared, type Transaction } from './transaction.ts';
+
+/** No client gets this epoch. It is kept for the markers that fence the epoch before it. */
+const MAX_EPOCH = 0x7fff;
+const LAST_CLIENT_EPOCH = MAX_EPOCH - 1;
+
+/** The facts that a decision is based on. */
+export interface Situation {
+  readonly current: Transaction | undefined;
+  /** The epoch before the current one, if its producer may continue with the current one; otherwise -1. */
+  readonly lastEpoch: number;
+  readonly nowMs: number;
+  readonly featureLevel: number;
+  /** An unused producer id, after a decision has asked for one. */
+  readonly newProducerId: number | undefined;
+}
+
+/** A decision. Without fields it is a success that changes nothing. */
+export interface Transition {
+  readonly next?: Transaction;
+  /** The new {@link Situation.lastEpoch}. */
+  readonly lastEpoch?: number;
+  /** The error to answer with, after `next` is committed. */
+  readonly error?: ErrorName;
+  /** True when the decision must be made again with a new producer id. */
+  readonly needsProducerId?: boolean;
+}
+
+const UNCHANGED: Transition = {};
+const NEEDS_PRODUCER_ID: Transition = { needsProducerId: true };
+const FENCED: Transition = { error: 'PRODUCER_FENCED' };
+const UNKNOWN_PRODUCER: Transition = { error: 'INVALID_PRODUCER_ID_MAPPING' };
+const INVALID_STATE: Transition = { error: 'INVALID_TXN_STATE' };
+const STILL_ENDING: Transition = { error: 'CONCURRENT_TRANSACTIONS' };
+
+function changed(current: Transaction, nowMs: number, changes: Partial<Transaction>): Transaction {
+  return { ...current, previousProducerId: current.producerId, updateTimeMs: nowMs, ...changes };
+}
+
+/**
+ * InitProducerId: raises the epoch, which fences earlier producers. An open transaction is aborted first, and the client
+ * has to ask again. A producer that continues after an error names itself in `sender`; a new one sends -1.
+ */
+export function initProducer(situation: Situation, sender: TransactionProducer, timeoutMs: number): Transition {
+  const { current, lastEpoch, nowMs, newProducerId } = situation;
+  const start = (producerId: number, producerEpoch: number): Transition => ({
+    next: {
+      producerId,
+      producerEpoch,
+      previousProducerId: current?.producerId ?? producerId,
+      nextProducerId: NO_PRODUCER_ID,
+      timeoutMs,
+      state: 'Empty',
+      topics: [],
+      startTimeMs: -1,
+      updateTimeMs: nowMs,
+      transactionVersion: current?.transactionVersion ?? 0,
+    },
+    lastEpoch: current === undefined ? NO_PRODUCER_EPOCH : sender.producerEpoch,
+  });
+  const startWithNewId = (): Transition => (newProducerId === undefined ? NEEDS_PRODUCER_ID : start(newProducerId, 0));
+  if (current === undefined) return startWithNewId();
+  if (isPrepared(current)) return STILL_ENDING;
+  const isNew = sender.producerId === NO_PRODUCER_ID;
+  if (!isNew && sender.producerId !== current.producerId && !hasUsedUpPreviousId(current, sender)) return FENCED;
+  if (current.state === 'Ongoing') return { ...abortAndFence(situation, current), ...STILL_ENDING };
+  if (isNew || sender.producerEpoch === current.producerEpoch) {
+    if (current.producerEpoch >= LAST_CLIENT_EPOCH) return startWithNewId();
+    return start(current.producerId, current.producerEpoch + 1);
+  }
+  // The sender's epoch was raised for it, and it has not heard of that.
+  return sender.producerEpoch === lastEpoch ? start(current.producerId, current.producerEpoch) : FENCED;
+}
+
+function hasUsedUpPreviousId(current: Transaction, sender: TransactionProducer): boolean {
+  const { previousProducerId, producerEpoch } = current;
+  return sender.producerId === previousProducerId && sender.producerEpoch >= LAST_CLIENT_EPOCH && producerEpoch === 0;
+}
+
+/** Checks that the sender is the current producer, and that its previous transaction is complete. */
+export function checkProducer({ current }: Situation, sender: TransactionProducer): Transition {
+  if (current?.producerId !== sender.producerId) return UNKNOWN_PRODUCER;
+  if (current.producerEpoch !== sender.producerEpoch) return FENCED;
+  return isPrepared(current) ? STILL_ENDING : UNCHANGED;
+}
+
+/** Adds partitions to the open transaction, or opens one with them. */
+export function addPartitions(
+  situation: Situation,
+  sender: TransactionProducer,
+  addedTopics: readonly TopicPartitions[],
+  transactionVersion: number,
+): Transition {
+  const { current, nowMs } = situation;
+  // This check comes first, because the sender may already use the producer id that follows.
+  if (current !== undefined && isPrepared(current)) return STILL_ENDING;
+  const checked = checkProducer(situation, sender);
+  if (current === undefined || checked.error !== undefined) return checked;
+  const topics = new PartitionSet([...current.topics, ...addedTopics]).toTopics();
+  const isOpen = current.state === 'Ongoing';
+  if (isOpen && countPartitions(topics) === countPartitions(current.topics)) return UNCHANGED;
+  const startTimeMs = isOpen ? current.startTimeMs : nowMs;
+  return { next: changed(current, nowMs, { state: 'Ongoing', topics, startTimeMs, transactionVersion }) };
+}
+
+function countPartitions(topics: readonly TopicPartitions[]): number {
+  return topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+}
+
+/** EndTxn before KIP-890. The epoch stays, so the same end without an open transaction counts as a retry. */
+export function endInSameEpoch(situation: Situation, sender: TransactionProducer, isCommit: boolean): Transition {
+  const { current, nowMs } = situation;
+  const checked = checkProducer(situation, sender);
+  if (current === undefined || checked.error !== undefined) return checked;
+  if (current.state !== 'Ongoing') return repeatedEnd(current, isCommit);
+  const state = isCommit ? 'PrepareCommit' : 'PrepareAbort';
+  return { next: changed(current, nowMs, { state, transactionVersion: 0 }) };
+}
+
+/** EndTxn of KIP-890. Every end raises the epoch, so a retry has the previous one. */
+export function endWithEpochBump(situation: Situation, sender: TransactionProducer, isCommit: boolean): Transition {
+  const { current } = situation;
+  if (current === undefined) return UNKNOWN_PRODUCER;
+  if (isPrepared(current)) return STILL_ENDING;
+  const hasPreviousEpoch =
+    sender.producerId === current.producerId && sender.producerEpoch + 1 === current.producerEpoch;
+  if (hasPreviousEpoch || hasUsedUpPreviousId(current, sender)) {
+    return current.state === 'Ongoing' || current.state === 'Empty' ? FENCED : repeatedEnd(current, isCommit);
+  }
+  const checked = checkProducer(situation, sender);
+  if (checked.error !== undefined) return checked;
+  // An abort needs no open transaction: the client cannot know whether one of its failed writes has opened one.
+  if (isCommit && current.state !== 'Ongoing') return INVALID_STATE;
+  return prepareWithEpochBump(situation, current, isCommit);
+}
+
+function repeatedEnd({ state }: Transaction, isCommit: boolean): Transition {
+  return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort') ? UNCHANGED : INVALID_STATE;
+}
+
+function prepareWithEpochBump(
+  { nowMs, newProducerId }: Situation,
+  current: Transaction,
+  isCommit: boolean,
+): Transition {
+  const nextProducerId = current.producerEpoch >= LAST_CLIENT_EPOCH ? newProducerId : NO_PRODUCER_ID;
+  if (nextProducerId === undefined) return NEEDS_PRODUCER_ID;
+  const next = changed(current, nowMs, {
+    state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
+    producerEpoch: fencingEpoch(current),
+    nextProducerId,
+    startTimeMs: current.state === 'Ongoing' ? current.startTimeMs : nowMs,
+    transactionVersion: FIRST_LEVEL_WITH_EPOCH_BUMP,
+  });
+  return { next, lastEpoch: current.producerEpoch };
+}
+
+function fencingEpoch({ producerEpoch }: Transaction): number {
+  return Math.min(producerEpoch + 1, MAX_EPOCH);
+}
+
+/** Aborts an open transaction against the will of its producer. The markers have a higher epoch, which stops its writes. */
+export function abortAndFence(situation: Situation, current: Transaction): Transition {
+  if (situation.featureLevel >= FIRST_LEVEL_WITH_EPOCH_BUMP) return prepareWithEpochBump(situation, current, false);
+  const producerEpoch = fencingEpoch(current);
+  const next = changed(current, situation.nowMs, { state: 'PrepareAbort', producerEpoch, transactionVersion: 0 });
+  return { next, lastEpoch: NO_PRODUCER_EPOCH };
+}
+
+/** The id and epoch that the producer uses for its next transaction. */
+export function nextProducer({ producerId, producerEpoch, nextProducerId }: Transaction): TransactionProducer {
+  return nextProducerId === NO_PRODUCER_ID
+    ? { producerId, producerEpoch }
+    : { producerId: nextProducerId, producerEpoch: 0 };
+}
+
+/** The state after all markers of a prepared transaction are replicated. */
+export function completed(prepared: Transaction, nowMs: number): Transaction {
+  const { producerId, producerEpoch } = nextProducer(prepared);
+  const state = prepared.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort';
+  return changed(prepared, nowMs, { state, producerId, producerEpoch, nextProducerId: NO_PRODUCER_ID, topics: [] });
+}

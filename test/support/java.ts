@@ -1,0 +1,20 @@
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { apacheKafka, run } from './processes.ts';
+
+const kafkaHome = process.env['KAFKA_REFERENCE_HOME'] ?? join(homedir(), '.cache/ottla-kafka-4.4.0');
+
+/** Runs a program that must succeed, and returns the lines that it prints. */
+export async function linesOf(command: string, args: string[]): Promise<string[]> {
+  const { stdout, stderr, code } = await run(command, args, { timeoutMs: 100_000 });
+  expect(code, stderr).toBe(0);
+  return stdout.trim().split('\n');
+}
+
+/** Runs a Java source file with the libraries of Apache Kafka. */
+export async function runJava(path: string, ...args: string[]): Promise<string[]> {
+  await linesOf(apacheKafka, ['install']);
+  const options = ['-XX:TieredStopAtLevel=1', '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
+  return linesOf('java', [...options, path, ...args]);
+}

@@ -1,0 +1,90 @@
+/** Sends the same raw requests to ottla and to Apache Kafka, and compares the decoded responses field by field. */
+
+import { expect } from 'vitest';
+import { apis } from '../../src/protocol/messages/all.ts';
+import { connectTo } from './raw-client.ts';
+import { until } from './wait.ts';
+
+export type Body = Readonly<Record<string, unknown>>;
+export type Case = readonly [apiKey: number, version: number, body: Body];
+
+/** The addresses of two brokers with the same configs. */
+export interface BrokerPair {
+  readonly ours: string;
+  readonly theirs: string;
+}
+
+/** Fields that differ between any two clusters. */
+const OWN_FIELDS = ['sessionId', 'clusterId', 'port', 'topicId', 'logDir', 'totalBytes', 'usableBytes'];
+const NONE = new Set<unknown>([null, 0, 'AAAAAAAAAAAAAAAAAAAAAA']);
+
+/** Hides what may differ: the content of bytes, and the values of the cluster's own fields and of `hidden`. */
+export function comparable(value: unknown, hidden: readonly string[] = [], key = ''): unknown {
+  if (value instanceof Buffer) return `<${value.length} bytes>`;
+  if (Array.isArray(value)) return value.map((element) => comparable(element, hidden));
+  if (OWN_FIELDS.includes(key) && !NONE.has(value)) return '*';
+  if (hidden.includes(key) && value !== null && value !== -1) return '*';
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, comparable(field, hidden, name)]));
+}
+
+/** The response to a request on a new connection, or the text of the error when there is no response. */
+export async function answer(bootstrap: string, [apiKey, version, body]: Case): Promise<unknown> {
+  const api = apis.get(apiKey);
+  if (api === undefined) throw new Error(`there is no API ${apiKey}`);
+  const connection = await connectTo(bootstrap);
+  try {
+    return await connection.send(api.request, api.response, version, body);
+  } catch (error) {
+    return String(error);
+  } finally {
+    connection.close();
+  }
+}
+
+/** Repeats the request until the response has no error code. */
+export async function untilAnswered(bootstrap: string, request: Case): Promise<void> {
+  await until(
+    `${bootstrap} answers API ${request[0]} without an error`,
+    async () => {
+      const text = JSON.stringify(await answer(bootstrap, request).catch(String));
+      return /"errorCode":0/.test(text) && !/"errorCode":[^0]/.test(text);
+    },
+    120_000,
+  );
+}
+
+/** Notes a response for the comparison, and returns it. */
+export type Note = <T>(what: string, response: T) => T;
+
+/** Runs a script against each broker, and expects that it notes the same responses. */
+export async function expectSameNotes(
+  { ours, theirs }: BrokerPair,
+  script: (bootstrap: string, note: Note) => Promise<void>,
+  hidden: readonly string[] = [],
+): Promise<void> {
+  const notesOf = async (bootstrap: string) => {
+    const notes: { what: string; response: unknown }[] = [];
+    await script(bootstrap, (what, response) => {
+      notes.push({ what, response: comparable(response, hidden) });
+      return response;
+    });
+    return notes;
+  };
+  const [ourNotes, theirNotes] = await Promise.all([notesOf(ours), notesOf(theirs)]);
+  for (const [i, { what, response }] of theirNotes.entries())
+    expect.soft(ourNotes[i]?.response, what).toEqual(response);
+  expect(ourNotes.length).toBe(theirNotes.length);
+}
+
+/** Expects that both brokers answer the requests in the same way. */
+export function expectSameAnswers(pair: BrokerPair, cases: readonly Case[], hidden?: readonly string[]): Promise<void> {
+  const script = async (bootstrap: string, note: Note): Promise<void> => {
+    for (const request of cases) {
+      const [apiKey, version, body] = request;
+      const what = `${apis.get(apiKey)?.request.name} v${version} ${JSON.stringify(comparable(body))}`;
+      note(what, await answer(bootstrap, request));
+    }
+  };
+  return expectSameNotes(pair, script, hidden);
+}
