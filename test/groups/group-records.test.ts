@@ -110,7 +110,7 @@ test('records of newer types and versions are told apart from broken ones', () =
   expect(() => decodeRecord(Buffer.from([0]), null)).toThrow('ends early');
 });
 
-test('a batch outside a transaction has base sequence 0, a transactional batch has its producer id', () => {
+test('every batch has base sequence 0, and a transactional batch has its producer id', () => {
   const records = [newOffsetCommitRecord('g', 't', 0, FIELDS)];
   const plain = buildCoordinatorBatch(records, 1_000);
   expect([batch.producerId(plain, 0), batch.producerEpoch(plain, 0), batch.baseSequence(plain, 0)]).toEqual([
@@ -120,5 +120,5 @@ test('a batch outside a transaction has base sequence 0, a transactional batch h
   const transactional = buildCoordinatorBatch(records, 1_000, { producerId: 5, producerEpoch: 2 });
   expect(batch.isTransactional(transactional, 0)).toBe(true);
   expect(batch.producerId(transactional, 0)).toBe(5);
-  expect(batch.baseSequence(transactional, 0)).toBe(-1);
+  expect(batch.baseSequence(transactional, 0)).toBe(0);
 });

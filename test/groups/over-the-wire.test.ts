@@ -53,12 +53,12 @@ test('the coordinator is found in every version; the first request creates __con
   expect(unknownType).toMatchObject({ errorCode: ErrorCode.INVALID_REQUEST, nodeId: -1, host: '', port: -1 });
 });
 
-test('coordinators of share groups are not available', async () => {
+test('the coordinator of a share partition can be found from version 6 on', async () => {
   const connection = await connect(await start({ config }));
   const code = async (version: number, keyType: number, key: string) =>
     (await findCoordinator(connection, version, keyType, key)).coordinators[0]?.errorCode;
   expect(await code(5, 2, `g:${'t'.repeat(21)}A:0`)).toBe(ErrorCode.INVALID_REQUEST);
-  expect(await code(6, 2, `g:${'t'.repeat(21)}A:0`)).toBe(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  expect(await code(6, 2, `g:${'t'.repeat(21)}A:0`)).toBe(ErrorCode.NONE);
   expect(await code(6, 2, 'no key')).toBe(ErrorCode.INVALID_REQUEST);
 });
 

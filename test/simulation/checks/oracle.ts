@@ -189,7 +189,8 @@ export class PartitionOracle implements ClusterObserver {
     const { log } = partition;
     const { committed, verified, held } = replica;
     const left: HeldRecords = new Map();
-    for (const offset of held.keys()) if (offset < log.logStartOffset) held.delete(offset);
+    // The check of a repair can have added records from `verified` on. They are compared later.
+    for (const offset of held.keys()) if (offset < log.logStartOffset || offset >= verified) held.delete(offset);
     const problem =
       committed.difference(log, log.logStartOffset, verified, left) ??
       committed.tooEarly(held, left, log.segmentBaseOffsets.at(-1) ?? 0, node.clock.latestMs) ??
