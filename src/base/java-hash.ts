@@ -26,6 +26,11 @@ export function inHashOrder<T>(items: readonly T[], hashOf: (item: T) => number,
   let capacity = 1;
   while (capacity < initialCapacity) capacity *= 2;
   while (items.length > capacity * 0.75) capacity *= 2;
+  return inBucketOrder(items, hashOf, capacity);
+}
+
+/** Sorts items by their bucket in a `java.util.HashMap` with this capacity. Items of one bucket keep their order. */
+export function inBucketOrder<T>(items: readonly T[], hashOf: (item: T) => number, capacity: number): T[] {
   // A counting sort: assignors call this for every member of a group.
   const buckets = items.map((item) => {
     const hash = hashOf(item);

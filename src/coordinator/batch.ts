@@ -2,6 +2,15 @@ import { BatchBuilder } from '../records/batch-builder.ts';
 import type { CodecName } from '../records/compression.ts';
 import type { CoordinatorRecord, TransactionProducer } from './types.ts';
 
+/** An upper limit for the bytes of a batch besides its records. */
+export const BATCH_OVERHEAD_BYTES = 64;
+const RECORD_OVERHEAD_BYTES = 32;
+
+/** An upper limit for the bytes of a record in a batch. */
+export function maxRecordBytes({ key, value }: CoordinatorRecord): number {
+  return key.length + (value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
+}
+
 /**
  * Builds one batch from a coordinator's records, as Kafka writes it: CreateTime, all records with the
  * timestamp `timestampMs`. Kafka always sets base sequence 0, even when the producer id is -1; this does
@@ -13,7 +22,7 @@ export function buildCoordinatorBatch(
   transaction?: TransactionProducer,
   codec: CodecName = 'none',
 ): Buffer {
-  const builder = new BatchBuilder();
+  const builder = new BatchBuilder(records.reduce((sum, record) => sum + maxRecordBytes(record), BATCH_OVERHEAD_BYTES));
   for (const { key, value } of records) builder.append(timestampMs, key, value, []);
   if (transaction === undefined) return builder.finish({ codec, baseSequence: 0 });
   return builder.finish({ ...transaction, codec, baseSequence: 0, isTransactional: true });

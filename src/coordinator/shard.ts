@@ -4,6 +4,7 @@ import type { Logger } from '../base/logger.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../records/control-record.ts';
 import * as batch from '../records/record-batch.ts';
 import { RecordCursor } from '../records/record-cursor.ts';
+import { BATCH_OVERHEAD_BYTES, maxRecordBytes } from './batch.ts';
 import { RecordWriter } from './record-writer.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { TimerStarter } from './timer-slot.ts';
@@ -11,9 +12,6 @@ import type { AppendRecords, CoordinatorRecord, CoordinatorState, Decision, Done
 
 /** The largest batch for records that may be split over several batches. */
 const MAX_BATCH_BYTES = 512 * 1024;
-/** An upper limit for the bytes of a batch or record besides keys and values. */
-const BATCH_OVERHEAD_BYTES = 64;
-const RECORD_OVERHEAD_BYTES = 32;
 
 /** The services that a shard offers to its state. */
 export interface ShardServices {
@@ -117,7 +115,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     const parts = [part];
     let sizeBytes = 0;
     for (const record of records) {
-      const recordBytes = record.key.length + (record.value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
+      const recordBytes = maxRecordBytes(record);
       if (sizeBytes + recordBytes > maxBytes && part.length > 0) {
         part = [];
         parts.push(part);

@@ -3,7 +3,7 @@
  * Other tasks go to the process with the fewest tasks for each thread. No process gets two copies of a task.
  */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { inHashMapOrder, javaStringHash } from '../../base/java-hash.ts';
+import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../base/java-hash.ts';
 import { type AssignedTask, compareTasks, inRole, type Task, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
 
 export const STICKY_ASSIGNOR = 'sticky';
@@ -24,6 +24,7 @@ export interface SubtopologySpec {
 
 /** An instance of the application. Each of its threads is a member. */
 interface Process {
+  readonly processId: string;
   readonly threads: Thread[];
   taskCount: number;
   /** The threads by load; undefined after a load has changed outside the queue. */
@@ -111,15 +112,8 @@ function tasksOf(subtopologies: readonly SubtopologySpec[]): KnownTask[] {
 function inKafkaOrder(processes: ReadonlyMap<string, Process>, threads: readonly Thread[]): Process[] {
   const capacity = 2 ** Math.ceil(Math.log2(threads.length));
   const sizeAtLastCall = processes.size - Number(threads.at(-1)?.process.threads.length === 1);
-  const mask = (sizeAtLastCall > 0.75 * capacity ? 2 * capacity : capacity) - 1;
-  return [...processes]
-    .map(([processId, process]) => {
-      const hash = javaStringHash(processId);
-      return { process, bucket: (hash ^ (hash >>> 16)) & mask };
-    })
-    .reverse()
-    .sort((a, b) => a.bucket - b.bucket)
-    .map(({ process }) => process);
+  const bucketCount = sizeAtLastCall > 0.75 * capacity ? 2 * capacity : capacity;
+  return inBucketOrder([...processes.values()].reverse(), ({ processId }) => javaStringHash(processId), bucketCount);
 }
 
 const processLoad = (process: Process): number => process.taskCount / process.threads.length;
@@ -135,7 +129,13 @@ class Placement {
   constructor(members: readonly MemberSpec[], activeCount: number, standbyCount: number) {
     const processes = new Map<string, Process>();
     this.threads = inHashMapOrder(members, (member) => member.memberId).map((member) => {
-      const process = getOrInsert(processes, member.processId, () => ({ threads: [], taskCount: 0, queue: undefined }));
+      const { processId } = member;
+      const process = getOrInsert(processes, processId, () => ({
+        processId,
+        threads: [],
+        taskCount: 0,
+        queue: undefined,
+      }));
       const thread = { member, process, tasks: [] };
       process.threads.push(thread);
       return thread;
@@ -188,14 +188,23 @@ class Placement {
     for (const slot of slots) {
       processes.useLightest((process) => {
         if (slot.processes.includes(process)) return false;
-        process.queue ??= new LoadQueue(process.threads, threadLoad);
-        process.queue.useLightest((thread) => {
-          this.#give(slot, role, thread);
-          return true;
-        });
+        this.#giveToLightest(slot, role, process);
         return true;
       });
     }
+  }
+
+  #giveToLightest(slot: Slot, role: Role, process: Process): void {
+    const only = process.threads.length === 1 ? process.threads[0] : undefined;
+    if (only !== undefined) {
+      this.#give(slot, role, only);
+      return;
+    }
+    process.queue ??= new LoadQueue(process.threads, threadLoad);
+    process.queue.useLightest((thread) => {
+      this.#give(slot, role, thread);
+      return true;
+    });
   }
 
   #give(slot: Slot, role: Role, thread: Thread): void {
@@ -228,55 +237,61 @@ class Share {
   }
 }
 
-/** A binary heap with the lightest item on top. */
+/** A binary heap with the lightest item on top. Equal loads come in the order of Java's PriorityQueue. */
 class LoadQueue<T> {
-  readonly #heap: T[] = [];
+  readonly #heap: Weighed<T>[] = [];
   readonly #load: (item: T) => number;
 
   constructor(items: readonly T[], load: (item: T) => number) {
     this.#load = load;
-    for (const item of items) this.#add(item);
+    for (const item of items) this.#add({ item, load: load(item) });
   }
 
   /** Calls `use` with the items from the lightest on, until it returns true. It may change the load of its item. */
   useLightest(use: (item: T) => boolean): void {
-    const removed: T[] = [];
-    for (let item = this.#removeTop(); item !== undefined; item = this.#removeTop()) {
-      removed.push(item);
-      if (use(item)) break;
+    const removed: Weighed<T>[] = [];
+    for (let entry = this.#removeTop(); entry !== undefined; entry = this.#removeTop()) {
+      if (use(entry.item)) {
+        entry.load = this.#load(entry.item);
+        this.#add(entry);
+        break;
+      }
+      removed.push(entry);
     }
-    for (const item of removed.reverse()) this.#add(item);
+    for (let entry = removed.pop(); entry !== undefined; entry = removed.pop()) this.#add(entry);
   }
 
-  #add(item: T): void {
-    let at = this.#heap.push(item) - 1;
-    while (at > 0 && this.#raise(at)) at = (at - 1) >> 1;
+  #add(entry: Weighed<T>): void {
+    const heap = this.#heap;
+    let at = heap.length;
+    while (at > 0) {
+      const parent = heap[(at - 1) >> 1];
+      if (parent === undefined || entry.load >= parent.load) break;
+      heap[at] = parent;
+      at = (at - 1) >> 1;
+    }
+    heap[at] = entry;
   }
 
-  #removeTop(): T | undefined {
-    const top = this.#heap[0];
-    const last = this.#heap.pop();
-    if (last === undefined || this.#heap.length === 0) return top;
-    this.#heap[0] = last;
-    let at = this.#lighterChild(0);
-    while (this.#raise(at)) at = this.#lighterChild(at);
+  #removeTop(): Weighed<T> | undefined {
+    const heap = this.#heap;
+    const last = heap.pop();
+    if (last === undefined || heap.length === 0) return last;
+    const top = heap[0];
+    let at = 0;
+    for (let childAt = 1; childAt < heap.length; childAt = 2 * at + 1) {
+      if (childAt + 1 < heap.length && (heap[childAt + 1]?.load ?? 0) < (heap[childAt]?.load ?? 0)) childAt++;
+      const child = heap[childAt];
+      if (child === undefined || child.load >= last.load) break;
+      heap[at] = child;
+      at = childAt;
+    }
+    heap[at] = last;
     return top;
   }
+}
 
-  #lighterChild(at: number): number {
-    const left = this.#heap[2 * at + 1];
-    const right = this.#heap[2 * at + 2];
-    return left !== undefined && right !== undefined && this.#load(right) < this.#load(left) ? 2 * at + 2 : 2 * at + 1;
-  }
-
-  /** Swaps an item with its parent if it is lighter. Returns false otherwise. */
-  #raise(at: number): boolean {
-    const parentAt = (at - 1) >> 1;
-    const item = this.#heap[at];
-    const parent = this.#heap[parentAt];
-    if (item === undefined || parent === undefined || this.#load(item) >= this.#load(parent)) return false;
-    this.#heap[at] = parent;
-    this.#heap[parentAt] = item;
-    return true;
-  }
+interface Weighed<T> {
+  readonly item: T;
+  load: number;
 }

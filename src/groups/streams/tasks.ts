@@ -66,10 +66,17 @@ export function readTasks(lists: TaskLists, defaultEpoch = 0): Tasks {
   return tasks;
 }
 
+// Most lists are short and sorted already. For them, a call of `sort` costs more than all other work.
+function sorted<T extends Task>(tasks: Iterable<T>): T[] {
+  const list = [...tasks];
+  const isSorted = list.every((task, i) => i === 0 || compareTasks(list[i - 1] ?? task, task) < 0);
+  return isSorted ? list : list.sort(compareTasks);
+}
+
 /** Sorts tasks and groups them by subtopology. */
 export function bySubtopology<T extends Task>(tasks: Iterable<T>): Map<string, T[]> {
   const grouped = new Map<string, T[]>();
-  for (const task of [...tasks].sort(compareTasks)) getOrInsert(grouped, task.subtopologyId, () => []).push(task);
+  for (const task of sorted(tasks)) getOrInsert(grouped, task.subtopologyId, () => []).push(task);
   return grouped;
 }
 
@@ -77,7 +84,7 @@ export function bySubtopology<T extends Task>(tasks: Iterable<T>): Map<string, T
 export function listTasks(tasks: Tasks | AssignedTask[]): TaskLists {
   type Entry = { subtopologyId: string; partitions: number[]; assignmentEpochs: number[] | null };
   const lists: Record<TaskRole, Entry[]> = { activeTasks: [], standbyTasks: [], warmupTasks: [] };
-  for (const { subtopologyId, partition, role, epoch } of [...tasks.values()].sort(compareTasks)) {
+  for (const { subtopologyId, partition, role, epoch } of sorted(Array.isArray(tasks) ? tasks : tasks.values())) {
     let entry = lists[role].at(-1);
     if (entry?.subtopologyId !== subtopologyId) {
       entry = { subtopologyId, partitions: [], assignmentEpochs: role === 'activeTasks' ? [] : null };
