@@ -1,5 +1,6 @@
 /** Measures transactions of 100 records, a read_committed reader, and the failover of a transaction coordinator. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
@@ -32,6 +33,8 @@ const RECORDS_PER_TRANSACTION = 100;
 const VALUE = Buffer.alloc(100, 'r');
 /** Every tenth transaction is aborted, so that the reader gets lists of aborted transactions. */
 const ABORT_EVERY = 10;
+/** At full speed each system has another load, and commits queue up behind it. This pace is one that both can keep. */
+const PACED = { count: 250, intervalMs: 10 };
 const READS = 25;
 const TRANSACTIONAL_IDS = 10_000;
 const TRANSACTION_KEY = 1;
@@ -50,7 +53,7 @@ async function retried<T extends { readonly errorCode: number }>(send: () => Pro
   for (;;) {
     const response = await send();
     if (!RETRIED.has(response?.errorCode ?? 0) || performance.now() > deadlineMs) return succeeded(response);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await sleep(5);
   }
 }
 
@@ -65,11 +68,19 @@ function initProducer(connection: KafkaConnection, transactionalId: string) {
   return retried(() => connection.send(initProducerIdRequest, initProducerIdResponse, 5, request));
 }
 
-/** Writes one producer's transactions as a client of transaction.version 2 does. Adds the time of each commit to the list. */
-async function writeTransactions(connection: KafkaConnection, name: string, index: number, commitsMs: number[]) {
+/** Writes one producer's transactions as a client of transaction.version 2 does. Returns the times of the commits. */
+async function writeTransactions(
+  connection: KafkaConnection,
+  name: string,
+  index: number,
+  { count, intervalMs } = { count: TRANSACTIONS / PRODUCERS, intervalMs: 0 },
+): Promise<number[]> {
+  const commitsMs: number[] = [];
   const transactionalId = `producer-${index}`;
   let { producerId, producerEpoch } = await initProducer(connection, transactionalId);
-  for (const i of range(TRANSACTIONS / PRODUCERS)) {
+  const firstMs = performance.now() + (index * intervalMs) / PRODUCERS;
+  for (const i of range(count)) {
+    if (intervalMs > 0) await sleep(Math.max(0, firstMs + i * intervalMs - performance.now()));
     const builder = new BatchBuilder();
     const nowMs = Date.now();
     for (let record = 0; record < RECORDS_PER_TRANSACTION; record++) builder.append(nowMs, null, VALUE);
@@ -89,6 +100,7 @@ async function writeTransactions(connection: KafkaConnection, name: string, inde
     ({ producerId, producerEpoch } = await retried(() => connection.send(endTxnRequest, endTxnResponse, 5, end)));
     if (end.committed) commitsMs.push(performance.now() - started);
   }
+  return commitsMs;
 }
 
 async function readCommitted(connection: KafkaConnection, topic: string, partition: number): Promise<void> {
@@ -110,15 +122,17 @@ export async function transactions(runs: number): Promise<Row[]> {
     await createTopic(admin, topic, PRODUCERS);
     await findCoordinator(admin, topic);
     return withConnections(broker, PRODUCERS, async (connections) => {
-      const commitsMs: number[] = [];
-      const write = await timed(broker, () =>
-        Promise.all(connections.map((connection, i) => writeTransactions(connection, topic, i, commitsMs))),
-      );
+      const writeAll = async (pace?: typeof PACED): Promise<number[]> =>
+        (await Promise.all(connections.map((connection, i) => writeTransactions(connection, topic, i, pace)))).flat();
+      let commitsMs: number[] = [];
+      const write = await timed(broker, async () => {
+        commitsMs = await writeAll();
+      });
       const read = await timed(broker, async () => {
         for (const _ of range(READS))
           await Promise.all(connections.map((connection, i) => readCommitted(connection, topic, i)));
       });
-      return { write, read, commitsMs };
+      return { write, read, commitsMs, pacedCommitsMs: await writeAll(PACED) };
     });
   });
   const readMB = (READS * TRANSACTIONS * RECORDS_PER_TRANSACTION * VALUE.length) / 1e6;
@@ -135,8 +149,20 @@ export async function transactions(runs: number): Promise<Row[]> {
       ...both((m) => (TRANSACTIONS * 1000) / m.write.wallMs),
       goal: HIGHER,
     },
-    { name: 'commit, p50', unit: 'ms', ...both((m) => percentile(m.commitsMs, 0.5)), goal: LOWER },
-    { name: 'commit, p99', unit: 'ms', ...both((m) => percentile(m.commitsMs, 0.99)), goal: LOWER },
+    ...[50, 99].flatMap((percent) => [
+      {
+        name: `commit at ${(PRODUCERS * 1000) / PACED.intervalMs} transactions a second, p${percent}`,
+        unit: 'ms',
+        ...both((m) => percentile(m.pacedCommitsMs, percent / 100)),
+        goal: LOWER,
+      },
+      {
+        name: `commit at full speed, p${percent}`,
+        unit: 'ms',
+        ...both((m) => percentile(m.commitsMs, percent / 100)),
+        goal: LOWER,
+      },
+    ]),
     { name: 'broker CPU to serve a GB, read_committed', unit: 's', ...both((m) => m.read.cpuMs / readMB), goal: HALF },
     { name: 'consumed, read_committed', unit: 'MB/s', ...both((m) => (readMB * 1000) / m.read.wallMs), goal: HIGHER },
   ];
