@@ -44,14 +44,14 @@ export async function answer(bootstrap: string, [apiKey, version, body]: Case): 
 
 /** Repeats the request until the response has no error code. */
 export async function untilAnswered(bootstrap: string, request: Case): Promise<void> {
-  await until(
-    `${bootstrap} answers API ${request[0]} without an error`,
-    async () => {
-      const text = JSON.stringify(await answer(bootstrap, request).catch(String));
-      return /"errorCode":0/.test(text) && !/"errorCode":[^0]/.test(text);
-    },
-    120_000,
-  );
+  let text = '';
+  const isAnswered = async (): Promise<boolean> => {
+    text = JSON.stringify(await answer(bootstrap, request).catch(String));
+    return /"errorCode":0/.test(text) && !/"errorCode":[^0]/.test(text);
+  };
+  await until(`${bootstrap} answers API ${request[0]} without an error`, isAnswered, 100_000).catch((error) => {
+    throw new Error(`${error.message}; the last response was ${text.slice(0, 1000)}`);
+  });
 }
 
 /** Notes a response for the comparison, and returns it. */

@@ -1,6 +1,5 @@
 /** StreamsGroupHeartbeat (KIP-1071). A member joins with its topology, reports the tasks that it runs, and gets its tasks. */
 import { isDeepStrictEqual } from 'node:util';
-import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type {
@@ -214,7 +213,7 @@ function partitionsOf(ctx: ShardContext, { fitted }: Step, member: StreamsGroupM
   const selected = [...member.tasks.values()].filter(({ role }) => (role === 'activeTasks') === (kind === 'active'));
   return [...bySubtopology(selected)].flatMap(([subtopologyId, tasks]) => {
     const subtopology = fitted.subtopologies.get(subtopologyId);
-    const topics = subtopology === undefined ? [] : inHashMapOrder(inputTopics(subtopology), (topic) => topic);
+    const topics = subtopology === undefined ? [] : inputTopics(subtopology);
     return topics.flatMap((topic) => {
       const count = ctx.metadata.partitionCount(topic);
       const partitions = tasks

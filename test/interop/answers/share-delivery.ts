@@ -2,6 +2,7 @@
 
 import { describe, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
+import type { ListOffsetsResponse } from '../../../src/protocol/messages/02-list-offsets.ts';
 import type { InitProducerIdResponse } from '../../../src/protocol/messages/22-init-producer-id.ts';
 import { AcknowledgeType } from '../../../src/share/partition/acknowledgement.ts';
 import { batchOf } from '../../support/batches.ts';
@@ -14,6 +15,7 @@ import {
   type Note,
   untilAnswered,
 } from '../../support/side-by-side.ts';
+import { until } from '../../support/wait.ts';
 
 const { gap, accept, release, reject, renew } = AcknowledgeType;
 const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
@@ -171,6 +173,16 @@ const start =
     note('after the end of the group', await a.acknowledge({}, [8, 8, accept]));
   };
 
+async function lastStableOffset(bootstrap: string, name: string): Promise<number | undefined> {
+  const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+  const response = (await answer(bootstrap, [
+    2,
+    7,
+    { replicaId: -1, isolationLevel: 1, topics },
+  ])) as ListOffsetsResponse;
+  return response.topics[0]?.partitions[0]?.offset;
+}
+
 const transactions =
   (level: string): Script =>
   async (queue, note) => {
@@ -180,7 +192,7 @@ const transactions =
     await untilAnswered(bootstrap, init);
     const { producerId, producerEpoch } = (await answer(bootstrap, init)) as InitProducerIdResponse;
     const producer = { transactionalId: name, producerId, producerEpoch };
-    // The last transaction stays open. It can only begin when the marker of the one before is written.
+    // The last transaction stays open. The epoch stays, too, so a write before a marker would join the previous transaction.
     for (const [i, committed] of [true, false, true, undefined].entries()) {
       const records = batchOf(['a', 'b'], { ...producer, isTransactional: true, baseSequence: 2 * i });
       await untilAnswered(bootstrap, [
@@ -188,7 +200,9 @@ const transactions =
         12,
         { ...producer, acks: -1, timeoutMs: 5000, topicData: [{ name, partitionData: [{ index: 0, records }] }] },
       ]);
-      if (committed !== undefined) await untilAnswered(bootstrap, [26, 3, { ...producer, committed }]);
+      if (committed === undefined) break;
+      await untilAnswered(bootstrap, [26, 3, { ...producer, committed }]);
+      await until('the marker is written', async () => (await lastStableOffset(bootstrap, name)) === 3 * (i + 1));
     }
     const a = await queue.member('a');
     note('fetch', await a.fetch());

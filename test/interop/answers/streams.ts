@@ -63,11 +63,14 @@ class Talk {
     return new StreamThread(this.groupId, memberId, topology, fields);
   }
 
-  /** Lists of members are sorted, because Kafka has them in the order of a hash table of its own. */
+  /** Lists of members and of topics are sorted, because Kafka has them in the order of its hash tables. */
   async beat(thread: StreamThread, fields: Heartbeat = {}, version = 1): Promise<void> {
     const request = thread.request(fields);
     const response = (await answer(this.bootstrap, [88, version, request])) as StreamsGroupHeartbeatResponse;
     response.partitionsByUserEndpoint?.sort((a, b) => a.userEndpoint.host.localeCompare(b.userEndpoint.host));
+    for (const { activePartitions, standbyPartitions } of response.partitionsByUserEndpoint ?? []) {
+      for (const topics of [activePartitions, standbyPartitions]) topics.sort((a, b) => a.topic.localeCompare(b.topic));
+    }
     this.note(JSON.stringify(request), thread.accept(response));
   }
 
@@ -152,8 +155,11 @@ const UNFIT_TOPOLOGIES: TopologyInput[] = [
 ];
 
 const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
-  async 'topologies that do not fit the topics'(talk) {
-    for (const topology of UNFIT_TOPOLOGIES) {
+  async 'topologies that do not fit the topics'({ bootstrap, note }) {
+    for (const [i, topology] of UNFIT_TOPOLOGIES.entries()) {
+      // Each has its own group: Kafka remembers beyond a deletion when it last asked a group for its description.
+      const talk = new Talk(bootstrap, note, `unfit${i}`);
+      await talk.configure();
       const thread = talk.thread('a', {}, topology);
       await talk.beat(thread, { endpointInformationEpoch: 0 });
       await talk.describe();
