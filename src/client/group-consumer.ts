@@ -165,6 +165,14 @@ export class GroupConsumer {
     return this.#fetcher.position(topic, partition);
   }
 
+  /** Seeks to the present position in partitions with unread records. As with every seek, its leader epoch is forgotten. */
+  seekToUnread(): void {
+    if (this.#isClosed) return;
+    for (const { topic, partition, offset } of this.#positions(this.#owned)) {
+      if (offset < this.#fetcher.highWatermark(topic, partition)) this.#fetcher.seek(topic, partition, offset);
+    }
+  }
+
   /** Commits the current positions or the given offsets. Rejects with KafkaError. */
   async commit(offsets: readonly PartitionOffset[] = this.#positions(this.#owned)): Promise<void> {
     await this.#offsets.commit(offsets, this.#membership.generation, this.#client.config.defaultApiTimeoutMs);

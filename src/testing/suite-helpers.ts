@@ -185,19 +185,30 @@ class NetworkHelpers implements SuiteHelpers {
     await this.#call({ close: () => void producer.close(0) }, send).finally(() => producer.close());
   };
 
-  readonly records: SuiteHelpers['records'] = async (topic) => this.#withReader(topic, (reader) => reader.readAll());
+  readonly records: SuiteHelpers['records'] = async (topic, ...surplus: unknown[]) => {
+    if (typeof surplus[0] === 'object') {
+      const received = JSON.stringify(surplus[0]);
+      throw new KafkaError(
+        'INVALID_REQUEST',
+        `records has no options and returns committed records, received ${received}`,
+      );
+    }
+    return this.#withReader(topic, (reader) => reader.readAll());
+  };
 
   readonly waitForRecords: SuiteHelpers['waitForRecords'] = async (topic, count = 1, options = {}) => {
     checkOptions('waitForRecords', options, ['timeoutMs']);
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     let found: string | undefined;
+    let hint = '';
     const describeResult = () =>
-      `${found ?? `no broker answered about ${topic}`} after ${timeoutMs} ms, expected ${count}`;
+      `${found ?? `no broker answered about ${topic}`} after ${timeoutMs} ms, expected ${count}${hint}`;
     return this.#withReader(topic, (reader) => {
       const attempt = async (): Promise<StoredRecord[] | undefined> => {
         const records = await reader.readAll().catch(noneWithoutTopic);
         if (records !== undefined && records.length >= count) return records;
         found = describe(topic, records);
+        hint = reader.isHeldBack ? '; an open transaction holds back further records' : '';
         await reader.waitForMore();
         return undefined;
       };

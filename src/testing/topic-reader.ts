@@ -74,6 +74,14 @@ export class TopicReader {
     for (const record of records) await record.decode(this.#topic, await this.#decoder);
   }
 
+  /** True when the last fetch has seen records that {@link readAll} could not read: a transaction holds them back. */
+  get isHeldBack(): boolean {
+    const fetcher = this.#fetcher;
+    return this.#partitions.some(
+      ({ topic, partition }) => fetcher.highWatermark(topic, partition) > (fetcher.position(topic, partition) ?? 0),
+    );
+  }
+
   /** Waits a short time for more records. */
   async waitForMore(): Promise<void> {
     if (this.#partitions.length === 0) await this.#fetcher.client.sleep(POLL_MS);

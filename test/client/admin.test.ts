@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
-import { describeConsumerGroups } from '../../src/client/admin/groups.ts';
+import { describeConsumerGroups, listGroups } from '../../src/client/admin/groups.ts';
 import { deleteRecords, listOffsets, OffsetSpec } from '../../src/client/admin/offsets.ts';
 import { createTopics, deleteTopics, describeTopics, listTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/client.ts';
@@ -11,6 +11,7 @@ import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/me
 import { offsetFetchRequest, offsetFetchResponse } from '../../src/protocol/messages/09-offset-fetch.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
 import { describeGroupsRequest, describeGroupsResponse } from '../../src/protocol/messages/15-describe-groups.ts';
+import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../src/protocol/messages/21-delete-records.ts';
@@ -360,4 +361,15 @@ describe('calls to coordinators', () => {
     // When both requests fail, the text of the first counts.
     expect(results.get('none')).toMatchObject({ errorName: 'GROUP_ID_NOT_FOUND', message: 'no' });
   });
+});
+
+test('a list of groups asks the other brokers again when a silent broker has left the cluster', async () => {
+  const { cluster, client } = await clusterOf(2, { 'default.api.timeout.ms': '20000' });
+  cluster.broker(2).on(listGroupsRequest, listGroupsResponse, () => 'silence');
+  cluster.broker(1).on(listGroupsRequest, listGroupsResponse, () => {
+    const hasTakenOver = cluster.brokers.length === 1;
+    opened.push(...cluster.brokers.splice(1));
+    return { groups: hasTakenOver ? [{ groupId: 'moved' }] : [] };
+  });
+  expect(await listGroups(client)).toMatchObject({ groups: [{ groupId: 'moved' }], errors: [] });
 });

@@ -41,6 +41,8 @@ export async function runKit({
   env,
 }: KitRun): Promise<KitResult> {
   const args = ['check', '--tools', tools, '--bootstrap', bootstrap, '--slow', String(slow)];
+  // Our tools mostly wait, for groups and for timeouts. Those of Apache Kafka need both cores.
+  if (tools !== apacheKafka) args.push('--jobs', '3');
   if (dataDir !== undefined) args.push('--set', `DATA_DIR=${dataDir}`);
   args.push(...only.flatMap((name) => ['--only', name]), ...(cases === undefined ? CASE_FOLDERS : [cases]));
   const needsGroups = only.length === 0 || only.some((name) => name.startsWith('streams/'));

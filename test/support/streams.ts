@@ -87,6 +87,11 @@ export class StreamThread {
   accept(response: StreamsGroupHeartbeatResponse): StreamsGroupHeartbeatResponse {
     const { errorCode, memberEpoch, activeTasks, standbyTasks, warmupTasks } = response;
     if (errorCode !== 0) return response;
+    // Kafka has these lists in the order of its hash tables.
+    response.partitionsByUserEndpoint?.sort((a, b) => a.userEndpoint.host.localeCompare(b.userEndpoint.host));
+    for (const { activePartitions, standbyPartitions } of response.partitionsByUserEndpoint ?? []) {
+      for (const topics of [activePartitions, standbyPartitions]) topics.sort((a, b) => a.topic.localeCompare(b.topic));
+    }
     this.memberEpoch = Math.max(0, memberEpoch);
     this.#endpointInformationEpoch = response.endpointInformationEpoch;
     if (memberEpoch < 0) this.owned = OWNS_NOTHING;

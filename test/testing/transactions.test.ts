@@ -30,6 +30,21 @@ test('records returns only what is committed', async () => {
   expect(await values()).toEqual(['committed']);
 });
 
+test('a wait for the records of an open transaction says why it fails', async () => {
+  const { broker, producer } = await afterCommitAndAbort();
+  await expect(broker.waitForRecords('t', 2, { timeoutMs: 100 })).rejects.toThrow(/expected 2$/);
+  await producer.untilWritten('t', 'open');
+  const failure = () => broker.waitForRecords('t', 2, { timeoutMs: 200 }).catch(String);
+  await expect.poll(failure, { timeout: 30_000 }).toContain('an open transaction holds back');
+});
+
+test('records refuses options, because it would ignore them', async () => {
+  const { records } = await start({ topics: ['t'] });
+  await expect(Reflect.apply(records, undefined, ['t', { isolation: 'read_uncommitted' }])).rejects.toThrow(
+    'no options',
+  );
+});
+
 test('the lag counts open and committed records, but neither markers nor aborted records', async () => {
   const { broker, producer } = await afterCommitAndAbort();
   await broker.waitForGroup('g', { lag: 0 });

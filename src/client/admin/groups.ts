@@ -2,6 +2,7 @@ import { errorOf } from '../../network/errors.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../client.ts';
 import type { CallOptions } from '../types.ts';
+import { askEveryBroker } from './every-broker.ts';
 
 export * from './describe-groups.ts';
 export * from './group-changes.ts';
@@ -35,18 +36,15 @@ interface ListGroupsOptions extends CallOptions {
 export async function listGroups(client: KafkaClient, options: ListGroupsOptions = {}): Promise<ListedGroups> {
   const nowMs = client.environment.clock.nowMs();
   await client.assign('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers');
-  await client.refreshNodes();
+  const answers = await askEveryBroker(client, (brokerId) =>
+    listAt(client, brokerId, options).catch((error) => (error instanceof Error ? error : new Error(String(error)))),
+  );
   const groups = new Map<string, GroupListing>();
   const errors: Error[] = [];
-  await Promise.all(
-    [...client.metadata.brokers.keys()].map(async (brokerId) => {
-      try {
-        for (const group of await listAt(client, brokerId, options)) groups.set(group.groupId, group);
-      } catch (error) {
-        errors.push(error instanceof Error ? error : new Error(String(error)));
-      }
-    }),
-  );
+  for (const answer of answers.values()) {
+    if (answer instanceof Error) errors.push(answer);
+    else for (const group of answer) groups.set(group.groupId, group);
+  }
   return { groups: [...groups.values()], errors };
 }
 

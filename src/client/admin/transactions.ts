@@ -12,6 +12,7 @@ import type { KafkaClient } from '../client.ts';
 import { keyedCall } from '../keyed-call.ts';
 import { CoordinatorType, lookUpCoordinators, lookUpLeaders } from '../lookups.ts';
 import { type CallOptions, partitionName, type Result, type Results, type TopicPartition } from '../types.ts';
+import { askEveryBroker } from './every-broker.ts';
 
 export interface TransactionListing {
   readonly transactionalId: string;
@@ -28,15 +29,11 @@ interface ListTransactionsOptions extends CallOptions {
 }
 
 /** The transactions of all brokers, by the id of the broker that coordinates them (KIP-664). */
-export async function listTransactions(
+export function listTransactions(
   client: KafkaClient,
   options: ListTransactionsOptions = {},
 ): Promise<Results<number, TransactionListing[]>> {
-  await client.refreshNodes();
-  const listed = [...client.metadata.brokers.keys()].map(
-    async (brokerId) => [brokerId, await listAt(client, brokerId, options)] as const,
-  );
-  return new Map(await Promise.all(listed));
+  return askEveryBroker(client, (brokerId) => listAt(client, brokerId, options));
 }
 
 async function listAt(

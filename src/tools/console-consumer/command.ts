@@ -74,7 +74,14 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const source = await GroupConsumer.create(properties, request, { environment });
   io.stderr.write(notice);
   if (explainsWaits) void watchOpenTransactions(source.client.apart, () => source.owned, io);
-  return source;
+  return {
+    poll: (...args) => source.poll(...args),
+    close(timeoutMs) {
+      // Kafka's tool gives back the records that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
+      source.seekToUnread();
+      return source.close(timeoutMs);
+    },
+  };
 }
 
 /** kafka-console-consumer. A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */

@@ -63,14 +63,9 @@ class Talk {
     return new StreamThread(this.groupId, memberId, topology, fields);
   }
 
-  /** Lists of members and of topics are sorted, because Kafka has them in the order of its hash tables. */
   async beat(thread: StreamThread, fields: Heartbeat = {}, version = 1): Promise<void> {
     const request = thread.request(fields);
     const response = (await answer(this.bootstrap, [88, version, request])) as StreamsGroupHeartbeatResponse;
-    response.partitionsByUserEndpoint?.sort((a, b) => a.userEndpoint.host.localeCompare(b.userEndpoint.host));
-    for (const { activePartitions, standbyPartitions } of response.partitionsByUserEndpoint ?? []) {
-      for (const topics of [activePartitions, standbyPartitions]) topics.sort((a, b) => a.topic.localeCompare(b.topic));
-    }
     this.note(JSON.stringify(request), thread.accept(response));
   }
 

@@ -77,6 +77,12 @@ describe('readers', () => {
     await run(consume, 'orders --group epochs --exit');
     expect(await offsets()).toMatchObject([{ currentOffset: 6, leaderEpoch: 0 }]);
   });
+
+  test('the console consumer commits no leader epoch when it leaves records unread, as in Kafka', async () => {
+    await run(consoleConsumer, '--topic orders --group partly --from-beginning --max-messages 1');
+    const [{ offsets }] = await json(consumerGroups, '--describe --group partly');
+    expect(offsets).toMatchObject([{ currentOffset: 1, leaderEpoch: null }]);
+  });
 });
 
 describe('kafka-transactions', () => {
