@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
+import { describeGroupsRequest, describeGroupsResponse } from '../../src/protocol/messages/15-describe-groups.ts';
 import { brokers } from './harness.ts';
 
 const { start, connect } = brokers();
@@ -28,4 +29,12 @@ test('the key of a share partition must name a topic id and a partition', async 
   const body = { coordinatorKeys: ['group'], keyType: 2 };
   const answer = await connection.send(findCoordinatorRequest, findCoordinatorResponse, 6, body);
   expect(answer.coordinators).toMatchObject([{ errorCode: ErrorCode.INVALID_REQUEST }]);
+});
+
+test('the coordinator serves the next request, although its logs are created in slices', async () => {
+  const connection = await connect(await start({ config: { 'offsets.topic.num.partitions': 200 } }));
+  const groups = Array.from({ length: 200 }, (_, i) => `group-${i}`);
+  await connection.send(findCoordinatorRequest, findCoordinatorResponse, 4, { coordinatorKeys: groups });
+  const described = await connection.send(describeGroupsRequest, describeGroupsResponse, 5, { groups });
+  expect(described.groups.filter(({ errorCode }) => errorCode === ErrorCode.NOT_COORDINATOR)).toEqual([]);
 });

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../support/clusters.ts';
 import { isMissing, repository, run, type ServedBroker, serve } from '../support/processes.ts';
+import { untilAnswered } from '../support/side-by-side.ts';
 
 /** The Go module that pins the version of franz-go. */
 const module = join(repository, 'test/interop/franz-go');
@@ -23,6 +24,8 @@ describe.skipIf(isMissing('go'))('franz-go', () => {
 
   /** Runs franz-go's tests; fails with the output when one of them failed. */
   async function runTests(bootstrap: string, replicationFactor: number): Promise<void> {
+    // Some tests do not try again after NOT_COORDINATOR, which a cluster may answer while it creates its topic of offsets.
+    for (const address of bootstrap.split(',')) await untilAnswered(address, [10, 3, { key: 'any' }]);
     const { stdout, code } = await run(program, ['-test.v', '-test.timeout=170s', `-test.run=${PATTERN}`], {
       timeoutMs: 180_000,
       env: {
@@ -35,7 +38,8 @@ describe.skipIf(isMissing('go'))('franz-go', () => {
     });
     const verdicts = stdout.split('\n').filter((line) => /^\s*--- /.test(line));
     const failed = verdicts.filter((line) => line.includes('--- FAIL'));
-    expect(failed, stdout.slice(-5000)).toEqual([]);
+    const messages = stdout.split('\n').filter((line) => !/^\s*(===|---) /.test(line));
+    expect(failed, messages.join('\n').slice(-5000)).toEqual([]);
     expect(code, stdout.slice(-5000)).toBe(0);
     for (const name of [
       'TestGroupETL/cooperative-sticky',

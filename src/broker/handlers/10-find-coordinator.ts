@@ -23,6 +23,7 @@ import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;
+const LOGS_WAIT_MS = 5000;
 
 const TOPIC_BY_KEY_TYPE = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC];
 
@@ -40,8 +41,15 @@ export const findCoordinator = defineHandler({
   handle(services, request, context, reply) {
     const respond = (): void => reply(responseTo(services, request, context));
     const topic = TOPIC_BY_KEY_TYPE[request.keyType];
-    if (topic === undefined || services.image.topic(topic) !== undefined) respond();
-    else services.autoCreateTopics([topic], context.link, respond);
+    if (topic === undefined) {
+      respond();
+      return;
+    }
+    // Without its log, this broker would answer the client's next request with NOT_COORDINATOR.
+    const respondAfterLogs = (): void =>
+      services.replicaManager.afterLogsOf(topic, LOGS_WAIT_MS, context.link, respond);
+    if (services.image.topic(topic) === undefined) services.autoCreateTopics([topic], context.link, respondAfterLogs);
+    else respondAfterLogs();
   },
   errorResponse(error, request, context) {
     const failed = { ...noCoordinator(error.code), errorMessage: errorInfo(error.code).message };

@@ -9,6 +9,7 @@ import type { AppendOptions, AppendResult } from '../../log/partition-log-types.
 import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
+import type { PeerLink } from '../listeners/connection-info.ts';
 import { DiskTrouble } from './disk-trouble.ts';
 import { FullDisk } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
@@ -53,7 +54,7 @@ export class ReplicaManager {
   readonly #partitions = new Map<string, (Partition | undefined)[]>();
   readonly #highWatermarkListeners = new Map<Partition, Set<(partition: Partition) => void>>();
   /** The partitions whose logs still have to be created. */
-  #missingLogs: { readonly topicId: Uuid; readonly index: number }[] = [];
+  readonly #missingLogs: { readonly topicId: Uuid; readonly index: number }[] = [];
   /** The partitions, by topic id and number, whose data dir failed while they were on this broker. */
   readonly #offline = new Set<string>();
   readonly diskTrouble: DiskTrouble;
@@ -234,7 +235,15 @@ export class ReplicaManager {
       }
       if (this.#missingLogs.length > 0) this.#createMoreLater();
       this.replication.fetchers.closeIdle();
+      this.purgatory.touch(this.#missingLogs);
     });
+  }
+
+  /** Calls `done`, now or later, when no log of a topic waits to be created, or after `timeoutMs`. */
+  afterLogsOf(topic: string, timeoutMs: number, link: PeerLink, done: () => void): void {
+    const id = this.#options.image.topic(topic)?.id;
+    const isReady = (): boolean => !this.#missingLogs.some(({ topicId }) => topicId === id);
+    this.purgatory.waitOrComplete({ isReady, complete: done }, [this.#missingLogs], timeoutMs, link);
   }
 
   /** Starts all partitions of this broker that are in the metadata. */
