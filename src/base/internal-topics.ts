@@ -6,3 +6,8 @@ export const SHARE_STATE_TOPIC = '__share_group_state';
 
 /** The topics in which a cluster's coordinators keep their state. Only brokers write to them. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);
+
+/** True for the names that Kafka Streams gives to the topics that it creates for an application. */
+export function isNamedLikeStreamsTopic(name: string): boolean {
+  return /-(?:repartition|changelog|subscription-(?:registration|response)(?:-\d+)?-topic)$/i.test(name);
+}

@@ -1,4 +1,5 @@
 import { similarName } from '../../base/closest.ts';
+import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
 import { LOOP_COUNT } from '../listeners/client-troubles.ts';
@@ -8,6 +9,8 @@ import type { BrokerServices } from '../requests/services.ts';
 
 /** A request with more topics comes from a tool or a page, and not from a client that reads or writes them. */
 const MAX_TOPICS = 10;
+/** Kafka Streams gives these ids to its clients (ClientUtils). */
+const STREAMS_CLIENT_ID = /-(?:StreamThread|StateUpdater)-\d|-admin$/;
 
 /** Notes topics that do not exist, and addresses that the client probably cannot reach. */
 export function noteTroubles(services: BrokerServices, context: RequestContext, response: MetadataResponseInput): void {
@@ -23,6 +26,8 @@ export function noteTroubles(services: BrokerServices, context: RequestContext, 
 }
 
 function noteUnknownTopic({ troubles, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
+  // A Streams application asks for its internal topics several times before it creates them.
+  if (isNamedLikeStreamsTopic(topic) && STREAMS_CLIENT_ID.test(context.clientId)) return;
   const describe = () => `asks for topic ${topic}, which does not exist`;
   const trouble = troubles.note('unknown-topic', context.connection, context.clientId, describe, { topic });
   if (trouble.count !== LOOP_COUNT) return;
