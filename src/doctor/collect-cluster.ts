@@ -2,7 +2,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster, describeLogDirs } from '../client/admin/cluster.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/quorum.ts';
-import type { KafkaClient } from '../client/index.ts';
+import type { KafkaClient, Results } from '../client/index.ts';
 import { PeerError } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { ClusterFacts, InsideFacts, LogDirFacts, NodeFacts, QuorumFacts, TopicFacts } from './facts.ts';
@@ -26,6 +26,13 @@ export async function ifAnswered<T>(question: Promise<T>): Promise<T | undefined
     if (error instanceof KafkaError) return undefined;
     throw error;
   }
+}
+
+/** The results without errors. */
+export function succeeded<K, V>(results: Results<K, V> | undefined): Map<K, V> {
+  const found = new Map<K, V>();
+  for (const [key, result] of results ?? []) if (!(result instanceof KafkaError)) found.set(key, result);
+  return found;
 }
 
 /** The topics with these names that exist; by default all topics. */

@@ -1,15 +1,20 @@
 import { similarName } from '../base/closest.ts';
 import { getOrInsert } from '../base/get-or-insert.ts';
+import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { listGroups } from '../client/admin/groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { collectCluster, collectTopics, QUESTION_MS } from './collect-cluster.ts';
-import { collectGroups, collectTransactions, newestRecordMs, type Patience } from './collect-groups.ts';
+import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';
+import { collectPendingOffsets, collectTransactions } from './collect-transactions.ts';
 import type { ClusterFacts, Facts, GroupFacts, InsideFacts } from './facts.ts';
 import { GroupProgress } from './progress.ts';
 import { CLIENT_RULES, clientTroubles } from './rules/clients.ts';
 import * as clusterRules from './rules/cluster.ts';
 import * as groupRules from './rules/groups.ts';
 import { crashingMembers, membersThatDoNotFetch, slowGroups } from './rules/progress.ts';
+import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rules/share-groups.ts';
+import { notReady } from './rules/streams.ts';
+import { heldByTransaction, offsetsInTransaction, withoutHeldRecords } from './rules/transactions.ts';
 import type { Finding } from './types.ts';
 import { counted, listed, nameText, type Terminal } from './words.ts';
 
@@ -31,11 +36,16 @@ type GroupRule = (group: GroupFacts, facts: Facts) => Iterable<Finding>;
 /** Rules about single groups, by their healthy state. The first finding is the most likely reason when a group stands still. */
 const GROUP_RULES: readonly (readonly [string, GroupRule])[] = [
   ['groups read topics that exist', groupRules.missingTopics],
+  ['streams groups are ready', notReady],
   ['no group reads a topic with a misspelled name', groupRules.misspelledTopics],
   ['groups can reach their partitions', groupRules.unreadablePartitions],
-  ['no transaction holds back a group', groupRules.heldByTransaction],
+  ['no transaction holds back a group', heldByTransaction],
+  ['no transaction holds offsets of a group', offsetsInTransaction],
   ['committed offsets lead to existing records', groupRules.offsetsOutOfRange],
   ['groups with waiting records have members', groupRules.withoutMembers],
+  ['dead-letter topics allow dead letters', droppedDeadLetters],
+  ['brokers can write dead letters', refusedDeadLetters],
+  ['no record keeps coming back to a share group', returningRecords],
   ['members stay', crashingMembers],
   ['members ask for records', membersThatDoNotFetch],
   ['groups advance', slowGroups],
@@ -45,19 +55,35 @@ const GROUP_RULES: readonly (readonly [string, GroupRule])[] = [
   ['groups read to the end', groupRules.atTheEnd],
 ];
 
+/** The rules that look for the reason in the application. They do not see the records that a transaction holds back. */
+const APPLICATION_RULES: ReadonlySet<GroupRule> = new Set([crashingMembers, membersThatDoNotFetch, slowGroups]);
+
+/** The rules that are not true for a type of group. Members of a share group share partitions and commit no offsets. */
+const RULES_LEFT_OUT: Partial<Record<GroupFacts['groupType'], ReadonlySet<GroupRule>>> = {
+  share: new Set([groupRules.offsetsOutOfRange, groupRules.idleMembers, membersThatDoNotFetch, slowGroups]),
+  streams: new Set([groupRules.idleMembers]),
+};
+
+const INSIDE_GROUP_RULES: ReadonlySet<GroupRule> = new Set([
+  membersThatDoNotFetch,
+  crashingMembers,
+  refusedDeadLetters,
+  returningRecords,
+]);
+
 /** The names of the rules that only a broker itself can check. */
 export const INSIDE_RULES: ReadonlySet<string> = new Set([
   ...Object.keys(CLIENT_RULES),
   'member-does-not-fetch',
   'member-crashes',
+  'dead-letters-refused',
+  'record-comes-back',
 ]);
 
 /** The healthy states that only a broker itself can check. */
 export const INSIDE_STATES: ReadonlySet<string> = new Set([
   ...Object.values(CLIENT_RULES),
-  ...GROUP_RULES.flatMap(([healthy, rule]) =>
-    rule === membersThatDoNotFetch || rule === crashingMembers ? healthy : [],
-  ),
+  ...GROUP_RULES.flatMap(([healthy, rule]) => (INSIDE_GROUP_RULES.has(rule) ? healthy : [])),
 ]);
 
 /** The rules that read the metadata. Without an active controller these may be old. */
@@ -146,13 +172,14 @@ export class Doctor {
     let topics = this.#options.inside?.topics();
     const known = topics;
     const [found] = await collectGroups(client, [groupId], async (names) => {
-      topics = known ?? (await collectTopics(client, names));
+      topics = known ?? (await collectTopics(client, [...new Set([...names, OFFSETS_TOPIC])]));
       return topics;
     });
     if (found === undefined) return [];
     const subscribed = found.members.flatMap(({ subscribedTopics }) => subscribedTopics);
-    // Other topics matter only when one of these may have a misspelled name.
-    const isDoubtful = subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
+    // Other topics matter only when one of these may have a misspelled name, or when a streams group lacks a topic.
+    const isDoubtful =
+      found.state === 'NotReady' || subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
     if (topics === undefined || (known === undefined && isDoubtful)) topics = await collectTopics(client);
     const group = { ...found, newestRecordMs: await newestRecordMs(client, found) };
     const cluster = { ...UNKNOWN_CLUSTER, topics };
@@ -173,15 +200,17 @@ export class Doctor {
     const { groups } = await listGroups(this.#client, { timeoutMs });
     // Groups with members come first, in case that there are too many.
     const isActive = ({ groupState }: (typeof groups)[number]) => groupState !== 'Empty' && groupState !== 'Dead';
-    const consumers = groups.filter(({ groupType }) => groupType !== 'share' && groupType !== 'streams');
-    return [...consumers.filter(isActive), ...consumers.filter((group) => !isActive(group))]
+    return [...groups.filter(isActive), ...groups.filter((group) => !isActive(group))]
       .slice(0, MAX_GROUPS)
       .map(({ groupId }) => groupId);
   }
 
   async #facts(cluster: ClusterFacts, groups: readonly GroupFacts[]): Promise<Facts> {
     const { terminal, inside } = this.#options;
-    const transactions = await collectTransactions(this.#client, groups);
+    const [transactions, pendingOffsets] = await Promise.all([
+      collectTransactions(this.#client, groups),
+      collectPendingOffsets(this.#client, groups, cluster),
+    ]);
     const nowMs = this.#nowMs();
     const progress = new Map(groups.map((group) => [group.groupId, this.#progress.look(group, nowMs)]));
     const similar = new Map<string, string | undefined>();
@@ -191,6 +220,7 @@ export class Doctor {
       cluster,
       groups,
       transactions,
+      pendingOffsets,
       inside,
       progressOf: ({ groupId }) => progress.get(groupId),
       similarTopic: (name) => {
@@ -224,8 +254,10 @@ function isEmpty({ partitions }: GroupFacts, topic: string): boolean {
 
 /** The findings of all rules about a group. Adds the healthy states that are not true to `untrue`. */
 function findingsOf(group: GroupFacts, facts: Facts, untrue = new Set<string>()): Finding[] {
+  const unheld = withoutHeldRecords(group, facts);
   return GROUP_RULES.flatMap(([healthy, find]) => {
-    const found = [...find(group, facts)];
+    if (RULES_LEFT_OUT[group.groupType]?.has(find) === true) return [];
+    const found = [...find(APPLICATION_RULES.has(find) ? unheld : group, facts)];
     if (found.length > 0 && find !== groupRules.atTheEnd) untrue.add(healthy);
     return found;
   });

@@ -1,6 +1,14 @@
 import type { GroupDescription, GroupMember } from '../client/admin/groups.ts';
+import type { StreamsGroupDescription } from '../client/admin/streams-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
 import type { Terminal } from './words.ts';
+
+/** Consumers commit every five seconds by default, so a shorter pause means nothing. */
+export const MIN_PAUSE_MS = 5500;
+/** The config that allows dead letters in a topic. */
+export const DEAD_LETTERS_ENABLE = 'errors.deadletterqueue.group.enable';
+/** The config that lets brokers create dead-letter topics. */
+export const DEAD_LETTERS_AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable';
 
 export interface PartitionFacts {
   /** -1 = none. */
@@ -63,14 +71,39 @@ export interface LogFacts {
 }
 
 export interface GroupPartitionFacts extends TopicPartition {
-  /** null when nothing is committed. */
+  /** The committed offset, or the start offset of a share group; null when there is none. */
   readonly committed: number | null;
+  /** The records that a share group has not finished. It may have finished some after its start offset. */
+  readonly unfinishedCount?: number | undefined;
   /** Undefined when the partition does not exist or has no leader. */
   readonly log: LogFacts | undefined;
   readonly member: GroupMember | undefined;
 }
 
-export interface GroupFacts extends GroupDescription {
+export type SubtopologyFacts = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
+
+/** The configs of a share group. */
+export interface ShareFacts {
+  readonly readsCommitted: boolean;
+  readonly deadLetterTopic: string | undefined;
+  /** False when that topic does not allow dead letters; undefined when its configs are not known. */
+  readonly isDeadLetterTopicEnabled: boolean | undefined;
+  /** False when brokers do not create a missing dead-letter topic; undefined when that is not known. */
+  readonly createsDeadLetterTopic: boolean | undefined;
+  /** True when the group begins with the oldest record. */
+  readonly startsAtEarliest: boolean;
+}
+
+/** A group of any type, without its offsets. */
+export interface DescribedGroup extends Pick<GroupDescription, 'groupId' | 'state' | 'partitionAssignor' | 'members'> {
+  readonly groupType: GroupDescription['groupType'] | 'streams';
+  /** Only a streams group has them. */
+  readonly subtopologies?: readonly SubtopologyFacts[];
+  /** Only a share group has them. */
+  readonly share?: ShareFacts;
+}
+
+export interface GroupFacts extends DescribedGroup {
   readonly partitions: readonly GroupPartitionFacts[];
   /** The time of the newest record in the group's topics, in ms since 1970; undefined when it was not asked for. */
   readonly newestRecordMs?: number | undefined;
@@ -111,6 +144,22 @@ export interface InsideFacts {
   lostMembers(groupId: string): ReadonlyMap<string, LossFacts>;
   /** The troubles of clients that the broker remembers and that may still last. */
   troubles(): readonly ClientTroubleFacts[];
+  /** The records that a share group has in flight in the partitions that this broker leads. */
+  deliveries(groupId: string): readonly DeliveryFacts[];
+}
+
+/** A share partition, see `viewOf` in the broker. */
+export interface DeliveryFacts extends TopicPartition {
+  readonly deliveryCountLimit: number;
+  /** The reason why the last dead letters were dropped. */
+  readonly deadLetterProblem: string | null;
+  /** The first records that were delivered and are not finished. */
+  readonly ranges: readonly {
+    readonly firstOffset: number;
+    readonly lastOffset: number;
+    readonly deliveryCount: number;
+    readonly state: string;
+  }[];
 }
 
 /** The things that the launcher of a cluster knows. */
@@ -146,6 +195,8 @@ export interface Facts {
   readonly cluster: ClusterFacts;
   readonly groups: readonly GroupFacts[];
   readonly transactions: readonly OpenTransactionFacts[];
+  /** The open transactions that may hold offsets of a group, by group id. */
+  readonly pendingOffsets: ReadonlyMap<string, readonly OpenTransactionFacts[]>;
   /** The topic that was probably meant with a misspelled name. */
   readonly similarTopic: (name: string) => string | undefined;
   readonly progressOf: (group: GroupFacts) => ProgressFacts | undefined;
@@ -154,8 +205,8 @@ export interface Facts {
 }
 
 /** The number of records that a group has not committed in a partition. A group without a commit may begin anywhere. */
-export function lagOf({ committed, log }: GroupPartitionFacts): number {
-  return committed === null || log === undefined ? 0 : Math.max(0, log.endOffset - committed);
+export function lagOf({ committed, unfinishedCount, log }: GroupPartitionFacts): number {
+  return committed === null || log === undefined ? 0 : (unfinishedCount ?? Math.max(0, log.endOffset - committed));
 }
 
 /** The records in the partitions of members that have not committed there. */
@@ -167,19 +218,30 @@ export function recordsWithoutCommit({ partitions }: GroupFacts): number {
   }, 0);
 }
 
+/** The offset of the record that a group reads next in a partition; undefined when no record waits. */
+export function nextOffsetOf(entry: GroupPartitionFacts): number | undefined {
+  const { committed, log, member } = entry;
+  if (lagOf(entry) > 0) return Math.max(committed ?? 0, log?.startOffset ?? 0);
+  // Without a commit, most applications begin with the oldest record.
+  const isUnread = committed === null && member !== undefined && log !== undefined && log.endOffset > log.startOffset;
+  return isUnread ? log.startOffset : undefined;
+}
+
 /** The partitions in which records wait for a group, each with the offset of the record that it reads next. */
 export function nextRecords({
   partitions,
 }: GroupFacts): { readonly topic: string; partition: number; offset: number }[] {
   return partitions.flatMap((entry) => {
-    const { topic, partition, committed, log, member } = entry;
-    if (lagOf(entry) > 0) return [{ topic, partition, offset: Math.max(committed ?? 0, log?.startOffset ?? 0) }];
-    // Without a commit, most applications begin with the oldest record.
-    const isUnread = committed === null && member !== undefined && log !== undefined && log.endOffset > log.startOffset;
-    return isUnread ? [{ topic, partition, offset: log.startOffset }] : [];
+    const offset = nextOffsetOf(entry);
+    return offset === undefined ? [] : [{ topic: entry.topic, partition: entry.partition, offset }];
   });
 }
 
 export function totalLag({ partitions }: GroupFacts): number {
   return partitions.reduce((sum, partition) => sum + lagOf(partition), 0);
+}
+
+/** The topics that the tasks of a subtopology read. */
+export function inputTopicsOf({ sourceTopics, repartitionSourceTopics }: SubtopologyFacts): string[] {
+  return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)];
 }

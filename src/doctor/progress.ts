@@ -1,5 +1,4 @@
-import { type GroupFacts, type ProgressFacts, recordsWithoutCommit, totalLag } from './facts.ts';
-import { MIN_PAUSE_MS } from './rules/progress.ts';
+import { type GroupFacts, MIN_PAUSE_MS, type ProgressFacts, recordsWithoutCommit, totalLag } from './facts.ts';
 
 /** The offsets of a group at some moment. */
 interface Look {
@@ -30,7 +29,8 @@ export class GroupProgress {
     const { groupId, members } = group;
     const last = this.#groups.get(groupId);
     this.#groups.delete(groupId);
-    if (members.length === 0 || totalLag(group) + recordsWithoutCommit(group) === 0) return undefined;
+    const isWaiting = group.state === 'NotReady' || totalLag(group) + recordsWithoutCommit(group) > 0;
+    if (members.length === 0 || !isWaiting) return undefined;
     const committed = sumOf(group, (partition) => partition.committed ?? 0);
     const end = sumOf(group, ({ log }) => log?.endOffset ?? 0);
     const standsSinceMs = last?.committed === committed ? last.standsSinceMs : nowMs;

@@ -90,7 +90,7 @@ class Practice {
 
 function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
   const { clock } = context;
-  const { groups, listeners, loader, raft } = broker.internals;
+  const { groups, listeners, loader, raft, shareDelivery } = broker.internals;
   const connectionsOf = (clientId: string, address: string): ConnectionInfo[] =>
     Array.from(listeners.connections(), ({ info }) => info).filter(
       (info) => info.clientId === clientId && info.remoteAddress === address,
@@ -129,5 +129,6 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
       return lost;
     },
     troubles,
+    deliveries: (groupId) => shareDelivery.describe(groupId),
   };
 }

@@ -103,6 +103,24 @@ test('a client that asks for a topic with a misspelled name again and again', as
   ]);
 });
 
+test('a Streams application that asks for its internal topics before it creates them has no trouble', async () => {
+  const { broker, log } = await startWithLog({ config: { 'auto.create.topics.enable': false } });
+  const ask = async (clientId: string, name: string) => {
+    const options = { clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING, retry: { retries: 0 } };
+    const admin = new Kafka(options).admin();
+    await admin.connect();
+    for (let i = 0; i < 3; i++) await admin.fetchTopicMetadata({ topics: [name] }).catch(() => {});
+    await admin.disconnect();
+  };
+  await ask('wc-1f0c-StreamThread-1-consumer', 'wc-counts-repartition');
+  await ask('wc-1f0c-admin', 'wc-counts-changelog');
+  await ask('reporter', 'audit-changelog');
+  expect(log.filter((line) => line.includes('asks for topic wc-'))).toEqual([]);
+  const findings = await problemsOf(broker);
+  expect(findings).toMatchObject([{ rule: 'unknown-topic', about: { client: 'reporter' }, command: null }]);
+  expect(findings[0]?.sentence).toContain('do not create it by hand');
+});
+
 test('a client that looks for another broker at this address', async () => {
   const { broker, log } = await startWithLog();
   const connection = await connect(broker);

@@ -172,6 +172,7 @@ test('an application that crashed until it was mended', async () => {
     sinceFetchMs: () => 0,
     lostMembers: () => new Map([['billing', { count: 4, lastMs: facts.nowMs }]]),
     troubles: () => [],
+    deliveries: () => [],
   };
   const findings = (laterMs: number) => [...crashingMembers(group, { ...facts, inside, nowMs: facts.nowMs + laterMs })];
   expect(findings(1000).map(({ rule }) => rule)).toEqual(['member-crashes']);

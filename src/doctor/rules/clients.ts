@@ -1,6 +1,8 @@
+import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, counted, durationText } from '../words.ts';
+import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 /** An older trouble is probably over. */
 const RECENT_MS = 300_000;
@@ -29,6 +31,7 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
     if (nowMs - lastMs > (isSearch ? RECENT_SEARCH_MS : RECENT_MS)) continue;
     if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;
     const similar = isSearch ? similarTopic(topic) : undefined;
+    const isInternal = isSearch && isNamedLikeStreamsTopic(topic);
     const last = `${durationText(nowMs - lastMs)} ago`;
     const times = `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`;
     yield {
@@ -39,9 +42,12 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
         ...(group === undefined ? {} : { group }),
         ...(clientId === '' ? {} : { client: clientId }),
       },
-      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.`,
+      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}`,
       evidence: [count === 1 ? last : times],
-      command: isSearch && similar === undefined ? commandLine(terminal, 'topics', '--create', '--topic', topic) : null,
+      command:
+        isSearch && !isInternal && similar === undefined
+          ? commandLine(terminal, 'topics', '--create', '--topic', topic)
+          : null,
     };
   }
 }

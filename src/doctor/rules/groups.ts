@@ -1,12 +1,9 @@
+import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import type { GroupMember } from '../../client/admin/groups.ts';
 import { type Facts, type GroupFacts, type GroupPartitionFacts, lagOf, totalLag } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, counted, durationText, listed, nameText } from '../words.ts';
-
-/** Most transactions take less than a second. */
-const LONG_TRANSACTION_MS = 10_000;
-/** Kafka ends a transaction after this time, unless its producer asked for more. */
-const DEFAULT_TIMEOUT_MS = 60_000;
+import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 const REBALANCING: ReadonlySet<string> = new Set([
   'PreparingRebalance',
@@ -32,14 +29,19 @@ function memberText({ clientId, host }: GroupMember): string {
 export function* missingTopics(group: GroupFacts, { cluster, terminal, similarTopic }: Facts): Generator<Finding> {
   for (const topic of subscriptions(group)) {
     if (cluster.topics.has(topic)) continue;
-    const similar = similarTopic(topic);
+    const isInternal = isNamedLikeStreamsTopic(topic);
+    // In the classic protocol, Kafka Streams creates its internal topics while the group divides its partitions.
+    if (isInternal && group.groupType === 'classic' && REBALANCING.has(group.state)) continue;
+    const similar = isInternal ? undefined : similarTopic(topic);
+    const reason = isInternal ? INTERNAL_TOPIC_ADVICE : 'It was deleted or never created.';
     yield {
       rule: 'topic-missing',
       severity: 'problem',
       about: { group: group.groupId, topic },
-      sentence: `Group ${nameText(group.groupId)} waits for topic ${nameText(topic)}, which does not exist. ${similar === undefined ? 'It was deleted or never created.' : `Topic ${similar} exists: is it a typing mistake?`}`,
+      sentence: `Group ${nameText(group.groupId)} waits for topic ${nameText(topic)}, which does not exist. ${similar === undefined ? reason : `Topic ${similar} exists: is it a typing mistake?`}`,
       evidence: listReaders(group, topic),
-      command: similar === undefined ? commandLine(terminal, 'topics', '--create', '--topic', topic) : null,
+      command:
+        similar === undefined && !isInternal ? commandLine(terminal, 'topics', '--create', '--topic', topic) : null,
     };
   }
 }
@@ -54,7 +56,7 @@ export function* misspelledTopics(group: GroupFacts, { terminal, similarTopic }:
   for (const topic of subscriptions(group)) {
     const partitions = group.partitions.filter((entry) => entry.topic === topic);
     const isEmpty = partitions.length > 0 && partitions.every(({ log }) => log?.endOffset === 0);
-    const similar = isEmpty ? similarTopic(topic) : undefined;
+    const similar = isEmpty && !isNamedLikeStreamsTopic(topic) ? similarTopic(topic) : undefined;
     if (similar === undefined) continue;
     yield {
       rule: 'topic-misspelled',
@@ -64,7 +66,7 @@ export function* misspelledTopics(group: GroupFacts, { terminal, similarTopic }:
       evidence: listReaders(group, topic),
       command: commandLine(
         terminal,
-        'consumer-groups',
+        group.groupType === 'classic' ? 'consumer-groups' : `${group.groupType}-groups`,
         '--describe',
         '--group',
         group.groupId,
@@ -140,9 +142,9 @@ export function* offsetsOutOfRange(group: GroupFacts, { terminal }: Facts): Gene
         const { committed, log } = entry;
         return `${partitionText(entry)}: committed ${count(committed ?? 0)}, records from ${count(log?.startOffset ?? 0)} to ${count(log?.endOffset ?? 0)}`;
       }),
-      // Offsets of a group with members cannot be reset.
+      // Offsets of a group with members cannot be reset. A reset of a streams group also deletes its internal topics.
       command:
-        members.length > 0
+        members.length > 0 || group.groupType === 'streams'
           ? null
           : commandLine(
               terminal,
@@ -155,39 +157,6 @@ export function* offsetsOutOfRange(group: GroupFacts, { terminal }: Facts): Gene
               '--to-earliest',
               '--execute',
             ),
-    };
-  }
-}
-
-/** Consumers with isolation.level=read_committed that wait for the end of a transaction. */
-export function* heldByTransaction(group: GroupFacts, { transactions, terminal, nowMs }: Facts): Generator<Finding> {
-  for (const open of transactions) {
-    const { topic, partition, transactionalId, producerId, startedMs, startOffset } = open;
-    const held = group.partitions.find((entry) => entry.topic === topic && entry.partition === partition);
-    if (held === undefined || lagOf(held) === 0) continue;
-    const openMs = nowMs - startedMs;
-    const owner = transactionalId === null ? `producer ${producerId}` : `transactional id ${nameText(transactionalId)}`;
-    const isLong = openMs > LONG_TRANSACTION_MS;
-    const end =
-      transactionalId === null
-        ? [
-            'transactions',
-            'abort',
-            '--topic',
-            topic,
-            '--partition',
-            String(partition),
-            '--start-offset',
-            String(startOffset),
-          ]
-        : ['transactions', 'forceTerminateTransaction', '--transactionalId', transactionalId];
-    yield {
-      rule: 'held-by-transaction',
-      severity: openMs > DEFAULT_TIMEOUT_MS ? 'problem' : isLong ? 'warning' : 'note',
-      about: { group: group.groupId, topic, partition },
-      sentence: `Consumers with isolation.level=read_committed wait at offset ${count(startOffset)} of ${topic}-${partition}, until the transaction of ${owner} ends. It has been open for ${durationText(openMs)}.`,
-      evidence: [`committed ${count(held.committed ?? 0)}, end ${count(held.log?.endOffset ?? 0)}`],
-      command: isLong ? commandLine(terminal, ...end) : null,
     };
   }
 }
@@ -241,7 +210,8 @@ export function* atTheEnd(group: GroupFacts, { nowMs }: Facts): Generator<Findin
   const known = partitions.filter(({ committed, log }) => committed !== null && log !== undefined);
   // A broker that does not answer may have more records.
   const isAllKnown = partitions.every(({ log }) => log !== undefined);
-  if (members.length === 0 || known.length === 0 || !isAllKnown || totalLag(group) > 0) return;
+  if (members.length === 0 || group.state === 'NotReady' || known.length === 0 || !isAllKnown || totalLag(group) > 0)
+    return;
   const last = newestRecordMs === undefined ? '' : ` The last record came ${durationText(nowMs - newestRecordMs)} ago.`;
   yield {
     rule: 'group-at-the-end',

@@ -1,10 +1,18 @@
 import type { GroupMember } from '../../client/admin/groups.ts';
-import { type Facts, type GroupFacts, lagOf, nextRecords, recordsWithoutCommit, totalLag } from '../facts.ts';
+import {
+  type Facts,
+  type GroupFacts,
+  lagOf,
+  MIN_PAUSE_MS,
+  nextRecords,
+  recordsWithoutCommit,
+  totalLag,
+} from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, counted, durationText, listed, nameText, type Terminal } from '../words.ts';
 
-/** Consumers commit every five seconds by default, so a shorter pause means nothing. */
-export const MIN_PAUSE_MS = 5500;
+/** Kafka Streams commits every 30 seconds by default. */
+const MIN_STREAMS_PAUSE_MS = 35_000;
 /** A consumer asks for records all the time. It stops only while its application works on those that it has. */
 const MAX_FETCH_PAUSE_MS = 10_000;
 /** A group that commits nothing for this long will not go on by itself. */
@@ -75,6 +83,11 @@ export function* crashingMembers(group: GroupFacts, { inside, nowMs, terminal }:
   }
 }
 
+/** The longest time without a commit that is normal. In the classic protocol, Kafka Streams uses the assignor `stream`. */
+function minPauseMs({ groupType, partitionAssignor }: GroupFacts): number {
+  return groupType === 'streams' || partitionAssignor === 'stream' ? MIN_STREAMS_PAUSE_MS : MIN_PAUSE_MS;
+}
+
 function rateText(perSecond: number): string {
   return perSecond < 10 ? perSecond.toFixed(1) : count(Math.round(perSecond));
 }
@@ -83,7 +96,7 @@ function rateText(perSecond: number): string {
 export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts): Generator<Finding> {
   const lag = totalLag(group);
   const progress = progressOf(group);
-  if (progress === undefined || group.members.length === 0) return;
+  if (progress === undefined || group.members.length === 0 || group.state === 'NotReady') return;
   if (lag === 0) {
     yield* withoutCommits(group, progress.standingMs, terminal);
     return;
@@ -91,7 +104,7 @@ export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts):
   const { standingMs, elapsedMs, committedRecords, newRecords } = progress;
   const finding = { about: { group: group.groupId }, command: null };
   const name = nameText(group.groupId);
-  if (standingMs >= MIN_PAUSE_MS) {
+  if (standingMs >= minPauseMs(group)) {
     const { evidence, command } = nextRecordHint(group, terminal);
     yield {
       ...finding,
@@ -122,7 +135,7 @@ export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts):
 function* withoutCommits(group: GroupFacts, standingMs: number, terminal: Terminal): Generator<Finding> {
   const { groupId, partitions } = group;
   const records = recordsWithoutCommit(group);
-  if (partitions.some(({ committed }) => committed !== null) || records === 0 || standingMs < MIN_PAUSE_MS) return;
+  if (partitions.some(({ committed }) => committed !== null) || records === 0 || standingMs < minPauseMs(group)) return;
   const { evidence, command } = nextRecordHint(group, terminal);
   yield {
     rule: 'nothing-committed',

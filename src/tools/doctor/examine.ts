@@ -4,9 +4,9 @@ import { parseHostPort } from '../../client/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { readPropertiesFile } from '../../configs/properties.ts';
 import { Doctor, type Examination, INSIDE_RULES, INSIDE_STATES, sorted } from '../../doctor/diagnose.ts';
-import { nextRecords } from '../../doctor/facts.ts';
-import { MIN_PAUSE_MS } from '../../doctor/rules/progress.ts';
+import { type GroupFacts, MIN_PAUSE_MS, nextRecords } from '../../doctor/facts.ts';
 import type { Finding } from '../../doctor/types.ts';
+import { unknownGroup, unknownTopic } from '../../doctor/unknown-names.ts';
 import { chooseAddress } from '../shared/admin/default-address.ts';
 import { isListening } from '../shared/admin/local-broker.ts';
 import { printJson } from '../shared/json-output.ts';
@@ -48,7 +48,11 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
       insideFindings(client, io),
     ]);
     const findings = withInside(examination.findings, inside?.findings ?? []);
-    const shown = sorted(findings.filter((finding) => isWanted(finding, options, examination)));
+    const shown = sorted([
+      ...(await unknownGroup(client, options.group, examination.facts)),
+      ...unknownTopic(options.topic, examination.facts),
+      ...findings.filter((finding) => isWanted(finding, options, examination)),
+    ]);
     await print(shown, [
       ...examination.checked,
       ...(inside?.checked ?? []).filter((state) => INSIDE_STATES.has(state)),
@@ -84,7 +88,7 @@ async function isAnyListening(addresses: string): Promise<boolean> {
 /** Looks again after some seconds when records wait for a group, because one look cannot tell whether the group advances. */
 async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string | undefined, io: ToolIo) {
   const first = await doctor.examine(groupId);
-  const busy = first.facts.groups.filter((group) => group.members.length > 0 && nextRecords(group).length > 0);
+  const busy = first.facts.groups.filter(needsSecondLook);
   if (busy.length === 0) return first;
   const groups = busy.length === 1 ? `group ${busy[0]?.groupId}` : `${busy.length} groups`;
   io.showStatus?.(`watching ${groups} for ${Math.ceil(MIN_PAUSE_MS / 1000)} seconds`);
@@ -92,6 +96,14 @@ async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string
   const second = await doctor.examine(groupId);
   io.showStatus?.('');
   return second;
+}
+
+function needsSecondLook(group: GroupFacts): boolean {
+  const { members, state, share, partitions } = group;
+  if (members.length === 0) return false;
+  if (share === undefined) return state === 'NotReady' || nextRecords(group).length > 0;
+  // The only finding about a share group that needs time is a long transaction.
+  return share.readsCommitted && partitions.some(({ log }) => log !== undefined && log.stableOffset < log.endOffset);
 }
 
 /** True for findings about the group and the topic of the command line, and about things that they need. */

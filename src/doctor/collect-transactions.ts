@@ -1,0 +1,125 @@
+import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
+import { coordinatorPartition } from '../base/java-hash.ts';
+import { partitionsByTopic } from '../client/admin/group-by-topic.ts';
+import { groupCall } from '../client/admin/group-call.ts';
+import { describeProducers } from '../client/admin/offsets.ts';
+import { describeTransactions, listTransactions } from '../client/admin/transactions.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { errorOf } from '../network/errors.ts';
+import { ErrorCode } from '../protocol/error-codes.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../protocol/messages/09-offset-fetch.ts';
+import { ifAnswered, QUESTION_MS, succeeded } from './collect-cluster.ts';
+import type { ClusterFacts, GroupFacts, OpenTransactionFacts } from './facts.ts';
+
+/** The diagnosis looks at the open transactions of this many partitions, and at the pending offsets of this many groups. */
+const MAX_HELD_PARTITIONS = 50;
+const MAX_HELD_GROUPS = 50;
+/** This version of OffsetFetch asks for one group and has `requireStable`. */
+const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
+const OPTIONS = { timeoutMs: QUESTION_MS };
+
+/** The open transactions that hold back readers of the groups' partitions: the first one of each partition. */
+export async function collectTransactions(
+  client: KafkaClient,
+  groups: readonly GroupFacts[],
+): Promise<OpenTransactionFacts[]> {
+  const held = new Map<string, TopicPartition>();
+  for (const { topic, partition, log } of groups.flatMap(({ partitions }) => partitions)) {
+    if (log !== undefined && log.stableOffset < log.endOffset && held.size < MAX_HELD_PARTITIONS) {
+      held.set(partitionName(topic, partition), { topic, partition });
+    }
+  }
+  const open = await openTransactions(client, [...held.values()]);
+  return open.filter((transaction) => transaction === open.find((other) => isSamePartition(transaction, other)));
+}
+
+function isSamePartition(a: TopicPartition, b: TopicPartition): boolean {
+  return a.topic === b.topic && a.partition === b.partition;
+}
+
+/**
+ * The open transactions that may hold offsets of a group, by group id; the first one began first. No API names the
+ * transaction of a pending offset, so these are all open transactions in the group's partition of `__consumer_offsets`.
+ */
+export async function collectPendingOffsets(
+  client: KafkaClient,
+  groups: readonly GroupFacts[],
+  { topics, silent }: ClusterFacts,
+): Promise<Map<string, OpenTransactionFacts[]>> {
+  const partitions = topics.get(OFFSETS_TOPIC)?.partitions ?? [];
+  const placed = groups.flatMap((group) => {
+    if (partitions.length === 0 || group.groupType === 'share' || group.partitions.length === 0) return [];
+    const partition = coordinatorPartition(group.groupId, partitions.length);
+    const leader = partitions[partition]?.leader ?? -1;
+    return leader < 0 || silent.has(leader) ? [] : [{ group, topic: OFFSETS_TOPIC, partition }];
+  });
+  const open = await openTransactions(client, placed);
+  const suspects = placed
+    .map((place) => ({ group: place.group, transactions: open.filter((other) => isSamePartition(place, other)) }))
+    .filter(({ transactions }) => transactions.length > 0);
+  const pending = new Map<string, OpenTransactionFacts[]>();
+  await Promise.all(
+    suspects.slice(0, MAX_HELD_GROUPS).map(async ({ group, transactions }) => {
+      const answer = await ifAnswered(askForStableOffsets(client, group));
+      if (answer?.isUnstable === true) pending.set(group.groupId, transactions);
+    }),
+  );
+  return pending;
+}
+
+/** Asks as a starting consumer does. `listConsumerGroupOffsets` would ask again until the transaction ends. */
+function askForStableOffsets(client: KafkaClient, { groupId, partitions }: GroupFacts) {
+  const topics = partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
+  return groupCall(
+    client,
+    'listConsumerGroupOffsets',
+    'OFFSET_FETCH',
+    groupId,
+    OPTIONS,
+    async (connection, timeoutMs) => {
+      const body = { groupId, topics, requireStable: true };
+      const bounds = { timeoutMs, maxVersion: FIRST_VERSION_WITH_REQUIRE_STABLE };
+      const response = await connection.send(offsetFetchRequest, offsetFetchResponse, body, bounds);
+      const codes = response.topics.flatMap((topic) => topic.partitions.map(({ errorCode }) => errorCode));
+      return errorOf(response.errorCode) ?? { isUnstable: codes.includes(ErrorCode.UNSTABLE_OFFSET_COMMIT) };
+    },
+  );
+}
+
+/** The open transactions in these partitions, by their first offset. */
+async function openTransactions(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+): Promise<OpenTransactionFacts[]> {
+  const byName = new Map(
+    partitions.map(({ topic, partition }) => [partitionName(topic, partition), { topic, partition }]),
+  );
+  if (byName.size === 0) return [];
+  const producers = succeeded(await ifAnswered(describeProducers(client, [...byName.values()], OPTIONS)));
+  const open = [...byName].flatMap(([name, place]) =>
+    (producers.get(name) ?? []).flatMap(({ producerId, lastTimestamp, currentTransactionStartOffset: startOffset }) =>
+      startOffset < 0 ? [] : [{ ...place, producerId, startOffset, transactionalId: null, startedMs: lastTimestamp }],
+    ),
+  );
+  const owners = await transactionOwners(client, [...new Set(open.map(({ producerId }) => producerId))]);
+  return open
+    .map((transaction) => ({ ...transaction, ...owners.get(transaction.producerId) }))
+    .sort((a, b) => a.startOffset - b.startOffset);
+}
+
+/** The transactional ids of producers, with the start of their transactions. */
+async function transactionOwners(client: KafkaClient, producerIds: readonly number[]) {
+  const owners = new Map<number, { readonly transactionalId: string; readonly startedMs: number }>();
+  if (producerIds.length === 0) return owners;
+  const listings = succeeded(await ifAnswered(listTransactions(client, { ...OPTIONS, producerIds })));
+  const ids = [...listings.values()].flat().map(({ transactionalId }) => transactionalId);
+  if (ids.length === 0) return owners;
+  for (const [transactionalId, description] of succeeded(
+    await ifAnswered(describeTransactions(client, ids, OPTIONS)),
+  )) {
+    const { producerId, transactionStartTimeMs: startedMs } = description;
+    // Without a start, the coordinator knows of no open transaction.
+    if (startedMs > 0) owners.set(producerId, { transactionalId, startedMs });
+  }
+  return owners;
+}

@@ -1,0 +1,117 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { type Facts, type GroupFacts, inputTopicsOf, MIN_PAUSE_MS, type SubtopologyFacts } from '../facts.ts';
+import type { Finding } from '../types.ts';
+import { commandLine, count, counted, listed, nameText } from '../words.ts';
+
+/** The advice about a missing internal topic. A topic that a person creates gets the wrong number of partitions. */
+export const INTERNAL_TOPIC_ADVICE =
+  'If it is an internal topic of Kafka Streams, do not create it by hand: the application creates it when it starts.';
+
+/** An internal topic with the number of partitions that the topology needs; 0 when that is not known. */
+interface InternalTopic {
+  readonly name: string;
+  readonly neededCount: number;
+  /** The topics from which that number comes. */
+  readonly inputs: readonly string[];
+  readonly isChangelog: boolean;
+}
+
+/** Follows `configureTopology` as far as a description allows. A description does not show which topics are joined. */
+function internalTopics(
+  subtopologies: readonly SubtopologyFacts[],
+  countOf: (topic: string) => number,
+): InternalTopic[] {
+  const largest = (topics: readonly string[]): number =>
+    topics.some((topic) => countOf(topic) === 0)
+      ? 0
+      : topics.reduce((most, topic) => Math.max(most, countOf(topic)), 0);
+  const writerInputs = new Map<string, string[]>();
+  for (const subtopology of subtopologies) {
+    for (const name of subtopology.repartitionSinkTopics) {
+      getOrInsert(writerInputs, name, () => []).push(...inputTopicsOf(subtopology));
+    }
+  }
+  return subtopologies.flatMap((subtopology) => {
+    const ownInputs = inputTopicsOf(subtopology);
+    const repartitions = subtopology.repartitionSourceTopics.map(({ name, partitions }) => {
+      const inputs = writerInputs.get(name) ?? [];
+      // A repartition topic that is read with other topics may get its number from a join.
+      const neededCount = partitions || (ownInputs.length > 1 ? 0 : largest(inputs));
+      return { name, neededCount, inputs, isChangelog: false };
+    });
+    const changelogs = subtopology.stateChangelogTopics.map(({ name, partitions }) => {
+      // The broker creates no internal topic while one is wrong, so an input may be missing.
+      const counts = ownInputs.map(
+        (input) => countOf(input) || (repartitions.find((topic) => topic.name === input)?.neededCount ?? 0),
+      );
+      const neededCount = partitions || (counts.includes(0) ? 0 : Math.max(0, ...counts));
+      return { name, neededCount, inputs: ownInputs, isChangelog: true };
+    });
+    return [...repartitions, ...changelogs];
+  });
+}
+
+/** Streams groups that get no tasks. The rule `topic-missing` reports missing source topics. */
+export function* notReady(group: GroupFacts, facts: Facts): Generator<Finding> {
+  const { groupId, state, subtopologies = [] } = group;
+  if (state !== 'NotReady') return;
+  const countOf = (topic: string): number => facts.cluster.topics.get(topic)?.partitions.length ?? 0;
+  const sources = subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
+  if (sources.some((topic) => countOf(topic) === 0)) return;
+  const internal = internalTopics(subtopologies, countOf);
+  const wrong = internal.filter(
+    ({ name, neededCount }) => neededCount > 0 && ![0, neededCount].includes(countOf(name)),
+  );
+  const wrongNames = new Set(wrong.map(({ name }) => name));
+  // A wrong topic makes the topics after it look wrong, too.
+  const causes = wrong.filter(({ inputs }) => !inputs.some((input) => wrongNames.has(input)));
+  for (const topic of causes) yield mismatch(groupId, topic, countOf, facts);
+  if (causes.length > 0) return;
+  // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
+  const isLasting = (facts.progressOf(group)?.standingMs ?? 0) >= MIN_PAUSE_MS;
+  const reason = isLasting
+    ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."
+    : 'That is normal for some seconds at the first start, while the broker creates its internal topics.';
+  const topics = [...new Set([...sources, ...internal.map(({ name }) => name)])];
+  yield {
+    rule: 'streams-not-ready',
+    severity: isLasting ? 'warning' : 'note',
+    about: { group: groupId },
+    sentence: `Streams group ${nameText(groupId)} is not ready and runs no tasks. ${reason}`,
+    evidence: [listed(topics, (topic) => partitionCountText(topic, countOf(topic)))],
+    command: null,
+  };
+}
+
+function partitionCountText(topic: string, partitionCount: number): string {
+  return `${nameText(topic)} ${partitionCount === 0 ? 'does not exist' : `has ${counted(partitionCount, 'partition')}`}`;
+}
+
+function mismatch(
+  groupId: string,
+  topic: InternalTopic,
+  countOf: (topic: string) => number,
+  { terminal }: Facts,
+): Finding {
+  const { name, neededCount, inputs, isChangelog } = topic;
+  const advice = isChangelog
+    ? 'The topic holds the state of a store. Stop the application, delete its state directory and reset it; it then reads all its input again.'
+    : 'Stop the application and delete the topic; it is created again at the next start. Unread records in it are lost.';
+  const reset = ['--reset-offsets', '--group', groupId, '--all-input-topics', '--to-earliest'];
+  return {
+    rule: 'streams-topic-mismatch',
+    severity: 'problem',
+    about: { group: groupId, topic: name },
+    sentence: `Streams group ${nameText(groupId)} cannot run: its internal topic ${partitionCountText(name, countOf(name))} and needs ${count(neededCount)}. ${advice}`,
+    evidence: [
+      'state NotReady',
+      ...inputs
+        .filter((input) => countOf(input) > 0)
+        .slice(0, 5)
+        .map((input) => partitionCountText(input, countOf(input))),
+    ],
+    command: isChangelog
+      ? commandLine(terminal, 'streams-groups', ...reset, '--delete-all-internal-topics', '--execute')
+      : commandLine(terminal, 'topics', '--delete', '--topic', name),
+  };
+}
