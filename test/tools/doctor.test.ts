@@ -56,6 +56,17 @@ describe('a broker that answers', () => {
     expect((await run(broker.bootstrapServers, ['--topic', 'orders'])).stdout).toContain('invoices');
   });
 
+  test.each([
+    ['--group', 'invoces', 'There is no group invoces; did you mean invoices?'],
+    ['--topic', 'ordrs', 'There is no topic ordrs; did you mean orders?'],
+    ['--group', 'shipping', 'There is no group shipping.'],
+  ])('%s %s does not exist: exit code 1', async (option, name, sentence) => {
+    const { code, stdout } = await run(broker.bootstrapServers, [option, name]);
+    expect(code).toBe(1);
+    expect(stdout).toContain(`Problem\n  ${sentence}\n`);
+    expect(stdout).not.toContain('All is well');
+  });
+
   test('kafka-consumer-groups adds the sentence for a person at a terminal, and nothing in a pipe', async () => {
     const argv = ['--bootstrap-server', broker.bootstrapServers, '--describe', '--group', 'invoices'];
     const sentence = 'Nobody reads for group invoices: its application does not run.';
@@ -113,15 +124,23 @@ describe('no broker answers: exit code 2, and the reason', () => {
     );
   });
 
-  test('an HTTP server, a port that says nothing, and a host that does not exist', async () => {
+  test('a port that says nothing is not said to need a login, but one that hangs up is', async () => {
+    const silent = await listen(createServer((socket) => socket.on('error', () => {})));
+    const closing = await listen(createServer((socket) => socket.on('error', () => {}).on('data', () => socket.end())));
+    const [frozen, refusing] = await Promise.all([run(silent), run(closing)]);
+    expect(frozen.code).toBe(2);
+    expect(frozen.stdout).toContain(`${silent} accepts connections and then says nothing.`);
+    expect(frozen.stdout).not.toContain('login');
+    expect(refusing.stdout).toContain('login');
+  });
+
+  test('an HTTP server, and a host that does not exist', async () => {
     const http = await listen(createHttpServer((_request, response) => response.end('hello')));
     const { code, stdout } = await run(http);
     expect({ code, stdout }).toEqual({
       code: 2,
       stdout: `Problem\n  ${http} is an HTTP server, and not a Kafka broker.\n\n`,
     });
-    const silent = await listen(createServer((socket) => socket.on('error', () => {})));
-    expect((await run(silent)).stdout).toContain(`${silent} accepts connections, but does not answer`);
     expect((await run('no-such-host.invalid:9092')).stdout).toContain('There is no host named no-such-host.invalid.');
   });
 });

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import type { Finding } from '../../doctor/types.ts';
+import { PeerError } from '../../network/errors.ts';
 import { isListening, serveCommand } from '../shared/admin/local-broker.ts';
 import { protocolAt } from '../shared/admin/port-protocol.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
@@ -50,6 +51,10 @@ async function examineAddress(address: string, error: unknown, io: ToolIo): Prom
   if (protocol === 'HTTP' && !/SASL|authenticat/i.test(reason)) {
     return finding('http-port', `${address} is an HTTP server, and not a Kafka broker.`);
   }
+  if (isSilence(error)) {
+    const sentence = `${address} accepts connections and then says nothing. The process there is frozen (kill -STOP, a debugger, a paused container) or overloaded, or it is no Kafka broker.`;
+    return finding('silent-port', sentence);
+  }
   const advice =
     'It may need a login: put security.protocol=SASL_PLAINTEXT, sasl.mechanism and sasl.jaas.config into a file and name it with --command-config';
   return finding(
@@ -58,4 +63,10 @@ async function examineAddress(address: string, error: unknown, io: ToolIo): Prom
     null,
     [reason],
   );
+}
+
+/** True when the peer neither answered nor hung up. A broker that needs a login does one of both. */
+function isSilence(error: unknown): boolean {
+  if (error instanceof PeerError) return error.kind === 'silent';
+  return error instanceof Error && isSilence(error.cause);
 }
