@@ -7,6 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
+import { RawProducer } from '../support/raw-transactions.ts';
 
 const isRequired = process.env['OTTLA_INTEROP'] === 'required';
 
@@ -233,5 +234,16 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.getByRole('button', { name: 'Close' }).click();
     await write(true);
     await page.getByRole('article').getByText('JSON, 11 B').waitFor();
+  });
+
+  test('the marks of a record follow its transaction', async () => {
+    const producer = await RawProducer.start(broker.bootstrapServers, 'payments');
+    await producer.untilWritten('orders', 'two teas');
+    const page = await open('/');
+    await rows(page).getByText('open transaction').click();
+    await page.getByText('transactional id payments').waitFor();
+    await producer.end(false);
+    await rows(page).getByText('aborted').waitFor();
+    await page.getByText('read_committed skip this record').waitFor();
   });
 });

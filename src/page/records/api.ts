@@ -14,6 +14,23 @@ export interface RecordSummary {
   /** The size of key, value and headers. */
   readonly sizeBytes: number;
   readonly headerCount: number;
+  /** null when the record was written without a transaction. */
+  readonly transaction: { readonly producerId: number; readonly state: TransactionState } | null;
+}
+
+/** `unknown`: the page has not found the end of the transaction, or cannot read the partition. */
+export type TransactionState = 'open' | 'committed' | 'aborted' | 'unknown';
+
+/** POST /_/records/transactions with { records: a list of these } answers with their present {@link TransactionState}s. */
+export interface TransactionalRecord extends RecordPlace {
+  readonly producerId: number;
+}
+
+/** GET /_/records/TOPIC/PARTITION/OFFSET/transaction; the answer is null for a record without a transaction. */
+export interface RecordTransaction {
+  readonly state: TransactionState;
+  /** Only an open transaction has one, when its coordinator answers. */
+  readonly transactionalId: string | null;
 }
 
 export type ContentFormat = 'json' | 'text' | 'binary' | 'avro' | 'protobuf' | 'json-schema' | 'null';

@@ -1,6 +1,8 @@
-import type { RecordDetail } from '../api.ts';
+import * as batch from '../../records/record-batch.ts';
+import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { type Answer, HttpError, type PageRequest, type Route } from '../http/answer.ts';
+import { Slices } from '../slices.ts';
 import { commandFor, describeRecord, type FoundRecord, findRecord, readersOf } from './detail.ts';
 import { exportRecords } from './export.ts';
 import { LiveRecords } from './live.ts';
@@ -11,6 +13,7 @@ import { rangesOf } from './ranges.ts';
 import { type Decoding, registryDecoding } from './schema-decoding.ts';
 import { KeptSearches, search } from './search.ts';
 import { readNewRecord, sendRecord } from './sending.ts';
+import { presentStates, transactionalIdOf, transactionStates } from './transactions.ts';
 import { writerOf } from './writer.ts';
 
 /** The screen Records: new records as they arrive, search, single records, sending and export. */
@@ -32,6 +35,12 @@ class RecordRoutes {
       path: '/_/records/:topic/:partition/:offset/readers',
       handle: (request) => this.#readers(request),
     },
+    {
+      method: 'GET',
+      path: '/_/records/:topic/:partition/:offset/transaction',
+      handle: (request) => this.#transaction(request),
+    },
+    { method: 'POST', path: '/_/records/transactions', handle: (request) => this.#transactionStates(request) },
     { method: 'POST', path: '/_/records', handle: (request) => this.#send(request) },
   ];
 
@@ -125,6 +134,22 @@ class RecordRoutes {
   async #readers({ params }: PageRequest): Promise<Answer> {
     const { topic, partition, offset } = placeIn(params);
     return { json: await readersOf(await this.#context.admin(), topic, partition, offset) };
+  }
+
+  async #transaction({ params }: PageRequest): Promise<Answer> {
+    const { topic, partition, offset } = placeIn(params);
+    const { log, bytes, batchAt } = await this.#find(topic, partition, offset);
+    if (!batch.isTransactional(bytes, batchAt)) return { json: null };
+    const producerId = batch.producerId(bytes, batchAt);
+    const state = (await transactionStates(log, [{ producerId, offset }])).get(offset) ?? 'unknown';
+    const transactionalId = state === 'open' ? await transactionalIdOf(await this.#context.admin(), producerId) : null;
+    const transaction: RecordTransaction = { state, transactionalId };
+    return { json: transaction };
+  }
+
+  async #transactionStates(request: PageRequest): Promise<Answer> {
+    const { records: asked } = await request.json();
+    return { json: await presentStates(await this.#logs.refresh(), asked, new Slices(this.#context.clock)) };
   }
 
   async #send(request: PageRequest): Promise<Answer> {

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { RecordCursor, RecordHeader } from '../../records/record-cursor.ts';
-import type { ContentFormat, RecordSummary } from '../api.ts';
+import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
 import type { QueriedRecord } from './query-conditions.ts';
 import type { Decoded, Decoding } from './schema-decoding.ts';
 
@@ -20,6 +20,8 @@ export class LogRecord implements QueriedRecord {
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
   readonly sizeBytes: number;
+  /** The producer of a record in a transaction. Lists set it, because only the batch has it. */
+  transactionalProducerId: number | undefined;
   /** The content of a key or value that was written with a schema. */
   decodedKey: Decoded | undefined;
   decodedValue: Decoded | undefined;
@@ -55,13 +57,16 @@ export class LogRecord implements QueriedRecord {
     });
   }
 
-  summary(): RecordSummary {
+  summary(state: TransactionState = 'unknown'): RecordSummary {
     const { topic, partition, offset, timestampMs, sizeBytes, headers } = this;
     const key = preview(this.key, this.decodedKey);
     const value = preview(this.value, this.decodedValue);
     const format = value.format;
     const headerCount = headers.length;
-    return { topic, partition, offset, timestampMs, key: key.text, value: value.text, format, sizeBytes, headerCount };
+    const producerId = this.transactionalProducerId;
+    const transaction = producerId === undefined ? null : { producerId, state };
+    const place = { topic, partition, offset, timestampMs };
+    return { ...place, key: key.text, value: value.text, format, sizeBytes, headerCount, transaction };
   }
 }
 

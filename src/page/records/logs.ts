@@ -6,7 +6,14 @@ import { listOffsets, OffsetSpec } from '../../client/admin/offsets.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
 import { fetchReplicas } from '../../client/replica-fetch.ts';
 import * as batch from '../../records/record-batch.ts';
+import type { TransactionState } from '../api.ts';
 import type { PageContext } from '../context.ts';
+
+/** A record of a transaction in a log. */
+export interface ProducedAt {
+  readonly producerId: number;
+  readonly offset: number;
+}
 
 /** A partition whose records can be read. Its offsets are up to date after {@link ClusterLogs.refresh}. */
 export interface ReadableLog {
@@ -21,6 +28,8 @@ export interface ReadableLog {
   read(offset: number, maxBytes: number): Buffer | Promise<Buffer>;
   /** The first offset whose record is not older than `timeMs`; undefined when there is none. */
   offsetAt(timeMs: number): number | undefined | Promise<number | undefined>;
+  /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
+  transactionStates?(records: readonly ProducedAt[]): Map<number, TransactionState>;
 }
 
 /** The positions of the complete batches in bytes from a log. */
@@ -70,6 +79,19 @@ class LocalLog implements ReadableLog {
 
   offsetAt(timeMs: number): number | undefined {
     return this.#log.offsetForTimestamp(timeMs)?.offset;
+  }
+
+  transactionStates(records: readonly ProducedAt[]): Map<number, TransactionState> {
+    const log = this.#log;
+    const producers = records.some(({ offset }) => offset >= log.lastStableOffset) ? log.activeProducers() : [];
+    const starts = new Map(producers.map((producer) => [producer.producerId, producer.currentTransactionStartOffset]));
+    const stateOf = ({ producerId, offset }: ProducedAt): TransactionState => {
+      const startOffset = starts.get(producerId) ?? -1;
+      if (startOffset >= 0 && startOffset <= offset) return 'open';
+      const isAborted = log.abortedTransactions(offset, offset + 1).some((entry) => entry.producerId === producerId);
+      return isAborted ? 'aborted' : 'committed';
+    };
+    return new Map(records.map((record) => [record.offset, stateOf(record)]));
   }
 }
 

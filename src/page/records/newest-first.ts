@@ -6,6 +6,7 @@ import { LogRecord } from './log-record.ts';
 import { batchesIn, type ReadableLog } from './logs.ts';
 import type { Query } from './query.ts';
 import type { Decoding } from './schema-decoding.ts';
+import { summariesOf } from './transactions.ts';
 
 /** A part of a log, from an offset to the one before `end`. */
 export interface LogRange {
@@ -177,7 +178,7 @@ export class NewestFirst {
       if (step.records.length < MAX_KEPT / 2 && step.sizeBytes < STEP_BYTES)
         tail.step = Math.min(MAX_STEP, tail.step * 4);
       for (const record of step.records) await record.decode(this.#options.decoding);
-      tail.found = step.records.map((record) => record.summary());
+      tail.found = await summariesOf(tail.log, step.records);
     } catch {
       // The partition was deleted, has lost its leader, or is damaged here. The search goes on with the rest.
       tail.unreadTo = from;
@@ -237,6 +238,7 @@ export class NewestFirst {
         if (decoded !== undefined) await decoded;
         if (!query.matches(record)) continue;
       }
+      if (batch.isTransactional(bytes, start)) record.transactionalProducerId = batch.producerId(bytes, start);
       kept.push(record);
       // One more than needed tells that older ones were dropped.
       if (kept.length > 4 * MAX_KEPT) kept.splice(0, kept.length - MAX_KEPT - 1);

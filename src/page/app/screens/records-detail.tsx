@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { RecordDetail, RecordReader } from '../../api.ts';
+import type { RecordDetail, RecordReader, RecordTransaction, TransactionState } from '../../api.ts';
 import { ago, bytes, count, counted, exactTime } from '../format.ts';
 import { useKeys } from '../keys.ts';
 import { Copy } from '../parts/basics.tsx';
@@ -11,6 +11,13 @@ import { ContentView, textOf } from './records-content.tsx';
 import { RecordForm } from './records-form.tsx';
 
 const READERS_MS = 2000;
+
+const TRANSACTION_TEXTS: Readonly<Record<TransactionState, string>> = {
+  open: 'Consumers with isolation.level=read_committed get neither this record nor later ones until it ends.',
+  committed: '',
+  aborted: 'Consumers with isolation.level=read_committed skip this record. Others get it.',
+  unknown: 'The page has not found its end near this record.',
+};
 
 interface RecordDetailsProps {
   readonly topic: string;
@@ -26,6 +33,8 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
   const { value, problem } = useAnswer<RecordDetail>(path, { keepsLast: true });
   const record = problem === undefined ? value : undefined;
   const readers = useAnswer<RecordReader[]>(`${path}/readers`, { everyMs: READERS_MS }).value;
+  const transactionPath = record?.batch.isTransactional === true ? `${path}/transaction` : null;
+  const transaction = useAnswer<RecordTransaction | null>(transactionPath, { everyMs: READERS_MS }).value ?? undefined;
   const isSending = useSignal(false);
   const close = (): void => {
     // A row with the focus would keep the list from moving.
@@ -70,7 +79,7 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
         </div>
       </header>
       {problem !== undefined && <p class="problem">{problem}</p>}
-      {record !== undefined && <Description record={record} readers={readers} edit={edit} />}
+      {record !== undefined && <Description record={record} readers={readers} transaction={transaction} edit={edit} />}
       {isSending.value && record !== undefined && (
         <RecordForm
           topic={topic}
@@ -87,14 +96,15 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
 interface DescriptionProps {
   readonly record: RecordDetail;
   readonly readers: readonly RecordReader[] | undefined;
+  readonly transaction: RecordTransaction | undefined;
   readonly edit: () => void;
 }
 
-function Description({ record, readers, edit }: DescriptionProps): JSX.Element {
+function Description({ record, readers, transaction, edit }: DescriptionProps): JSX.Element {
   return (
     <>
       <Actions record={record} edit={edit} />
-      <Facts record={record} readers={readers} />
+      <Facts record={record} readers={readers} transaction={transaction} />
       {record.value === null ? (
         <p class="faint">No value. In a compacted topic this record deletes its key.</p>
       ) : (
@@ -136,10 +146,7 @@ function Fact({ name, children }: { readonly name: string; readonly children: Co
   );
 }
 
-function Facts(props: {
-  readonly record: RecordDetail;
-  readonly readers: readonly RecordReader[] | undefined;
-}): JSX.Element {
+function Facts(props: Omit<DescriptionProps, 'edit'>): JSX.Element {
   const { key, headers, timestampMs, timestampType, writer, writerUnknown } = props.record;
   return (
     <dl class="facts">
@@ -172,30 +179,43 @@ function Facts(props: {
           </>
         )}
       </Fact>
+      {props.transaction !== undefined && <Transaction transaction={props.transaction} />}
       <Fact name="Read by">
-        <Readers readers={props.readers} />
+        <Readers readers={props.readers} transaction={props.transaction} />
       </Fact>
     </dl>
   );
 }
 
-function Readers({ readers }: { readonly readers: readonly RecordReader[] | undefined }): JSX.Element {
+function Transaction({ transaction }: { readonly transaction: RecordTransaction }): JSX.Element {
+  const { state, transactionalId } = transaction;
+  return (
+    <Fact name="Transaction">
+      <span class={state === 'aborted' ? 'problem' : ''}>{state}</span>
+      {transactionalId !== null && `, transactional id ${transactionalId}`}
+      <div class="faint">{TRANSACTION_TEXTS[state]}</div>
+    </Fact>
+  );
+}
+
+/** @param isCertain false when only some consumers get the record; the page does not know the isolation level of a group */
+function readerText({ committedOffset, hasRead, behind }: RecordReader, isCertain: boolean): string {
+  if (hasRead) return isCertain ? 'has read it' : 'is past it';
+  if (committedOffset === null) return 'has committed nothing in this partition';
+  if (behind === 0) return isCertain ? 'reads it next' : 'has reached it';
+  return `has not read it, ${counted(behind, 'record')} come before`;
+}
+
+function Readers({ readers, transaction }: Pick<DescriptionProps, 'readers' | 'transaction'>): JSX.Element {
   if (readers === undefined) return <span class="faint">…</span>;
   if (readers.length === 0) return <span class="faint">no group has committed offsets in this topic</span>;
+  const isCertain = transaction === undefined || transaction.state === 'committed';
   return (
     <ul>
-      {readers.map(({ groupId, committedOffset, hasRead, behind }) => (
-        <li key={groupId}>
-          <a href={to('groups', groupId)}>{groupId}</a>{' '}
-          <span class={hasRead ? 'faint' : ''}>
-            {hasRead
-              ? 'has read it'
-              : committedOffset === null
-                ? 'has committed nothing in this partition'
-                : behind === 0
-                  ? 'reads it next'
-                  : `has not read it, ${counted(behind, 'record')} come before`}
-          </span>
+      {readers.map((reader) => (
+        <li key={reader.groupId}>
+          <a href={to('groups', reader.groupId)}>{reader.groupId}</a>{' '}
+          <span class={reader.hasRead ? 'faint' : ''}>{readerText(reader, isCertain)}</span>
         </li>
       ))}
     </ul>

@@ -8,8 +8,10 @@ import type {
   RecordsEvent,
   RecordsHistory,
   SearchProgress,
+  TransactionalRecord,
+  TransactionState,
 } from '../../api.ts';
-import { type Connection, useLive } from '../server.ts';
+import { type Connection, request, useAnswer, useLive } from '../server.ts';
 
 /** The number of records in a live list. Older ones are still found by a search. */
 const MAX_LIVE = 2000;
@@ -21,6 +23,8 @@ const ENOUGH = 50;
 const MARKED_MS = 1200;
 /** More records at once are not marked: the whole list would flicker. */
 const MAX_MARKED = 10;
+/** The time between two questions about the open transactions in the list. */
+const TRANSACTIONS_MS = 1000;
 
 interface LiveEvents {
   readonly history: RecordsHistory;
@@ -123,6 +127,26 @@ export class RecordList {
     this.#startSearch(null);
   }
 
+  /** Asks whether the open transactions of listed records have ended. */
+  async refreshTransactions(): Promise<void> {
+    const open = this.records.value
+      .flatMap(({ topic, partition, offset, transaction }): TransactionalRecord[] =>
+        transaction?.state === 'open' ? [{ topic, partition, offset, producerId: transaction.producerId }] : [],
+      )
+      .slice(0, MAX_LIVE);
+    if (open.length === 0) return;
+    const states = await request<TransactionState[]>('POST', '/_/records/transactions', { records: open });
+    if (states.every((state) => state === 'open')) return;
+    const byKey = new Map(open.map((record, i) => [keyOf(record), states[i]]));
+    this.records.value = this.records.value.map((record) => {
+      const { transaction } = record;
+      const state = byKey.get(keyOf(record));
+      return transaction === null || state === undefined
+        ? record
+        : { ...record, transaction: { ...transaction, state } };
+    });
+  }
+
   stopSearch(): void {
     this.#search?.close();
     this.#search = undefined;
@@ -199,6 +223,7 @@ export function useRecords(
   list.query = query;
   list.isReading = isReading;
   const connection = useLive<LiveEvents>(`/_/records/live?q=${encodeURIComponent(query)}`, list.handlers);
+  useAnswer('/_/records/transactions', { load: () => list.refreshTransactions(), everyMs: TRANSACTIONS_MS });
   useEffect(() => () => list.stopSearch(), [query]);
   useEffect(() => {
     if (!isReading) list.goOn();

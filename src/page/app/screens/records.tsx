@@ -149,7 +149,7 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
 }
 
 function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew: boolean }): JSX.Element {
-  const { topic, partition, timestampMs, key, value, sizeBytes } = record;
+  const { topic, partition, timestampMs, key, value, sizeBytes, transaction } = record;
   return (
     <>
       <span class={isNew ? 'faint arrived' : 'faint'}>{time(timestampMs)}</span>
@@ -158,7 +158,11 @@ function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew
         <span class="faint">:{partition}</span>
       </span>
       <span class="record-key">{key}</span>
-      <span>{value ?? <span class="faint">no value</span>}</span>
+      <span>
+        {transaction?.state === 'open' && <span class="badge transaction open">open transaction</span>}
+        {transaction?.state === 'aborted' && <span class="badge transaction">aborted</span>}
+        {value ?? <span class="faint">no value</span>}
+      </span>
       <span class="number faint record-size">{bytes(sizeBytes)}</span>
     </>
   );

@@ -1,0 +1,108 @@
+/** Finds out whether the transaction of a record is open, committed or aborted. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { listTransactions } from '../../client/admin/transactions.ts';
+import { type KafkaClient, partitionName } from '../../client/index.ts';
+import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';
+import * as batch from '../../records/record-batch.ts';
+import { RecordCursor } from '../../records/record-cursor.ts';
+import type { RecordSummary, TransactionalRecord, TransactionState } from '../api.ts';
+import { HttpError } from '../http/answer.ts';
+import type { Slices } from '../slices.ts';
+import type { LogRecord } from './log-record.ts';
+import { batchesIn, type ProducedAt, type ReadableLog } from './logs.ts';
+
+/** The search for markers on another broker ends after this many reads. */
+const MAX_READS = 8;
+const READ_BYTES = 512 * 1024;
+/** The number of records in one question. A live list has no more. */
+const MAX_RECORDS = 2000;
+const COORDINATORS_TIMEOUT_MS = 1000;
+
+/** The states of the transactions of records in one log, by offset. A state that was not found is left out. */
+export async function transactionStates(
+  log: ReadableLog,
+  records: readonly ProducedAt[],
+): Promise<ReadonlyMap<number, TransactionState>> {
+  const existing = records.filter(({ offset }) => offset >= log.startOffset && offset < log.endOffset);
+  if (existing.length === 0) return new Map();
+  try {
+    return log.transactionStates?.(existing) ?? (await findMarkers(log, existing));
+  } catch {
+    // The partition has lost its leader or is damaged. Its records are shown without a state.
+    return new Map();
+  }
+}
+
+// The next marker of its producer ends the transaction of a record.
+async function findMarkers(log: ReadableLog, records: readonly ProducedAt[]): Promise<Map<number, TransactionState>> {
+  const states = new Map<number, TransactionState>();
+  const cursor = new RecordCursor();
+  let waiting = records.toSorted((a, b) => a.offset - b.offset);
+  for (let at = 0, reads = 0; waiting[0] !== undefined && reads < MAX_READS; reads++) {
+    const bytes = await log.read(Math.max(at, waiting[0].offset), READ_BYTES);
+    for (const start of batchesIn(bytes)) {
+      at = batch.lastOffset(bytes, start) + 1;
+      if (!batch.isControl(bytes, start)) continue;
+      cursor.open(bytes, start, READ_BYTES);
+      if (!cursor.next()) continue;
+      const state = controlRecordType(cursor) === CONTROL_RECORD_TYPES.commit ? 'committed' : 'aborted';
+      const markedId = batch.producerId(bytes, start);
+      for (const { producerId, offset } of waiting)
+        if (producerId === markedId && offset < at) states.set(offset, state);
+      waiting = waiting.filter(({ offset }) => !states.has(offset));
+    }
+    if (at < log.endOffset) continue;
+    for (const { offset } of waiting) states.set(offset, 'open');
+    break;
+  }
+  return states;
+}
+
+/** The lines of a list for records of one log. */
+export async function summariesOf(log: ReadableLog, records: readonly LogRecord[]): Promise<RecordSummary[]> {
+  const transactional = records.flatMap(({ offset, transactionalProducerId: producerId }) =>
+    producerId === undefined ? [] : [{ offset, producerId }],
+  );
+  const states = await transactionStates(log, transactional);
+  return records.map((record) => record.summary(states.get(record.offset)));
+}
+
+/** Answers the question of a browser about records that it lists as open. The states have the order of the records. */
+export async function presentStates(
+  logs: readonly ReadableLog[],
+  asked: unknown,
+  slices: Slices,
+): Promise<TransactionState[]> {
+  if (!Array.isArray(asked) || asked.length > MAX_RECORDS || !asked.every(isTransactionalRecord)) {
+    throw new HttpError(
+      400,
+      `records must list at most ${MAX_RECORDS} records with topic, partition, offset and producerId`,
+    );
+  }
+  const byPartition = new Map<string, TransactionalRecord[]>();
+  for (const record of asked)
+    getOrInsert(byPartition, partitionName(record.topic, record.partition), () => []).push(record);
+  const states = new Map<string, ReadonlyMap<number, TransactionState>>();
+  for (const log of logs) {
+    const name = partitionName(log.topic, log.partition);
+    const records = byPartition.get(name);
+    if (records !== undefined) states.set(name, await transactionStates(log, records));
+    if (slices.isOver) await slices.rest();
+  }
+  return asked.map(
+    ({ topic, partition, offset }) => states.get(partitionName(topic, partition))?.get(offset) ?? 'unknown',
+  );
+}
+
+function isTransactionalRecord(value: unknown): value is TransactionalRecord {
+  const { topic, partition, offset, producerId } = (value ?? {}) as Record<string, unknown>;
+  return typeof topic === 'string' && [partition, offset, producerId].every(Number.isSafeInteger);
+}
+
+/** The transactional id that has this producer id now; null when no coordinator knows one. */
+export async function transactionalIdOf(client: KafkaClient, producerId: number): Promise<string | null> {
+  const results = await listTransactions(client, { producerIds: [producerId], timeoutMs: COORDINATORS_TIMEOUT_MS });
+  const [found] = [...results.values()].flatMap((result) => (result instanceof KafkaError ? [] : result));
+  return found?.transactionalId ?? null;
+}
