@@ -11,6 +11,7 @@ import { Wiretap } from '../../src/page/clients/wiretap.ts';
 import { encodeRequest, encodeResponse } from '../../src/protocol/header.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
+import { heartbeatRequest, heartbeatResponse } from '../../src/protocol/messages/12-heartbeat.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
 import { incrementalAlterConfigsRequest } from '../../src/protocol/messages/44-incremental-alter-configs.ts';
 import { alterUserScramCredentialsRequest } from '../../src/protocol/messages/51-alter-user-scram-credentials.ts';
@@ -80,6 +81,15 @@ test('the list has the topics, the group and the software of clients, and sets c
   const groups = await EventReader.open(`${broker.url}/_/groups/live`);
   cleanUp.push(() => groups.close());
   await clientWith(list, ({ kind, software }) => kind === 'page' && software === 'ottla');
+});
+
+test('an empty group id is no group', async () => {
+  const broker = await start({ page: true });
+  const list = await open(broker, '/live');
+  await list.next('clients');
+  const connection = await connect(broker);
+  for (const groupId of ['', 'payments']) await connection.send(heartbeatRequest, heartbeatResponse, 4, { groupId });
+  expect((await clientWith(list, ({ groups }) => groups.includes('payments'))).groups).toEqual(['payments']);
 });
 
 test('the requests of a client are shown with their answers as they come; records by number and size', async () => {

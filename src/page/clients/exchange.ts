@@ -95,8 +95,9 @@ export class Exchange {
   }
 }
 
+// Some clients send an empty id when they have no group.
 function groupIdOf(request: object): string | null {
-  return 'groupId' in request && typeof request.groupId === 'string' ? request.groupId : null;
+  return 'groupId' in request && typeof request.groupId === 'string' && request.groupId !== '' ? request.groupId : null;
 }
 
 function textOf(error: unknown): string {
