@@ -46,7 +46,7 @@ export interface GroupSummary {
   /** The protocol of the members of a classic group, e.g. `consumer`. */
   readonly protocolType: string;
   readonly state: string;
-  /** null for types of groups that the page cannot describe. */
+  /** null when the group cannot be described. */
   readonly memberCount: number | null;
   /** The topics with committed offsets, and those that members read. */
   readonly topics: readonly string[];
@@ -89,12 +89,14 @@ export interface GroupPartition {
 export interface GroupDetail extends GroupSummary {
   readonly coordinator: number;
   readonly assignor: string;
-  /** The epoch of a consumer group; null for other types. */
+  /** null for a classic group. */
   readonly epoch: number | null;
   readonly members: readonly GroupMember[];
   readonly partitions: readonly GroupPartition[];
   /** True when this broker coordinates the group, and so knows its events. */
   readonly hasTimeline: boolean;
+  /** The reason why a streams group cannot run; null when it can, and for other types. */
+  readonly notReadyReason: string | null;
   /** The records that a share group has in flight; null for other types, and when the page is not inside a broker. */
   readonly deliveries: ExplainedDeliveries | null;
 }
@@ -266,7 +268,7 @@ export interface TopicSummary {
   /** Partitions with a replica that is not in sync, and those without a leader. */
   readonly underReplicated: number;
   readonly offline: number;
-  /** The groups that have committed offsets. */
+  /** The groups that have offsets in the topic, and those whose members read it. */
   readonly groups: readonly string[];
 }
 

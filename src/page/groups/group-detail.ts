@@ -16,6 +16,7 @@ import {
   summaryOf,
 } from './group-facts.ts';
 import { askForDeliveries, explainDeliveries } from './share-deliveries.ts';
+import { notReadyReason } from './streams-groups.ts';
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(
@@ -45,6 +46,7 @@ export async function readGroup(
     ),
     partitions: partitionDetails(facts, ends, broker && new ReadingTimes(broker, clock, groupId)),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
+    notReadyReason: notReadyReason(broker, facts),
     deliveries: await readDeliveries(context, facts),
   };
 }

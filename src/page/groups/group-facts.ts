@@ -9,31 +9,50 @@ import {
 import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import type { GroupSummary } from '../api.ts';
+import { readStreamsGroups } from './streams-groups.ts';
 
 /** A coordinator that does not answer must not stop the screen. */
 const TIMEOUT_MS = 5000;
 
+type Member = Pick<
+  GroupDescription['members'][number],
+  'memberId' | 'clientId' | 'groupInstanceId' | 'host' | 'assignment'
+>;
+
+/** The parts of a description that groups of all types have. */
+export interface DescribedGroup
+  extends Pick<GroupDescription, 'state' | 'coordinator' | 'groupEpoch' | 'partitionAssignor'> {
+  readonly groupType: string;
+  readonly members: readonly Member[];
+}
+
 /** All that a Kafka tells about a group. */
 export interface GroupFacts {
   readonly listing: GroupListing;
-  /** Undefined for groups that cannot be described, such as streams groups. */
-  readonly description: GroupDescription | undefined;
+  /** Undefined when the group cannot be described. */
+  readonly description: DescribedGroup | undefined;
   /** The committed offsets by `topic-partition`. */
   readonly offsets: ReadonlyMap<string, CommittedOffset>;
   /** The unfinished records of a share group, whose `offsets` are start offsets. It finishes records in any order. */
   readonly shareLags?: ReadonlyMap<string, number | undefined>;
+  /** The topics that a streams group reads, also while it has no tasks. */
+  readonly topology?: { readonly inputTopics: readonly string[]; readonly missingSourceTopics: readonly string[] };
 }
 
 /** Asks the coordinators about all groups, or about one of them. */
 export async function readGroups(client: KafkaClient, groupId?: string): Promise<GroupFacts[]> {
   const listed = await listGroups(client, { timeoutMs: TIMEOUT_MS });
   const listings = listed.groups.filter((group) => groupId === undefined || group.groupId === groupId);
-  const consumerIds = listings.filter(({ groupType }) => !isOther(groupType)).map((group) => group.groupId);
+  const idsOf = (type: RegExp) =>
+    listings.filter(({ groupType }) => type.test(groupType)).map((group) => group.groupId);
+  const consumerIds = idsOf(/^(?!share$|streams$)/i);
+  const streamsIds = idsOf(/^streams$/i);
+  const streams = await readStreamsGroups(client, streamsIds, { timeoutMs: TIMEOUT_MS });
   const described =
     consumerIds.length === 0
       ? new Map<string, undefined>()
       : await describeConsumerGroups(client, consumerIds, { timeoutMs: TIMEOUT_MS });
-  const asked = new Map(consumerIds.map((id) => [id, undefined]));
+  const asked = new Map([...consumerIds, ...streamsIds].map((id) => [id, undefined]));
   const offsets = asked.size === 0 ? asked : await listConsumerGroupOffsets(client, asked, { timeoutMs: TIMEOUT_MS });
   return Promise.all(
     listings.map((listing) =>
@@ -43,6 +62,7 @@ export async function readGroups(client: KafkaClient, groupId?: string): Promise
             listing,
             description: resultOf(described.get(listing.groupId)),
             offsets: resultOf(offsets.get(listing.groupId)) ?? new Map(),
+            ...streams.get(listing.groupId),
           },
     ),
   );
@@ -65,11 +85,6 @@ async function readShareGroup(client: KafkaClient, listing: GroupListing): Promi
   return { listing, description: resultOf(described.get(groupId)), offsets, shareLags };
 }
 
-/** Share and streams groups have requests of their own, which not every Kafka answers. */
-function isOther(groupType: string): boolean {
-  return /^(?:share|streams)$/i.test(groupType);
-}
-
 function resultOf<T>(result: T | KafkaError | undefined): T | undefined {
   return result instanceof KafkaError ? undefined : result;
 }
@@ -82,7 +97,7 @@ export type EndOffsets = ReadonlyMap<string, number>;
  * partition for a while before it commits there, and it may be lost before that.
  */
 export function partitionsOf(
-  { listing, description, offsets }: GroupFacts,
+  { listing, description, offsets, topology }: GroupFacts,
   ends: EndOffsets,
 ): ReadonlyMap<string, TopicPartition> {
   const found = new Map<string, TopicPartition>();
@@ -94,21 +109,26 @@ export function partitionsOf(
     for (const { topic, partition } of assignment) add(topic, partition);
   }
   // A consumer that chooses its partitions itself reads no others.
-  if (listing.protocolType !== 'consumer') return found;
-  for (const topic of new Set([...found.values()].map((entry) => entry.topic))) {
+  if (listing.protocolType !== 'consumer' && topology === undefined) return found;
+  const topics = [...found.values()].map((entry) => entry.topic);
+  for (const topic of new Set([...topics, ...(topology?.inputTopics ?? [])])) {
     for (let partition = 0; ends.has(partitionName(topic, partition)); partition++) add(topic, partition);
   }
   return found;
 }
 
+/** The names of the topics that a group reads. */
+export function topicsOf(facts: GroupFacts): Set<string> {
+  const partitions = [...partitionsOf(facts, new Map()).values()];
+  return new Set([...partitions.map(({ topic }) => topic), ...(facts.topology?.inputTopics ?? [])]);
+}
+
 export function summaryOf(facts: GroupFacts, ends: EndOffsets, rates: CommitRates): GroupSummary {
   const { listing, description, offsets } = facts;
-  const topics = new Set<string>();
   let lag: number | null = null;
   let committedSum = 0;
   let isLagPartial = false;
-  for (const [name, { topic }] of partitionsOf(facts, ends)) {
-    topics.add(topic);
+  for (const name of partitionsOf(facts, ends).keys()) {
     const end = ends.get(name);
     const committed = offsets.get(name)?.committed?.offset;
     committedSum += committed ?? 0;
@@ -122,7 +142,7 @@ export function summaryOf(facts: GroupFacts, ends: EndOffsets, rates: CommitRate
     protocolType: listing.protocolType,
     state: description?.state ?? listing.groupState,
     memberCount: description?.members.length ?? null,
-    topics: [...topics].sort(),
+    topics: [...topicsOf(facts)].sort(),
     lag,
     isLagPartial,
     // Offsets of a group without members change only when somebody sets them.
@@ -171,7 +191,7 @@ export function byPartition(
 }
 
 /** The reader of each partition: the id of the member that has it. */
-export function ownersOf(description: GroupDescription | undefined): Map<string, string> {
+export function ownersOf(description: DescribedGroup | undefined): Map<string, string> {
   const owners = new Map<string, string>();
   for (const { memberId, assignment } of description?.members ?? []) {
     for (const { topic, partition } of assignment) owners.set(partitionName(topic, partition), memberId);

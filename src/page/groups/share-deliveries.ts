@@ -5,6 +5,7 @@ import { count, counted, durationText, nameText } from '../../doctor/words.ts';
 import type { ExplainedDeliveries, PartitionDeliveries } from '../api.ts';
 import { askPage } from '../http/ask-page.ts';
 import { byPartition } from './group-facts.ts';
+import { memberName } from './member-name.ts';
 
 type Members = readonly { readonly memberId: string; readonly clientId: string }[];
 
@@ -36,8 +37,8 @@ function stateText({ state, lock }: PartitionDeliveries['ranges'][number], membe
     return state === 'archiving' ? 'on the way to the dead-letter topic' : 'waiting for another delivery';
   const { memberId, remainingMs } = lock;
   const clientId = members.find((member) => member.memberId === memberId)?.clientId;
-  const isClear = members.filter((member) => member.clientId === clientId).length === 1;
-  return `locked by ${nameText((isClear && clientId) || memberId)}, ${durationText(remainingMs)} left`;
+  const name = memberName({ memberId, clientId: clientId ?? null }, members, nameText);
+  return `locked by ${name}, ${durationText(remainingMs)} left`;
 }
 
 function notesOf(deliveries: PartitionDeliveries): string[] {

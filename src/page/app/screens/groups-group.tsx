@@ -9,6 +9,7 @@ import type {
   Hello,
   TimelineEvent,
 } from '../../api.ts';
+import { memberName } from '../../groups/member-name.ts';
 import { count, counted } from '../format.ts';
 import { Ago, Command, Findings, Lost, OtherPages } from '../parts/basics.tsx';
 import { FormDialog } from '../parts/form-dialog.tsx';
@@ -54,7 +55,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
   }
   // The summary says all that notes say. Above a busy group they would come and go.
   const findings = (diagnosis?.findings ?? []).filter(({ severity }) => severity !== 'note');
-  const isElsewhere = detail != null && hello.isInside && !detail.hasTimeline;
+  const isElsewhere = detail != null && hello.isInside && !detail.hasTimeline && detail.coordinator >= 0;
   return (
     <>
       <Lost connection={connection.value} />
@@ -67,6 +68,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       {detail != null && (
         <section class="panel">
           <p>{summaryText(detail)}</p>
+          {detail.notReadyReason !== null && <p class="problem">{detail.notReadyReason}</p>}
           {findings.length > 0 && <Findings findings={findings} />}
           {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} hello={hello} />}
         </section>
@@ -93,7 +95,7 @@ function OtherTool({ group, hello }: { readonly group: GroupDetail; readonly hel
   const tool = `${hello.command} ${group.type.toLowerCase()}-groups --bootstrap-server ${hello.bootstrapServers}`;
   return (
     <>
-      <p>The page shows only the state of such groups. This shows more:</p>
+      <p>The page could not get the details of this group. This command shows the reason:</p>
       <Command text={`${tool} --describe --group ${group.groupId}`} />
     </>
   );
@@ -161,16 +163,6 @@ function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
       )}
     </>
   );
-}
-
-/** The name of a member: its client id, with a part of its member id when others have the same client id. */
-export function memberName(
-  { memberId, clientId }: { readonly memberId: string; readonly clientId: string | null },
-  others: readonly { readonly memberId: string; readonly clientId: string | null }[],
-): string {
-  if (clientId === null || clientId === '') return memberId;
-  const isOnly = others.every((other) => other.clientId !== clientId || other.memberId === memberId);
-  return isOnly ? clientId : `${clientId} ${memberId.slice(-4)}`;
 }
 
 function Partitions({ group }: { readonly group: GroupDetail }): JSX.Element {

@@ -73,7 +73,9 @@ function groupCells(group: GroupSummary): JSX.Element {
   return (
     <>
       <span title={group.groupId}>{group.groupId}</span>
-      <span class="faint">{stateText(group)}</span>
+      <span class="faint" title={stateText(group)}>
+        {stateText(group)}
+      </span>
       <span class="number wide">{group.memberCount === null ? '' : count(group.memberCount)}</span>
       <span class="number">{lagText(group)}</span>
       <span class="number wide">{group.recordsPerSecond === 0 ? '' : count(group.recordsPerSecond)}</span>
