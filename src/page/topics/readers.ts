@@ -1,10 +1,8 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { listConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
-import { listGroups } from '../../client/admin/groups.ts';
 import type { PageContext } from '../context.ts';
+import { readGroups, topicsOf } from '../groups/group-facts.ts';
 
-/** The names of the groups that have committed offsets, by topic. */
+/** The names of the groups that read a topic, by topic. */
 export type Readers = ReadonlyMap<string, readonly string[]>;
 
 /** The answer is used for this long, because every group must be asked for it. */
@@ -43,15 +41,9 @@ export class TopicReaders {
 
   async #ask(): Promise<void> {
     try {
-      const client = await this.#context.admin();
-      const { groups } = await listGroups(client);
-      const ids = groups.filter(({ groupType }) => !/^share$/i.test(groupType)).map(({ groupId }) => groupId);
-      const offsets = await listConsumerGroupOffsets(client, new Map(ids.map((id) => [id, undefined])));
       const readers = new Map<string, string[]>();
-      for (const [groupId, partitions] of offsets) {
-        if (partitions instanceof KafkaError) continue;
-        const topics = new Set([...partitions.values()].flatMap(({ topic, committed }) => (committed ? [topic] : [])));
-        for (const topic of topics) getOrInsert(readers, topic, () => []).push(groupId);
+      for (const facts of await readGroups(await this.#context.admin())) {
+        for (const topic of topicsOf(facts)) getOrInsert(readers, topic, () => []).push(facts.listing.groupId);
       }
       for (const groupIds of readers.values()) groupIds.sort();
       this.#latest = readers;
