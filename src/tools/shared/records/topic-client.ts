@@ -81,6 +81,12 @@ export async function missingTopicText(client: KafkaClient, topic: string): Prom
   return `no topic is named ${JSON.stringify(topic)}; ${advice}`;
 }
 
+/** An error text for a partition that a topic with `count` partitions does not have. */
+export function missingPartitionText(topic: string, partition: number, count: number): string {
+  const existing = count === 1 ? 'partition 0 alone' : `partitions 0 to ${count - 1}`;
+  return `${topic} has no partition ${partition}; it has ${existing}`;
+}
+
 /**
  * Returns the number of partitions of each topic. A missing topic is refused with the most similar name. With `create` it is
  * created instead, with that many partitions (true = the broker's default). Throws ToolExit.

@@ -8,6 +8,11 @@ export function canAsk(io: ToolIo): boolean {
   return io.terminal.stdin && io.terminal.stdout;
 }
 
+/** True when a person reads all output: stdout and stderr are a terminal. */
+export function isWatched(io: ToolIo): boolean {
+  return io.terminal.stdout && io.terminal.stderr;
+}
+
 interface Key {
   readonly name?: string | undefined;
   readonly ctrl?: boolean | undefined;
