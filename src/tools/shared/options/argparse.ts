@@ -11,17 +11,28 @@ import {
   textualName,
 } from './argparse-types.ts';
 
+/** The message for a missing subcommand or positional argument. */
+export const TOO_FEW_ARGUMENTS = 'too few arguments';
+
 /** An error for a command line that argparse4j would refuse. */
 export class ArgumentError extends Error {
   readonly subcommand: Subcommand | undefined;
   /** Names that the user may have meant. */
   readonly candidates: readonly string[];
+  /** The flag that was not recognized, without its value. */
+  readonly unknownFlag: string | undefined;
 
-  constructor(message: string, subcommand: Subcommand | undefined, candidates: readonly string[] = []) {
+  constructor(
+    message: string,
+    subcommand: Subcommand | undefined,
+    candidates: readonly string[] = [],
+    unknownFlag?: string,
+  ) {
     super(message);
     this.name = 'ArgumentError';
     this.subcommand = subcommand;
     this.candidates = candidates;
+    this.unknownFlag = unknownFlag;
   }
 }
 
@@ -109,8 +120,8 @@ class ArgumentScan {
         throw this.#fail(`unrecognized arguments: '${[word, ...this.#rest].join(' ')}'`);
       }
     }
-    if (part === this.#parser && this.#parser.subcommands !== undefined) throw this.#fail('too few arguments');
-    if (positional.some((argument) => argument.required === true)) throw this.#fail('too few arguments');
+    if (part === this.#parser && this.#parser.subcommands !== undefined) throw this.#fail(TOO_FEW_ARGUMENTS);
+    if (positional.some((argument) => argument.required === true)) throw this.#fail(TOO_FEW_ARGUMENTS);
     this.#checkRequired(part, used);
   }
 
@@ -175,6 +186,7 @@ class ArgumentScan {
       `unrecognized arguments: '${word}'`,
       this.#subcommand,
       candidates.map((name) => `--${name}`),
+      flag,
     );
   }
 
