@@ -116,14 +116,14 @@ export class ShareNotes {
     const isOwn = ({ topic, partition }: TopicPartition) =>
       topic === this.#topic && partitions.some((own) => own.partition === partition);
     const lag = offsets.filter(isOwn).reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
+    // The lag does not show an open transaction: a group that has read nothing yet has no lag.
+    const isReadCommitted = config('share.isolation.level') === 'read_committed';
+    const transactions = isReadCommitted ? await openTransactionsText(client, partitions, this.#io) : undefined;
+    if (transactions !== undefined) return transactions;
     if (lag > 0) {
-      const isHeldUp = config('share.isolation.level') === 'read_committed';
-      const transactions = isHeldUp ? await openTransactionsText(client, partitions, this.#io) : undefined;
       const lockSeconds = Number(config('share.record.lock.duration.ms')) / 1000;
       const duration = lockSeconds > 0 ? `; a lock lasts ${lockSeconds} s` : '';
-      return (
-        transactions ?? `waiting: ${counted(lag, 'record')} unfinished, but other members hold the locks${duration}`
-      );
+      return `waiting: ${counted(lag, 'record')} unfinished, but other members hold the locks${duration}`;
     }
     if (this.#recordCount > 0) return undefined;
     if (ranges.every(({ from, to }) => from === to)) return 'waiting for the first record';

@@ -1,3 +1,4 @@
+import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import type { GroupDescription, GroupMember } from '../../client/admin/groups.ts';
 import { describeShareGroups, listShareGroupOffsets, type ShareOffset } from '../../client/admin/share-groups.ts';
 import type { ExplainedDeliveries } from '../../page/api.ts';
@@ -6,7 +7,9 @@ import { type GroupsContext, printError } from '../consumer-groups/context.ts';
 import { describeGroups, statesAsJson } from '../consumer-groups/describe.ts';
 import { assignmentText, membersAsJson } from '../consumer-groups/members.ts';
 import { comparePartitions } from '../shared/admin/partitions.ts';
+import { LOOKUP } from '../shared/admin/wrong-names.ts';
 import { printJson } from '../shared/json-output.ts';
+import { openTransactionsText } from '../shared/records/open-transactions.ts';
 import { loadChalk } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
@@ -79,6 +82,18 @@ function progressText({ members }: GroupDescription, offsets: readonly ShareOffs
   return offsets.every((offset) => offset.lag === 0) ? 'The group has finished all records.' : 'The lag is not known.';
 }
 
+/** Names the open transaction that a read_committed group waits for; undefined when there is none. */
+async function holdUpText(
+  { client, io }: GroupsContext,
+  { groupId }: GroupDescription,
+  offsets: readonly ShareOffset[],
+): Promise<string | undefined> {
+  const resource = { type: ConfigResourceType.GROUP, name: groupId };
+  const [configs] = await describeConfigs(client, [resource], LOOKUP);
+  const isolationLevel = configs?.entries.find(({ name }) => name === 'share.isolation.level')?.value;
+  return isolationLevel === 'read_committed' ? openTransactionsText(client, offsets, io) : undefined;
+}
+
 function offsetAsJson({ topic, partition, startOffset, lag, leaderEpoch }: ShareOffset) {
   return { topic, partition, startOffset: startOffset ?? null, lag: lag ?? null, leaderEpoch: leaderEpoch ?? null };
 }
@@ -115,8 +130,12 @@ export async function describeOffsets(
       continue;
     }
     await printGroupTable(io, group, OFFSET_COLUMNS, offsets, verbose);
+    if (!io.terminal.stdout) continue;
+    // The offsets are worth showing without this explanation, too.
+    const holdUp = await holdUpText(context, group, offsets).catch(() => undefined);
     if (deliveries !== undefined) await printDeliveries(io, deliveries, offsets.length);
-    else if (io.terminal.stdout) io.stdout.write(`\n${progressText(group, offsets)}\n`);
+    else if (holdUp === undefined) io.stdout.write(`\n${progressText(group, offsets)}\n`);
+    if (holdUp !== undefined) io.stdout.write(`\n${group.groupId}: ${holdUp}\n`);
   }
 }
 

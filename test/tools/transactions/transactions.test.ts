@@ -4,8 +4,10 @@ import { inHashOrder, topicPartitionHash } from '../../../src/base/java-hash.ts'
 import { candidatesFor } from '../../../src/tools/completion/candidates.ts';
 import { tool as configs } from '../../../src/tools/configs/command.ts';
 import { tool as consoleConsumer } from '../../../src/tools/console-consumer/command.ts';
+import { tool as shareConsumer } from '../../../src/tools/console-share-consumer/command.ts';
 import { tool as consume } from '../../../src/tools/consume/command.ts';
 import { tool as consumerGroups } from '../../../src/tools/consumer-groups/command.ts';
+import { tool as shareGroups } from '../../../src/tools/share-groups/command.ts';
 import type { Tool } from '../../../src/tools/shared/tool.ts';
 import { tool as topics } from '../../../src/tools/topic-overview/command.ts';
 import { tool as transactions } from '../../../src/tools/transactions/command.ts';
@@ -21,7 +23,12 @@ const run = (tool: Tool, line: string, terminal = false) => bench.run(tool, line
 const json = async (tool: Tool, line: string) => JSON.parse((await run(tool, `${line} --output json`)).stdout);
 
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'orders' }, { name: 'hanging' }, { name: 'wide', partitions: 3 }]);
+  bench = await ToolBench.start([
+    { name: 'orders' },
+    { name: 'hanging' },
+    { name: 'jobs' },
+    { name: 'wide', partitions: 3 },
+  ]);
   const producer = await RawProducer.start(bench.broker.bootstrapServers, 'shop');
   await producer.untilWritten('orders', 'committed');
   await producer.end(true);
@@ -61,6 +68,23 @@ describe('readers', () => {
     ]);
     expect(own.stderr).toMatch(/at most 4 records.*\n.*--uncommitted shows them/);
     expect(kafkas.stderr).toContain('kafka-transactions describe --transactional-id shop');
+  });
+
+  test('a share group that has read nothing yet is told for which transaction it waits', async () => {
+    await (await RawProducer.start(bench.broker.bootstrapServers, 'boss')).untilWritten('jobs', 'open');
+    await run(
+      configs,
+      '--alter --group workers --add-config share.isolation.level=read_committed,share.auto.offset.reset=earliest',
+    );
+    const heldBack = 'held back until the open transaction of boss ends';
+    const { stderr } = await bench.runUntilTold(
+      shareConsumer,
+      '--topic jobs --group workers'.split(' '),
+      /waiting|held back/,
+    );
+    expect(stderr).toContain(heldBack);
+    expect((await run(shareGroups, '--describe --group workers', true)).stdout).toContain(heldBack);
+    expect((await run(shareGroups, '--describe --group workers')).stdout).not.toContain(heldBack);
   });
 
   test('ottla topics explains its numbers', async () => {
