@@ -11,6 +11,11 @@ import { TRANSACTIONS_PARSER } from './options.ts';
 const SPEC: ArgparseSpec = {
   parser: TRANSACTIONS_PARSER,
   helpExitCode: 1,
+  reasonFor: ({ subcommand, unknownFlag = '' }) =>
+    subcommand?.name === 'abort' && /^--transactional-?id$/i.test(unknownFlag)
+      ? 'abort is for a transaction that hangs in one partition. To abort the transaction of an id, use ' +
+        'forceTerminateTransaction --transactionalId ID'
+      : undefined,
   examples: [
     { does: 'see all transactional ids', line: '--bootstrap-server localhost:9092 list' },
     { does: 'look at one', line: '--bootstrap-server localhost:9092 describe --transactional-id payments' },
@@ -54,9 +59,10 @@ export const tool: Tool = {
       bootstrapServer: parsed.valueOf('bootstrap-server'),
       properties: adminProperties(parsed.valueOf('command-config'), io),
     };
-    const { SUBCOMMANDS } = await import('./subcommands.ts');
+    const [{ SUBCOMMANDS }, { checkNames }] = await Promise.all([import('./subcommands.ts'), import('./checks.ts')]);
     try {
       await withAdmin(io, address, async (admin) => {
+        await checkNames({ admin, parsed, io });
         await SUBCOMMANDS[parsed.subcommand ?? '']?.({ admin, parsed, io });
       });
       return 0;

@@ -9,9 +9,12 @@ import {
 } from '../../client/admin/transactions.ts';
 import { partitionName } from '../../client/index.ts';
 import { terse } from '../shared/admin/feature-commands.ts';
+import { comparePartitions } from '../shared/admin/partitions.ts';
 import { paddedTable } from '../shared/java/padded-table.ts';
 import { printJson } from '../shared/json-output.ts';
-import { terminalTable, writeTable } from '../shared/terminal/terminal.ts';
+import { wrapped } from '../shared/terminal/table-width.ts';
+import { isWatched, terminalTable, writeTable } from '../shared/terminal/terminal.ts';
+import { askBeforeAbort, isUnknownId, refuseUnknownId, stateOfExistingId } from './checks.ts';
 import type { TransactionsRun } from './command.ts';
 import { abortWording, coordinatorWording, failure, listWording, valueOrFailure } from './failure.ts';
 import { findHanging } from './find-hanging.ts';
@@ -94,6 +97,7 @@ async function describe(run: TransactionsRun): Promise<void> {
     throw failure(what, error);
   });
   const found = results.get(id) ?? new KafkaError('TRANSACTIONAL_ID_NOT_FOUND');
+  if (isWatched(io) && isUnknownId(found)) await refuseUnknownId(run, id);
   const result = valueOrFailure(what, found, coordinatorWording('DescribeTransactions', id));
   const startMs = result.transactionStartTimeMs;
   const partitions = inHashOrder(result.topicPartitions, ({ topic, partition }) =>
@@ -112,8 +116,11 @@ async function describe(run: TransactionsRun): Promise<void> {
   ];
   if (parsed.output === 'text' && io.terminal.stdout) {
     // One transaction with many values is printed with one line for each value.
-    const lines = readable(DESCRIBE_HEADERS, row).map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
+    const lines = readable(DESCRIBE_HEADERS, row.slice(0, -1)).map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
     io.stdout.write(await terminalTable(['What', { title: 'Value', shorten: 'end' }], lines, io.columns));
+    // The partitions follow the table, because a cell would cut their list.
+    const names = partitions.toSorted(comparePartitions).map(({ topic, partition }) => partitionName(topic, partition));
+    io.stdout.write(`\n${wrapped(`Partitions: ${names.join(', ') || 'none'}`, io.columns)}\n`);
   } else await printTable(run, DESCRIBE_HEADERS, [row]);
 }
 
@@ -200,6 +207,7 @@ async function abort(run: TransactionsRun): Promise<void> {
     );
   }
   const { producerId: id, producerEpoch, coordinatorEpoch } = target;
+  await askBeforeAbort(run, { topic, partition }, id);
   const spec =
     `AbortTransactionSpec(topicPartition=${partitionName(topic, partition)}, producerId=${id}, ` +
     `producerEpoch=${producerEpoch}, coordinatorEpoch=${coordinatorEpoch})`;
@@ -211,15 +219,33 @@ async function abort(run: TransactionsRun): Promise<void> {
   confirm(run, `The transaction of producer ${id} is aborted in ${partitionName(topic, partition)}.`);
 }
 
+/** Says what has happened to a transaction that was in the state `stateBefore`. */
+function terminationText(id: string, stateBefore: string | undefined): string {
+  switch (stateBefore) {
+    case undefined:
+      return `${id} has no open transaction now`;
+    case 'Ongoing':
+    case 'PrepareAbort':
+    case 'PrepareEpochFence':
+      return `The open transaction of ${id} is aborted`;
+    case 'PrepareCommit':
+      return `The transaction of ${id} was already being committed, so nothing was aborted`;
+    default:
+      return `${id} had no open transaction, so nothing was aborted`;
+  }
+}
+
 async function forceTerminate(run: TransactionsRun): Promise<void> {
-  const { admin, parsed } = run;
+  const { admin, parsed, io } = run;
   const id = parsed.valueOf('transactionalId') ?? '';
   const what = `Failed to force terminate transactionalId \`${id}\``;
+  // Fencing creates an id that does not exist.
+  const stateBefore = isWatched(io) ? await stateOfExistingId(run, id) : undefined;
   const results = await fenceProducers(admin, [id]).catch((error: unknown) => {
     throw failure(what, error);
   });
   for (const result of results.values()) valueOrFailure(what, result, coordinatorWording('InitProducerId', id));
-  confirm(run, `${id} has no open transaction now; a producer that used this id is fenced.`);
+  confirm(run, `${terminationText(id, stateBefore)}. A producer that used this id is fenced.`);
 }
 
 /** The subcommands by name. */
