@@ -14,6 +14,7 @@ import {
   chooseTopic,
   clientProperties,
   failureOf,
+  missingPartitionText,
   missingTopicText,
   partitionCounts,
   refusal,
@@ -25,6 +26,7 @@ import { GroupWait, withShortSession } from './group-wait.ts';
 import { introduction, ownedText } from './introduction.ts';
 import { newestRecords } from './newest.ts';
 import { type ConsumeOptions, contradiction, startOf } from './options.ts';
+import { otherKindText } from './other-kind.ts';
 import { jsonPrinter, type RecordPrinter, TerminalPrinter, valuePrinter } from './printers.ts';
 import { cutRanges, type OffsetRange, wholeRanges } from './ranges.ts';
 import { Reading } from './reading.ts';
@@ -152,6 +154,10 @@ class Consumption {
         const wait = new GroupWait(options.group, fetcher.client, this.#io);
         try {
           await withShortSession(settings, (chosen) => this.#readInGroup(chosen, environment, fullRanges, wait));
+        } catch (error) {
+          const names = { group: options.group, topic: this.#topics[0] ?? '' };
+          const text = await otherKindText(fetcher.client, error, names, this.#io);
+          throw text === undefined ? error : refusal(COMMAND, text);
         } finally {
           wait.end();
         }
@@ -183,10 +189,7 @@ class Consumption {
     const { partition: chosen } = this.#options;
     const partitions = [...counts].flatMap(([topic, count]) => {
       const missing = chosen.find((partition) => partition >= count);
-      if (missing !== undefined) {
-        const last = count === 1 ? 'partition 0 alone' : `partitions 0 to ${count - 1}`;
-        throw refusal(COMMAND, `${topic} has no partition ${missing}; it has ${last}`);
-      }
+      if (missing !== undefined) throw refusal(COMMAND, missingPartitionText(topic, missing, count));
       const numbers = chosen.length > 0 ? chosen : Array.from({ length: count }, (_, i) => i);
       return numbers.map((partition) => ({ topic, partition }));
     });

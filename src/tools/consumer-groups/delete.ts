@@ -5,7 +5,11 @@ import { describeTopics } from '../../client/admin/topics.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { namedError } from '../../network/errors.ts';
 import type { GroupKind } from '../shared/admin/group-tools.ts';
+import { missingGroupText } from '../shared/admin/wrong-names.ts';
+import { JavaException, reasonOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
+import { isWatched } from '../shared/terminal/terminal.ts';
+import { sayFailure } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, throwableText } from './context.ts';
 import { parseTopicPartitions } from './reset.ts';
 
@@ -15,15 +19,27 @@ export const quoted = (groups: readonly string[]) => groups.map((group) => `'${g
 export async function deleteConsumerGroups(context: GroupsContext, groupIds: readonly string[]): Promise<void> {
   const { client, timeoutMs } = context;
   const results = await deleteGroups(client, groupIds, { timeoutMs, callName: 'deleteConsumerGroups' });
-  printDeletions(context, 'consumer', results);
+  await printDeletions(context, 'consumer', results);
+}
+
+/** Tells a person why a group was not deleted. */
+async function refusalText({ client }: GroupsContext, kind: GroupKind, group: string, error: Error): Promise<string> {
+  const errorName = error instanceof KafkaError ? error.errorName : undefined;
+  if (errorName === 'NON_EMPTY_GROUP') return `the ${kind} group ${group} has members; stop them before it is deleted`;
+  // Kafka's tool for streams groups reports a missing group with a Java exception.
+  if (errorName === 'GROUP_ID_NOT_FOUND' || error instanceof JavaException) {
+    return (await missingGroupText(client, group, kind)) ?? `${group} is not a ${kind} group, so it was not deleted`;
+  }
+  return `the group ${group} was not deleted: ${reasonOf(error)}`;
 }
 
 /** Prints which groups were deleted, and why the others were not. */
-export function printDeletions(
-  { io, json }: GroupsContext,
+export async function printDeletions(
+  context: GroupsContext,
   kind: GroupKind,
   results: ReadonlyMap<string, Error | undefined>,
-): void {
+): Promise<void> {
+  const { io, json } = context;
   const deleted: string[] = [];
   const failed: { group: string; error: Error }[] = [];
   for (const [group, error] of results) {
@@ -38,9 +54,10 @@ export function printDeletions(
     io.stdout.write(`Deletion of requested ${kind} groups (${quoted(deleted)}) was successful.\n`);
     return;
   }
-  printError(io, `Deletion of some ${kind} groups failed:`);
+  if (!isWatched(io)) printError(io, `Deletion of some ${kind} groups failed:`);
   for (const { group, error } of failed) {
-    io.stdout.write(`* Group '${group}' could not be deleted due to: ${throwableText(error)}\n`);
+    if (isWatched(io)) sayFailure(io, await refusalText(context, kind, group, error));
+    else io.stdout.write(`* Group '${group}' could not be deleted due to: ${throwableText(error)}\n`);
   }
   if (deleted.length > 0) {
     io.stdout.write(

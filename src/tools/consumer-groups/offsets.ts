@@ -4,7 +4,9 @@ import { listOffsets } from '../../client/admin/offsets.ts';
 import { describeTopics, type TopicDescription } from '../../client/admin/topics.ts';
 import { partitionName, type Result, type TopicPartition } from '../../client/types.ts';
 import { namedError } from '../../network/errors.ts';
+import { wrongTopicText } from '../shared/admin/wrong-names.ts';
 import { logLine } from '../shared/java/log-line.ts';
+import { isWatched } from '../shared/terminal/terminal.ts';
 import { futureException, type GroupsContext, runtimeException, throwableText } from './context.ts';
 
 /** A committed offset with its partition. */
@@ -95,4 +97,23 @@ export function partitionNames(topics: readonly TopicDescription[]): { all: Set<
     }
   }
   return { all, withLeader };
+}
+
+function isUnknownTopic(error: unknown): boolean {
+  if (error instanceof KafkaError) return error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
+  return error instanceof Error && isUnknownTopic(error.cause);
+}
+
+/** Replaces a failure for a person if one of the topics does not exist, because the broker's text does not name it. */
+export async function withTopicName(
+  { client, io }: GroupsContext,
+  topics: readonly string[],
+  error: unknown,
+): Promise<unknown> {
+  if (!isWatched(io) || !isUnknownTopic(error)) return error;
+  for (const topic of new Set(topics)) {
+    const text = await wrongTopicText(client, topic);
+    if (text !== undefined) return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
+  }
+  return error;
 }

@@ -17,7 +17,7 @@ import { askYesNo, terminalTable } from '../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { CsvError, csvLine, type PlannedOffset, parsePlan } from './csv.ts';
-import { committedOffsets, logOffsets, partitionNames, topicsOf } from './offsets.ts';
+import { committedOffsets, logOffsets, partitionNames, topicsOf, withTopicName } from './offsets.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
 
 /** The offsets that `--reset-offsets` sets. */
@@ -216,8 +216,8 @@ export async function partitionsOfTopics(context: GroupsContext, texts: readonly
   const whole = texts.filter((text) => !text.includes(':'));
   if (whole.length === 0) return named;
   const { client, timeoutMs } = context;
-  for (const result of (await describeTopics(client, whole, { timeoutMs })).values()) {
-    if (result instanceof KafkaError) throw result;
+  for (const [topic, result] of await describeTopics(client, whole, { timeoutMs })) {
+    if (result instanceof KafkaError) throw await withTopicName(context, [topic], result);
     for (const { partition } of result.partitions) named.push({ topic: result.name, partition });
   }
   return named;
@@ -226,7 +226,15 @@ export async function partitionsOfTopics(context: GroupsContext, texts: readonly
 /** Throws when a partition does not exist or has no leader. */
 export async function checkPartitions(context: GroupsContext, partitions: readonly TopicPartition[]): Promise<void> {
   if (partitions.length === 0) return;
-  const { all, withLeader } = partitionNames(await topicsOf(context, partitions));
+  const { all, withLeader } = partitionNames(
+    await topicsOf(context, partitions).catch(async (error: unknown) => {
+      throw await withTopicName(
+        context,
+        partitions.map(({ topic }) => topic),
+        error,
+      );
+    }),
+  );
   const names = partitions.map(({ topic, partition }) => partitionName(topic, partition));
   const missing = names.filter((name) => !all.has(name));
   if (missing.length > 0) {

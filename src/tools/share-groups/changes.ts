@@ -22,8 +22,10 @@ import {
   printPlans,
   type ResetScenario,
 } from '../consumer-groups/reset.ts';
+import { missingGroup } from '../shared/admin/wrong-names.ts';
 import { printJson } from '../shared/json-output.ts';
-import { ToolExit } from '../shared/tool.ts';
+import { isWatched } from '../shared/terminal/terminal.ts';
+import { sayFailure, ToolExit } from '../shared/tool.ts';
 
 /** Runs `--delete` for some groups, or for all. DeleteGroups deletes groups of any type, so the types are checked first. */
 export async function deleteShareGroups(
@@ -42,7 +44,7 @@ export async function deleteShareGroups(
     if (states.has(group)) return namedError('NON_EMPTY_GROUP', `Share group '${group}' is not EMPTY.`);
     return namedError('GROUP_ID_NOT_FOUND', `Group '${group}' is not a share group.`);
   };
-  printDeletions(context, 'share', new Map(requested.map((group) => [group, resultOf(group)])));
+  await printDeletions(context, 'share', new Map(requested.map((group) => [group, resultOf(group)])));
 }
 
 const TOPIC_ERRORS = ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'];
@@ -116,8 +118,16 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
     partitions,
     currentOffsets: async () => before,
   });
+  const missing = isWatched(io) && offsets.length > 0 ? await missingGroup(client, group, ['share']) : undefined;
   if (request.execute) await setOffsets(context, group, offsets);
   await printPlans(context, { groupOptions, exportCsv }, offsets.length === 0 ? [] : [{ group, before, offsets }]);
+  if (missing !== undefined) {
+    const name = JSON.stringify(group);
+    const text = request.execute
+      ? `there was no share group ${name}, so this reset has created it`
+      : `there is no share group ${name}, so this reset would create it`;
+    sayFailure(io, text + missing.suggestion);
+  }
   if (!request.asksBack || offsets.length === 0) return;
   await askBeforeReset(io);
   await setOffsets(context, group, offsets);

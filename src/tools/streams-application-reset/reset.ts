@@ -11,8 +11,11 @@ import {
 } from '../consumer-groups/reset.ts';
 import { asExecution } from '../shared/admin/admin-session.ts';
 import { comparePartitions, inPartitionHashOrder } from '../shared/admin/partitions.ts';
+import { missingGroup } from '../shared/admin/wrong-names.ts';
 import { illegalArgument, JavaException, javaTrace } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
+import { isWatched } from '../shared/terminal/terminal.ts';
+import { sayFailure } from '../shared/tool.ts';
 import { deleteInternalTopics } from '../streams-groups/changes.ts';
 import { looksInternal } from '../streams-groups/topology.ts';
 import { requireStopped } from './members.ts';
@@ -46,11 +49,19 @@ export async function resetApplication(context: GroupsContext, request: Applicat
   const existing = inHashMapOrder(listed, ({ name }) => name).map(({ name }) => name);
   const named = [...inputTopics, ...intermediateTopics];
   const missingTopics = named.filter((topic) => !existing.includes(topic));
+  const { client, io } = context;
+  const missing = isWatched(io) ? await missingGroup(client, applicationId, ['streams', 'consumer']) : undefined;
   announce(context, request, missingTopics);
   const offsets = named.length > missingTopics.length ? await resetOffsets(context, request, existing) : [];
   const inferred = existing.filter((topic) => looksInternal(topic, applicationId) && !named.includes(topic));
   const internalTopics = await deleteTopicsOf(context, request, inferred);
   if (context.json) printJson(context.io, { applicationId, isDryRun, offsets, internalTopics, missingTopics });
+  if (missing !== undefined) {
+    const name = JSON.stringify(applicationId);
+    const isCreated = !isDryRun && offsets.length > 0;
+    const text = isCreated ? `there was no group ${name}, so this reset has created it` : `there is no group ${name}`;
+    sayFailure(io, text + missing.suggestion);
+  }
   return missingTopics.length > 0 ? 1 : 0;
 }
 

@@ -27,7 +27,9 @@ import {
   type ResetRequest,
   setOffsets,
 } from '../consumer-groups/reset.ts';
+import { missingGroupText } from '../shared/admin/wrong-names.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
+import { isWatched } from '../shared/terminal/terminal.ts';
 import { describeGroup } from './describe.ts';
 import { looksInternal, subtopologiesOf } from './topology.ts';
 
@@ -106,7 +108,7 @@ export async function deleteStreamsGroups(
     if (states.has(group)) return namedError('NON_EMPTY_GROUP', `Streams group '${group}' is not EMPTY.`);
     return illegalArgument(`Group '${group}' does not exist or is not a streams group.`);
   };
-  printDeletions(context, 'streams', new Map(requested.map((group) => [group, resultOf(group)])));
+  await printDeletions(context, 'streams', new Map(requested.map((group) => [group, resultOf(group)])));
   if (failuresText !== '') io.stdout.write(`Deletion of some associated internal topics failed:\n${failuresText}`);
   else if (cleaned.length > 0) {
     const groups = quoted(cleaned.map(([group]) => group));
@@ -176,7 +178,14 @@ async function scopeOf(context: GroupsContext, request: StreamsReset, group: str
   }
   const partitions = await partitionsOfTopics(context, request.topics);
   await checkPartitions(context, partitions);
-  if (partitions.every(({ topic, partition }) => committed.has(partitionName(topic, partition)))) return partitions;
-  printError(context.io, `One or more topics are not part of the group '${group}'.`);
+  const { client, io } = context;
+  const foreign = partitions
+    .map(({ topic, partition }) => partitionName(topic, partition))
+    .filter((name) => !committed.has(name));
+  if (foreign.length === 0) return partitions;
+  if (isWatched(io)) {
+    const withoutOffsets = `the group ${group} has no offsets for ${foreign.join(', ')}, so nothing was reset`;
+    printError(io, (await missingGroupText(client, group, 'streams')) ?? withoutOffsets);
+  } else printError(io, `One or more topics are not part of the group '${group}'.`);
   return undefined;
 }
