@@ -167,6 +167,20 @@ async function alterEntities(admin: KafkaClient, entities: Entities, changes: Ch
   } else await alterUsersOrClients(admin, entities, changes);
 }
 
+const LOG_LEVEL = /^(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)$/i;
+
+/** Tells a person who has set a log level as a config of a broker. Brokers store configs of any name. */
+function pointToLoggers(io: ToolIo, brokerId: string, added: Changes['added']): void {
+  // metrics.recording.level is a real config with such values.
+  const levels = [...added].filter(([name, value]) => LOG_LEVEL.test(value) && !name.endsWith('.level'));
+  if (levels.length === 0) return;
+  const given = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
+  io.stderr.write(
+    `${given} is now stored as a config, but it changes no log level. For that, run\n` +
+      `  ${io.calledAs} --broker-logger ${brokerId === '' ? 'ID' : brokerId} --alter --add-config ${given}\n`,
+  );
+}
+
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
 export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): Promise<void> {
   const address = {
@@ -190,5 +204,6 @@ export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): 
       });
     } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
     else io.stdout.write(`Completed updating config for ${nounOf(type)} ${name}.\n`);
+    if (type === 'brokers' && io.terminal.stderr) pointToLoggers(io, name ?? '', added);
   });
 }

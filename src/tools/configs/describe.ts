@@ -8,10 +8,11 @@ import { describeUserScramCredentials, ScramMechanism } from '../../client/admin
 import { listTopics } from '../../client/admin/topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { asExecution, withAdmin } from '../shared/admin/admin-session.ts';
+import { wrongBrokerText } from '../shared/admin/wrong-names.ts';
 import { javaClassOf, javaMessageOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
-import type { ToolIo } from '../shared/tool.ts';
+import { isWatched, terminalTable } from '../shared/terminal/terminal.ts';
+import { sayFailure, type ToolIo } from '../shared/tool.ts';
 import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
 import { quotaFilter } from './quotas.ts';
@@ -98,7 +99,10 @@ async function describeResources(
   if (name !== undefined && name !== '' && !all) {
     const known = await asExecution(existing(admin, type));
     if (!known.includes(name)) {
+      const isBroker = type === 'brokers' || type === 'broker-loggers';
+      const reason = isBroker && isWatched(io) ? await wrongBrokerText(admin, name) : undefined;
       if (line.output === 'json') printJson(io, []);
+      else if (reason !== undefined) sayFailure(io, reason);
       else io.stdout.write(`The ${nounOf(type)} '${name}' doesn't exist and doesn't have dynamic config.\n`);
       return;
     }

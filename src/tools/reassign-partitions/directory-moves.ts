@@ -2,6 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { alterReplicaLogDirs, describeLogDirs } from '../../client/admin/cluster.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { asExecution } from '../shared/admin/admin-session.ts';
+import { LOOKUP } from '../shared/admin/wrong-names.ts';
 import { executionException } from '../shared/java/errors.ts';
 import { ToolExit } from '../shared/tool.ts';
 import type { ReassignRun } from './actions.ts';
@@ -103,6 +104,16 @@ export function moveStateText({ move, current, future }: DirectoryMoveState): st
   return `${partitionText} on broker ${brokerId} is not being moved from log dir ${current} to ${logDir}.\n`;
 }
 
+/** Tells a person why a broker has refused a move. */
+async function refusalText(admin: KafkaClient, move: DirectoryMove, error: KafkaError): Promise<string> {
+  const { topic, partition, brokerId, logDir } = move;
+  const refused = `${topic}-${partition} cannot move to ${logDir} on broker ${brokerId}`;
+  if (error.errorName !== 'LOG_DIR_NOT_FOUND') return `${refused}: ${error.message}`;
+  const found = (await describeLogDirs(admin, [brokerId], LOOKUP).catch(() => undefined))?.get(brokerId);
+  if (found === undefined || found instanceof KafkaError) return `${refused}: ${error.message}`;
+  return `${refused}: the log folders of that broker are ${found.map((directory) => directory.logDir).join(', ')}`;
+}
+
 /**
  * Starts moves between directories. A replica that is not on its broker yet is retried until `--timeout`. Then, or when a
  * broker refuses a move, the tool ends with Kafka's message.
@@ -119,8 +130,10 @@ export async function startDirectoryMoves(
     for (const move of pending) {
       const error = results.get(replicaName(move));
       if (error instanceof KafkaError) {
-        if (error.errorName !== 'REPLICA_NOT_AVAILABLE')
-          throw commandFailed(`Failed to alter dir for ${replicaName(move)}`);
+        if (error.errorName !== 'REPLICA_NOT_AVAILABLE') {
+          const reason = io.terminal.stderr ? await refusalText(admin, move, error) : undefined;
+          throw commandFailed(`Failed to alter dir for ${replicaName(move)}`, reason);
+        }
         waiting.push(move);
       } else if (line.output === 'text') {
         const { topic, partition, brokerId, logDir } = move;

@@ -11,8 +11,9 @@ export interface PlannedPartition extends TopicPartition {
 
 export const ANY_LOG_DIR = 'any';
 
-export function commandFailed(message: string): JavaException {
-  return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message);
+export function commandFailed(message: string, reasonForPeople?: string): JavaException {
+  const options = reasonForPeople === undefined ? {} : { cause: new Error(reasonForPeople) };
+  return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
 }
 
 export function operationFailed(message: string): JavaException {

@@ -1,7 +1,9 @@
 /** Goal: kafka-configs changes and shows configs of topics, brokers and clients, with the output of Kafka's tool. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { startCluster } from '../../../src/index.ts';
 import { tool } from '../../../src/tools/configs/command.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
+import { runCaptured } from '../../support/tool-io.ts';
 
 let bench: ToolBench;
 beforeAll(async () => {
@@ -134,4 +136,26 @@ test('--help lists all configs that can be changed, also those that Kafka docume
   for (const name of ['leader.replication.throttled.rate', 'consumer.assignor.offload.enable', 'retention.ms']) {
     expect(stderr).toMatch(new RegExp(`\\t${name.replaceAll('.', '\\.')}\\s`));
   }
+});
+
+describe('loggers at a terminal', () => {
+  test('a log level that is set as a config of a broker gets a hint', async () => {
+    const argv = '--broker 1 --alter --add-config root=DEBUG'.split(' ');
+    expect((await bench.run(tool, argv, { terminal: true })).stderr).toContain(
+      'kafka-configs --broker-logger 1 --alter --add-config root=DEBUG',
+    );
+    expect((await bench.run(tool, argv)).stderr).toBe('');
+  });
+
+  test('a broker that is down is not called missing', async () => {
+    const cluster = await startCluster({ brokers: 3 });
+    onTestFinished(() => cluster.close());
+    await cluster.stop(3);
+    const [address = ''] = cluster.bootstrapServers.split(',');
+    const argv = ['--bootstrap-server', address, '--broker-logger', '3', '--describe'];
+    await expect
+      .poll(async () => (await runCaptured(tool, argv)).stdout, { timeout: 20_000 })
+      .toContain("doesn't exist");
+    expect((await runCaptured(tool, argv, { terminal: true })).stderr).toContain('broker 3 is down');
+  });
 });
