@@ -1,8 +1,11 @@
+import type { Timer } from '../base/clock.ts';
 import { ioWith } from './shared/io-with.ts';
 import { LiveView } from './shared/terminal/live-view.ts';
 import type { ToolIo, ToolOutput } from './shared/tool.ts';
 
 const PAUSE_MS = 1000;
+/** The output is marked as old when the command has run for this long. */
+const PATIENCE_MS = 2000;
 const ESCAPE = '\u001b[';
 /** Switches to the terminal's second screen, hides the cursor and cuts long lines at the edge. */
 const OTHER_SCREEN = `${ESCAPE}?1049h${ESCAPE}?25l${ESCAPE}?7l`;
@@ -44,7 +47,7 @@ export async function watch(io: ToolIo, run: (io: ToolIo) => Promise<number>): P
     wake();
   });
   let last = '';
-  const render = async (): Promise<string> => {
+  const refresh = async (): Promise<void> => {
     const texts: string[] = [];
     const output = recordingOutput(texts);
     // The command must not ask questions, because the next drawing would cover them.
@@ -52,19 +55,34 @@ export async function watch(io: ToolIo, run: (io: ToolIo) => Promise<number>): P
     const onInterrupt: ToolIo['onInterrupt'] = (...hook) => io.onInterrupt(...hook);
     await run(ioWith(io, { stdout: output, stderr: output, terminal, onInterrupt }));
     last = texts.join('');
-    return `${fitted(last, process.stdout.rows ?? 24).join('\n')}\n`;
+  };
+  let notice = '';
+  const render = async () => `${fitted(notice + last, process.stdout.rows ?? 24).join('\n')}\n`;
+  let noticeTimer: Timer | undefined;
+  const noteDelay = (sinceMs: number): void => {
+    const seconds = Math.round((io.clock.monotonicMs() - sinceMs) / 1000);
+    notice = `No answer for ${seconds} s${last === '' ? '.' : '; the output below is old.'}\n`;
+    void view.show(render);
+    noticeTimer = io.clock.schedule(PAUSE_MS, () => noteDelay(sinceMs));
   };
   io.stdout.write(OTHER_SCREEN);
   const view = new LiveView(io);
   try {
     while (!isOver && !io.stdout.closed) {
-      await Promise.race([view.show(render), interrupted]);
+      const sinceMs = io.clock.monotonicMs();
+      noticeTimer = io.clock.schedule(PATIENCE_MS, () => noteDelay(sinceMs));
+      await Promise.race([refresh(), interrupted]);
+      noticeTimer.cancel();
+      if (isOver) break;
+      notice = '';
+      await view.show(render);
       await Promise.race([new Promise<void>((resolve) => io.clock.schedule(PAUSE_MS, resolve)), interrupted]);
     }
   } finally {
+    noticeTimer?.cancel();
     unhook();
     view.close();
-    io.stdout.write(`${OWN_SCREEN}${last}`);
+    io.stdout.write(`${OWN_SCREEN}${notice}${last}`);
   }
   return 0;
 }

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { runNamed } from '../../src/tools/main.ts';
 import { watch } from '../../src/tools/watch.ts';
+import { ManualClock } from '../support/clock.ts';
 import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
@@ -29,6 +30,28 @@ test('Ctrl-C ends it even while the command is waiting', async () => {
   const watching = watch(io, () => new Promise(() => {}));
   io.interrupt('SIGINT');
   expect(await watching).toBe(0);
+});
+
+test('an old output is marked while the command gets no answer', async () => {
+  const clock = new ManualClock();
+  const io = Object.assign(new TestIo(), { clock, terminal: { stdin: true, stdout: true, stderr: true } });
+  const answers: (() => void)[] = [];
+  const watching = watch(io, async (inner) => {
+    await new Promise<void>((resolve) => answers.push(resolve));
+    inner.stdout.write(`table ${answers.length}\n`);
+    return 0;
+  });
+  const screen = () => io.stdout.text.split(`${ESCAPE}H`).at(-1) ?? '';
+  answers[0]?.();
+  await until('the old table is marked', () => {
+    clock.advance(1000);
+    return /No answer for \d+ s.*table 1/s.test(screen());
+  });
+  answers[1]?.();
+  await until('the new table is shown', () => screen().includes('table 2'));
+  expect(screen()).not.toContain('No answer');
+  io.interrupt('SIGINT');
+  await watching;
 });
 
 test('without a terminal, --watch is refused with an explanation', async () => {
