@@ -7,7 +7,10 @@ export const SHARE_STATE_TOPIC = '__share_group_state';
 /** The topics in which a cluster's coordinators keep their state. Only brokers write to them. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);
 
+const STREAMS_TOPIC_ENDING =
+  /-(?:changelog|repartition|subscription-(?:registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(?:REGISTRATION|RESPONSE)-\d+-topic)$/;
+
 /** True for the names that Kafka Streams gives to the topics that it creates for an application. */
 export function isNamedLikeStreamsTopic(name: string): boolean {
-  return /-(?:repartition|changelog|subscription-(?:registration|response)(?:-\d+)?-topic)$/i.test(name);
+  return STREAMS_TOPIC_ENDING.test(name);
 }

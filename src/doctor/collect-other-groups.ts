@@ -2,17 +2,16 @@
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import type { GroupDescription } from '../client/admin/groups.ts';
 import { describeShareGroups, listShareGroupOffsets } from '../client/admin/share-groups.ts';
-import { describeStreamsGroups, type StreamsGroupDescription } from '../client/admin/streams-groups.ts';
+import {
+  activePartitionsOf,
+  describeStreamsGroups,
+  type StreamsGroupDescription,
+  subtopologiesOf,
+} from '../client/admin/streams-groups.ts';
 import type { KafkaClient, TopicPartition } from '../client/index.ts';
 import type { CallOptions } from '../client/types.ts';
 import { ifAnswered, succeeded } from './collect-cluster.ts';
-import {
-  DEAD_LETTERS_AUTO_CREATE,
-  DEAD_LETTERS_ENABLE,
-  type DescribedGroup,
-  inputTopicsOf,
-  type ShareFacts,
-} from './facts.ts';
+import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE, type DescribedGroup, type ShareFacts } from './facts.ts';
 
 /** The place of a group in a partition. */
 export interface GroupOffset extends TopicPartition {
@@ -31,8 +30,7 @@ export async function collectStreamsGroups(
 }
 
 function streamsFacts(group: StreamsGroupDescription): DescribedGroup {
-  const subtopologies = group.topology?.subtopologies ?? [];
-  const inputs = new Map(subtopologies.map((subtopology) => [subtopology.subtopologyId, inputTopicsOf(subtopology)]));
+  const subtopologies = subtopologiesOf(group);
   const subscribedTopics = [...new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics))];
   const members = group.members.map(
     ({ memberId, instanceId, rackId, clientId, clientHost, memberEpoch, assignment }) => ({
@@ -41,9 +39,7 @@ function streamsFacts(group: StreamsGroupDescription): DescribedGroup {
       rackId,
       clientId,
       host: clientHost,
-      assignment: assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
-        (inputs.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
-      ),
+      assignment: activePartitionsOf(group, assignment),
       subscribedTopics,
       targetAssignment: undefined,
       memberEpoch,

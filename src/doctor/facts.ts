@@ -1,5 +1,5 @@
 import type { GroupDescription, GroupMember } from '../client/admin/groups.ts';
-import type { StreamsGroupDescription } from '../client/admin/streams-groups.ts';
+import type { Subtopology } from '../client/admin/streams-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
 import type { Terminal } from './words.ts';
 
@@ -73,14 +73,12 @@ export interface LogFacts {
 export interface GroupPartitionFacts extends TopicPartition {
   /** The committed offset, or the start offset of a share group; null when there is none. */
   readonly committed: number | null;
-  /** The records that a share group has not finished. It may have finished some after its start offset. */
+  /** The waiting records, if the offsets do not tell: a share group finishes records in any order, and a marker is no record. */
   readonly unfinishedCount?: number | undefined;
   /** Undefined when the partition does not exist or has no leader. */
   readonly log: LogFacts | undefined;
   readonly member: GroupMember | undefined;
 }
-
-export type SubtopologyFacts = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
 
 /** The configs of a share group. */
 export interface ShareFacts {
@@ -98,7 +96,7 @@ export interface ShareFacts {
 export interface DescribedGroup extends Pick<GroupDescription, 'groupId' | 'state' | 'partitionAssignor' | 'members'> {
   readonly groupType: GroupDescription['groupType'] | 'streams';
   /** Only a streams group has them. */
-  readonly subtopologies?: readonly SubtopologyFacts[];
+  readonly subtopologies?: readonly Subtopology[];
   /** Only a share group has them. */
   readonly share?: ShareFacts;
 }
@@ -239,9 +237,4 @@ export function nextRecords({
 
 export function totalLag({ partitions }: GroupFacts): number {
   return partitions.reduce((sum, partition) => sum + lagOf(partition), 0);
-}
-
-/** The topics that the tasks of a subtopology read. */
-export function inputTopicsOf({ sourceTopics, repartitionSourceTopics }: SubtopologyFacts): string[] {
-  return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)];
 }

@@ -79,3 +79,15 @@ test('offsets in the open transaction of a dead producer hold back their group, 
   await producer.settled();
   expect(await lookTwice()).toMatchObject([{ rule: 'nothing-committed' }]);
 });
+
+test('a group that has only the marker of a transaction before it does not stand still', async () => {
+  const { client, producer, join, lookTwice } = await scene();
+  await producer.untilWritten('orders', 'committed');
+  await producer.end(true);
+  for (const [groupId, offset] of Object.entries({ invoices: 1, audit: 0 })) {
+    await alterConsumerGroupOffsets(client, groupId, [{ topic: 'orders', partition: 0, offset }]);
+    await join(groupId);
+  }
+  expect(await lookTwice()).toEqual([]);
+  expect(await lookTwice('audit')).toMatchObject([{ rule: 'group-stands-still' }]);
+});

@@ -1,7 +1,7 @@
 /** Goal: confluent-kafka for Python works unchanged: admin calls, produce with delivery reports, a consumer group. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { isMissing, ottla, repository, run, type ServedBroker, serve } from '../support/processes.ts';
 
 /** The Python that .ci/run installs; OTTLA_PYTHON may name another one that has confluent-kafka. */
@@ -201,7 +201,7 @@ print(len(set(first)), [each for each in first if each[1] > 1], work(['last'], 1
 describe.skipIf(isMissing(python) || !existsSync(python))('confluent-kafka for Python', () => {
   let broker: ServedBroker;
   beforeAll(async () => {
-    broker = await serve(['--override', 'metric.reporters=ottla']);
+    broker = await serve();
   });
   afterAll(async () => {
     await broker.stop();
@@ -220,19 +220,12 @@ describe.skipIf(isMissing(python) || !existsSync(python))('confluent-kafka for P
   });
 
   test('the metrics that a client pushes are shown to Prometheus', async () => {
-    const subscription = [
-      '--alter',
-      '--name',
-      'all',
-      '--metrics',
-      '*',
-      '--interval',
-      '200',
-      '--match',
-      'client_id=measured',
-    ];
-    await ottla('kafka-client-metrics', ['--bootstrap-server', broker.bootstrap, ...subscription]);
-    const { stdout, stderr } = await run(python, ['-c', TELEMETRY_SCRIPT, broker.bootstrap]);
+    // This test has its own broker, because librdkafka logs a line for every client of a broker that takes metrics.
+    const measuring = await serve(['--override', 'metric.reporters=ottla']);
+    onTestFinished(async () => void (await measuring.stop()));
+    const subscription = '--alter --name all --metrics * --interval 200 --match client_id=measured'.split(' ');
+    await ottla('kafka-client-metrics', ['--bootstrap-server', measuring.bootstrap, ...subscription]);
+    const { stdout, stderr } = await run(python, ['-c', TELEMETRY_SCRIPT, measuring.bootstrap]);
     expect(stdout, stderr).toMatch(
       /^kafka_client_producer_node_request_latency_max\{node_id="1",client_id="measured",.*\} \d/m,
     );

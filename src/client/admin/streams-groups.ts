@@ -6,10 +6,11 @@ import {
   streamsGroupDescribeResponse,
 } from '../../protocol/messages/89-streams-group-describe.ts';
 import type { KafkaClient } from '../client.ts';
-import type { CallOptions, Results } from '../types.ts';
+import type { CallOptions, Results, TopicPartition } from '../types.ts';
 import { describeBy } from './describe-groups.ts';
 
 export type StreamsGroupDescription = StreamsGroupDescribeResponse['groups'][number] & { readonly coordinator: Node };
+export type Subtopology = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
 
 /** Describes streams groups (KIP-1071); results by group id. Their offsets use the calls for consumer groups. */
 export function describeStreamsGroups(
@@ -36,5 +37,27 @@ export function describeStreamsGroups(
         ]),
       );
     },
+  );
+}
+
+export function subtopologiesOf(group: StreamsGroupDescription): readonly Subtopology[] {
+  return group.topology?.subtopologies ?? [];
+}
+
+/** The source and repartition topics that a subtopology reads. */
+export function topicsReadBy({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
+  return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)];
+}
+
+/** The partitions that a member's active tasks read. Some may not exist: the topics of a subtopology can have different sizes. */
+export function activePartitionsOf(
+  group: StreamsGroupDescription,
+  { activeTasks }: StreamsGroupDescription['members'][number]['assignment'],
+): TopicPartition[] {
+  return activeTasks.flatMap(({ subtopologyId, partitions }) =>
+    subtopologiesOf(group)
+      .filter((subtopology) => subtopology.subtopologyId === subtopologyId)
+      .flatMap(topicsReadBy)
+      .flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
   );
 }

@@ -1,5 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { type Facts, type GroupFacts, inputTopicsOf, MIN_PAUSE_MS, type SubtopologyFacts } from '../facts.ts';
+import { type Subtopology, topicsReadBy } from '../../client/admin/streams-groups.ts';
+import { type Facts, type GroupFacts, MIN_PAUSE_MS } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, counted, listed, nameText } from '../words.ts';
 
@@ -17,10 +18,7 @@ interface InternalTopic {
 }
 
 /** Follows `configureTopology` as far as a description allows. A description does not show which topics are joined. */
-function internalTopics(
-  subtopologies: readonly SubtopologyFacts[],
-  countOf: (topic: string) => number,
-): InternalTopic[] {
+function internalTopics(subtopologies: readonly Subtopology[], countOf: (topic: string) => number): InternalTopic[] {
   const largest = (topics: readonly string[]): number =>
     topics.some((topic) => countOf(topic) === 0)
       ? 0
@@ -28,11 +26,11 @@ function internalTopics(
   const writerInputs = new Map<string, string[]>();
   for (const subtopology of subtopologies) {
     for (const name of subtopology.repartitionSinkTopics) {
-      getOrInsert(writerInputs, name, () => []).push(...inputTopicsOf(subtopology));
+      getOrInsert(writerInputs, name, () => []).push(...topicsReadBy(subtopology));
     }
   }
   return subtopologies.flatMap((subtopology) => {
-    const ownInputs = inputTopicsOf(subtopology);
+    const ownInputs = topicsReadBy(subtopology);
     const repartitions = subtopology.repartitionSourceTopics.map(({ name, partitions }) => {
       const inputs = writerInputs.get(name) ?? [];
       // A repartition topic that is read with other topics may get its number from a join.

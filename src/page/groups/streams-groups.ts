@@ -2,7 +2,13 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import { describeTopics } from '../../client/admin/describe-topics.ts';
-import { describeStreamsGroups, type StreamsGroupDescription } from '../../client/admin/streams-groups.ts';
+import {
+  activePartitionsOf,
+  describeStreamsGroups,
+  type StreamsGroupDescription,
+  subtopologiesOf,
+  topicsReadBy,
+} from '../../client/admin/streams-groups.ts';
 import type { CallOptions, KafkaClient } from '../../client/index.ts';
 import type { StreamsGroup } from '../../groups/streams/streams-group.ts';
 import type { DescribedGroup, GroupFacts } from './group-facts.ts';
@@ -20,7 +26,7 @@ export async function readStreamsGroups(
   if (groupIds.length === 0) return new Map();
   const results = await describeStreamsGroups(client, groupIds, options);
   const groups = [...results.values()].flatMap((result) => (result instanceof KafkaError ? [] : [result]));
-  const topics = groups.flatMap((group) => [...inputsOf(group).values()].flat());
+  const topics = groups.flatMap((group) => subtopologiesOf(group).flatMap(topicsReadBy));
   const counts = new Map<string, number | undefined>();
   for (const [topic, result] of await describeTopics(client, topics, options)) {
     if (!(result instanceof KafkaError)) counts.set(topic, result.partitions.length);
@@ -29,30 +35,15 @@ export async function readStreamsGroups(
   return new Map(groups.map((group) => [group.groupId, factsOf(group, counts)]));
 }
 
-/** The topics that each subtopology reads, by its id. */
-function inputsOf({ topology }: StreamsGroupDescription): Map<string, string[]> {
-  return new Map(
-    topology?.subtopologies?.map(({ subtopologyId, sourceTopics, repartitionSourceTopics }) => [
-      subtopologyId,
-      [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)],
-    ]),
-  );
-}
-
 function factsOf(group: StreamsGroupDescription, counts: PartitionCounts): StreamsFacts {
-  const inputs = inputsOf(group);
+  const subtopologies = subtopologiesOf(group);
   const members = group.members.map(({ memberId, clientId, instanceId, clientHost, assignment }) => ({
     memberId,
     clientId,
     groupInstanceId: instanceId,
     host: clientHost,
-    // The topics of a subtopology can have different sizes, so not every task reads each of them.
-    assignment: assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
-      (inputs.get(subtopologyId) ?? []).flatMap((topic) =>
-        partitions
-          .filter((partition) => partition < (counts.get(topic) ?? 0))
-          .map((partition) => ({ topic, partition })),
-      ),
+    assignment: activePartitionsOf(group, assignment).filter(
+      ({ topic, partition }) => partition < (counts.get(topic) ?? 0),
     ),
   }));
   const { groupState: state, coordinator, groupEpoch } = group;
@@ -64,9 +55,9 @@ function factsOf(group: StreamsGroupDescription, counts: PartitionCounts): Strea
     members,
     partitionAssignor: group.assignorName ?? '',
   };
-  const sources = new Set(group.topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics));
+  const sources = new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics));
   const missingSourceTopics = [...sources].filter((topic) => counts.get(topic) === 0).sort();
-  return { description, topology: { inputTopics: [...inputs.values()].flat(), missingSourceTopics } };
+  return { description, topology: { inputTopics: subtopologies.flatMap(topicsReadBy), missingSourceTopics } };
 }
 
 /** The reason why a streams group cannot run; null when it can. No API of Kafka tells it to anybody but the members. */

@@ -2,6 +2,7 @@ import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { deleteGroups } from '../../client/admin/groups.ts';
 import type { StreamsGroupDescription } from '../../client/admin/streams-groups.ts';
+import { subtopologiesOf } from '../../client/admin/streams-groups.ts';
 import { deleteTopics } from '../../client/admin/topics.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { namedError } from '../../network/errors.ts';
@@ -31,7 +32,7 @@ import { missingGroupText } from '../shared/admin/wrong-names.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { isWatched } from '../shared/terminal/terminal.ts';
 import { describeGroup } from './describe.ts';
-import { looksInternal, subtopologiesOf } from './topology.ts';
+import { looksInternal } from './topology.ts';
 
 const PLAN_WIDTHS = { group: 30, topic: 30, offset: 15 };
 

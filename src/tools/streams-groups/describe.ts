@@ -1,6 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { OffsetSpec } from '../../client/admin/offsets.ts';
-import { describeStreamsGroups, type StreamsGroupDescription } from '../../client/admin/streams-groups.ts';
+import {
+  describeStreamsGroups,
+  type StreamsGroupDescription,
+  subtopologiesOf,
+  topicsReadBy,
+} from '../../client/admin/streams-groups.ts';
 import { describeTopics } from '../../client/admin/topics.ts';
 import { partitionName, type Result, type TopicPartition } from '../../client/types.ts';
 import { namedError } from '../../network/errors.ts';
@@ -9,7 +14,7 @@ import { futureException, type GroupsContext, MISSING, printError } from '../con
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../consumer-groups/offsets.ts';
 import { comparePartitions, inPartitionHashOrder } from '../shared/admin/partitions.ts';
 import { printJson } from '../shared/json-output.ts';
-import { subtopologiesOf, topicsReadBy, topologyText } from './topology.ts';
+import { topologyText } from './topology.ts';
 
 export const VIEWS = ['members', 'offsets', 'state', 'topology'] as const;
 type View = (typeof VIEWS)[number];

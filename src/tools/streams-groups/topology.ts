@@ -1,27 +1,16 @@
 /** The topics of a streams group's topology, and its description as text. */
+import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import type { StreamsGroupDescription } from '../../client/admin/streams-groups.ts';
 
-type Subtopology = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
 type TopologyDescription = NonNullable<StreamsGroupDescription['topologyDescription']>;
 type TopologyNode = TopologyDescription['globalStores'][number]['source'];
 
 const SOURCE_NODE = 1;
 const SINK_NODE = 3;
-const INTERNAL_ENDING =
-  /-(?:changelog|repartition|subscription-(?:registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(?:REGISTRATION|RESPONSE)-\d+-topic)$/;
 
 /** True for a name that Kafka Streams gives to the internal topics of an application. */
 export function looksInternal(topic: string, applicationId: string): boolean {
-  return topic.startsWith(`${applicationId}-`) && INTERNAL_ENDING.test(topic);
-}
-
-export function subtopologiesOf(group: StreamsGroupDescription): readonly Subtopology[] {
-  return group.topology?.subtopologies ?? [];
-}
-
-/** The source and repartition topics that a subtopology reads. */
-export function topicsReadBy({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
-  return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)];
+  return topic.startsWith(`${applicationId}-`) && isNamedLikeStreamsTopic(topic);
 }
 
 /** Formats a description like `Topology.describe()` of Kafka Streams. */
