@@ -68,7 +68,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       {detail != null && (
         <section class="panel">
           <p>{summaryText(detail)}</p>
-          {detail.notReadyReason !== null && <p class="problem">{detail.notReadyReason}</p>}
+          {detail.notReadyReason !== null && findings.length === 0 && <p class="problem">{detail.notReadyReason}</p>}
           {findings.length > 0 && <Findings findings={findings} />}
           {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} hello={hello} />}
         </section>
