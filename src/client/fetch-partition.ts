@@ -85,6 +85,9 @@ export class FetchPartition implements TopicPartition {
   }
 }
 
+/** A partition to read and its start position; auto.offset.reset decides when `offset` is missing. */
+export type Assignment = TopicPartition & { readonly offset?: StartOffset | undefined; readonly leaderEpoch?: number };
+
 interface AbortedTransaction {
   readonly producerId: number;
   readonly firstOffset: number;
@@ -126,6 +129,17 @@ export class FetchChunk {
   /** True when the partition has moved to another position since the fetch. */
   get isStale(): boolean {
     return this.#generation !== this.partition.generation;
+  }
+
+  /** True when more than markers is left. */
+  get hasRecordsLeft(): boolean {
+    if (this.#isInBatch && (this.partition.position ?? 0) < this.#nextBatchOffset) return true;
+    const records = this.#records;
+    for (let at = this.#at; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
+      if (!batch.isControl(records, at)) return true;
+      at += Math.max(batch.BATCH_HEADER_SIZE, batch.batchSizeBytes(records, at));
+    }
+    return false;
   }
 
   /**

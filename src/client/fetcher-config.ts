@@ -1,5 +1,10 @@
 import type { ConfigDefinitions, ConfigValues } from './config-parser.ts';
 import { invalid } from './config-parser.ts';
+import type { ClientEnvironment } from './environment.ts';
+
+export interface FetcherOptions {
+  readonly environment?: Partial<ClientEnvironment>;
+}
 
 /** The settings of Kafka's consumer for fetching, with its defaults. */
 export const fetcherDefinitions = {

@@ -8,30 +8,23 @@ import { type FetchPosition, FetchSession, type FetchTarget } from '../network/f
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
 import { KafkaClient } from './client.ts';
-import type { ClientEnvironment } from './environment.ts';
 import {
+  type Assignment,
   FetchChunk,
   FetchPartition,
   nextOffsetAfter,
   type RecordVisitor,
   type StartOffset,
 } from './fetch-partition.ts';
-import { type FetcherConfig, fetcherConfig, fetcherDefinitions } from './fetcher-config.ts';
+import { type FetcherConfig, type FetcherOptions, fetcherConfig, fetcherDefinitions } from './fetcher-config.ts';
 import { PositionLookup } from './position-lookup.ts';
 import type { TopicPartition } from './types.ts';
 
 export type { RecordCursor } from '../records/record-cursor.ts';
 
-export interface FetcherOptions {
-  readonly environment?: Partial<ClientEnvironment>;
-}
-
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
-
-/** A partition to read and its start position; auto.offset.reset decides when `offset` is missing. */
-export type Assignment = TopicPartition & { readonly offset?: StartOffset | undefined; readonly leaderEpoch?: number };
 
 const LAST_VERSION_WITH_NAMES = 12;
 /** Fields of a position that only replicas use. */
@@ -124,6 +117,14 @@ export class Fetcher {
 
   seek(topic: string, partition: number, offset: StartOffset): void {
     this.#get(topic, partition).seek(offset);
+    this.#dropStale();
+  }
+
+  /** Gives back the records that are fetched and not polled. As after every seek, the leader epoch is forgotten there. */
+  seekToUnread(): void {
+    for (const { partition, hasRecordsLeft } of this.#chunks) {
+      if (hasRecordsLeft && partition.position !== undefined) partition.seek(partition.position);
+    }
     this.#dropStale();
   }
 

@@ -165,12 +165,9 @@ export class GroupConsumer {
     return this.#fetcher.position(topic, partition);
   }
 
-  /** Seeks to the present position in partitions with unread records. As with every seek, its leader epoch is forgotten. */
+  /** See {@link Fetcher.seekToUnread}. */
   seekToUnread(): void {
-    if (this.#isClosed) return;
-    for (const { topic, partition, offset } of this.#positions(this.#owned)) {
-      if (offset < this.#fetcher.highWatermark(topic, partition)) this.#fetcher.seek(topic, partition, offset);
-    }
+    this.#fetcher.seekToUnread();
   }
 
   /** Commits the current positions or the given offsets. Rejects with KafkaError. */

@@ -338,6 +338,8 @@ export class SimulatedInternet {
   listenOf(process: SimulatedProcess): ListenFunction {
     return (options) => {
       const port = options.port === 0 ? this.#nextPort++ : options.port;
+      // A process that is killed while it starts still runs to its first timer. It must not take a port from its successor.
+      if (process.clock.isDead) return Promise.resolve({ port, close: () => {} });
       const address = `${options.host}:${port}`;
       if (this.#ports.has(address)) return Promise.reject(refused('EADDRINUSE', address));
       const bound = { process, options };

@@ -102,6 +102,16 @@ describe('readers', () => {
     expect(await offsets()).toMatchObject([{ currentOffset: 6, leaderEpoch: 0 }]);
   });
 
+  test('the console consumer keeps the leader epoch when only a marker is left', async () => {
+    const producer = await RawProducer.start(bench.broker.bootstrapServers, 'marker');
+    await run(topics, '--create --topic marked');
+    await producer.untilWritten('marked', 'x');
+    await producer.end(true);
+    await run(consoleConsumer, '--topic marked --group marked --from-beginning --max-messages 1');
+    const [{ offsets }] = await json(consumerGroups, '--describe --group marked');
+    expect(offsets).toMatchObject([{ leaderEpoch: 0 }]);
+  });
+
   test('the console consumer commits no leader epoch when it leaves records unread, as in Kafka', async () => {
     await run(consoleConsumer, '--topic orders --group partly --from-beginning --max-messages 1');
     const [{ offsets }] = await json(consumerGroups, '--describe --group partly');
