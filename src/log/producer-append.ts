@@ -108,11 +108,16 @@ export class ProducerAppend {
   #appendMarker(bytes: Buffer, at: number): CompletedTransaction | undefined {
     const { updated } = this;
     cursor.open(bytes, at);
-    if (!cursor.next()) return undefined;
+    const epoch = batch.producerEpoch(bytes, at);
+    if (!cursor.next()) {
+      // Compaction has kept this header for its epoch.
+      const isNewEpoch = epoch > updated.producerEpoch && updated.transactionFirstOffset === undefined;
+      if (isNewEpoch) updated.endTransaction(epoch, updated.coordinatorEpoch, batch.maxTimestamp(bytes, at));
+      return undefined;
+    }
     const type = controlRecordType(cursor);
     if (type !== CONTROL_RECORD_TYPES.abort && type !== CONTROL_RECORD_TYPES.commit) return undefined;
     const offset = cursor.offset;
-    const epoch = batch.producerEpoch(bytes, at);
     const coordinatorEpoch = markerCoordinatorEpoch(cursor);
     this.#checkEpoch(epoch, offset, this.#context.transactionVersion);
     if (updated.coordinatorEpoch > coordinatorEpoch && this.#context.origin !== 'replication') {

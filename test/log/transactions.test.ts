@@ -208,3 +208,22 @@ test('compaction keeps the records of a transaction whose abort marker can still
   append(log, marker(1, true));
   expect(readCommitted(log).values).toEqual(['value']);
 });
+
+test('a marker that compaction has emptied still fences older epochs of its producer', () => {
+  const { log } = replica();
+  const empty = Buffer.alloc(batch.BATCH_HEADER_SIZE);
+  batch.writeBatchHeader(empty, 0, empty.length, {
+    baseOffset: 0,
+    partitionLeaderEpoch: 0,
+    attributes: batch.TRANSACTIONAL_FLAG | batch.CONTROL_FLAG,
+    lastOffsetDelta: 0,
+    baseTimestamp: batch.NO_TIMESTAMP,
+    maxTimestamp: T0,
+    producerId: 7,
+    producerEpoch: 3,
+    baseSequence: batch.NO_SEQUENCE,
+    recordCount: 0,
+  });
+  log.appendAsFollower(empty, 0);
+  expect(log.activeProducers()).toMatchObject([{ producerId: 7, producerEpoch: 3, lastTimestamp: T0 }]);
+});
