@@ -84,6 +84,8 @@ const PLACES: readonly (readonly [pattern: string, text: string])[] = [
   ['Leader: \\d+', 'Leader: <NODE>'],
   ['Replicas: [\\d,]+', 'Replicas: <NODES>'],
   ['Isr: [\\d,]+', 'Isr: <NODES>'],
+  // The active controller in the errors of kafka-features.
+  ['Local controller \\d+', 'Local controller <NODE>'],
   // The coordinator of a group in the output of kafka-consumer-groups --describe --state.
   ['(?:\\$BOOTSTRAP|\\$CONTROLLER|localhost:\\d{5})  \\(\\d\\)', '<COORDINATOR>'],
 ];
