@@ -219,8 +219,8 @@ async function end({ name, process, fromMs: beganMs, limitMs }: Run, ending: End
   }
   if (isOwnLimit || wasOver) return [];
   const { code, signal } = process.exit ?? {};
-  // Kafka's console consumer exits with 0 when it fails, and it may have failed just before the signal.
-  const hasFailed = code === 0 && /terminating consumer process/.test(process.stderr);
+  // Kafka's consumers exit with 0 when they fail, and they may have failed just before the signal.
+  const hasFailed = code === 0 && /terminating (share )?consumer process/.test(process.stderr);
   const isRight = signal === ending || code === EXIT_CODE_OF[ending] || code === 1 || hasFailed;
   return isRight ? [] : [`${name}: ended with ${code} ${signal}`];
 }
