@@ -153,6 +153,7 @@ export class BrokerServer {
       logManager,
       replicaManager,
       listeners,
+      authorizer: this.#parts.authorizer,
       shareDelivery: this.#parts.shareDelivery,
       groups: groups.coordinator,
       transactions: this.#parts.transactions.coordinator,

@@ -31,6 +31,7 @@ export function makeServices(
     metadataOffset: () => loader.lastAppliedOffset,
     cluster: new ClusterView(image, node.nodeId, node.listeners),
     raft: parts.raft,
+    authorizer: parts.authorizer,
     forwarder: new Forwarder(channel, config.number('request.timeout.ms')),
     handleForwarded,
     controller: controllerHost.controller,

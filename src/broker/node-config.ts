@@ -3,6 +3,7 @@ import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { checkBrokerConstraints } from '../metadata/configs/broker-constraints.ts';
 import { type MetadataImage, RESOURCE_BROKER } from '../metadata/metadata-image.ts';
 import { type ListenerConfig, parseListeners } from './listeners/listener-config.ts';
+import { type AuthorizerConfig, authorizerConfig } from './node-authorizer.ts';
 
 /** A role of a node in `process.roles`. */
 export type NodeRole = 'broker' | 'controller';
@@ -24,6 +25,8 @@ export interface NodeConfig {
   /** `controller.quorum.voters` of a static quorum. */
   readonly quorumVoters: readonly (HostAndPort & { readonly id: number })[];
   readonly rack: string | null;
+  /** Undefined when everybody may do everything. */
+  readonly authorizer: AuthorizerConfig | undefined;
 }
 
 export interface HostAndPort {
@@ -70,6 +73,7 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     quorumBootstrapServers,
     quorumVoters,
     rack: config.stringOrNull('broker.rack'),
+    authorizer: authorizerConfig(config),
   };
 }
 

@@ -10,6 +10,7 @@ import { supportsDirectoryAssignment } from '../metadata/record-versions.ts';
 import { NodeNetwork } from '../network/node-network.ts';
 import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts';
 import type { RaftNode } from '../raft/raft-node.ts';
+import type { Authorizer } from '../security/acls/authorizer.ts';
 import type { BrokerEnvironment } from './broker-options.ts';
 import { BrokerLifecycle } from './controller-link/broker-lifecycle.ts';
 import { ActiveControllerChannel } from './controller-link/controller-channel.ts';
@@ -22,8 +23,10 @@ import { ShareDelivery } from './delivery/share-delivery.ts';
 import { Groups } from './groups.ts';
 import type { Listeners } from './listeners/listeners.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
+import { nodeAuthorizer } from './node-authorizer.ts';
 import { type NodeConfig, updateDynamicConfigs } from './node-config.ts';
 import { brokerRegistration, controllerRegistration } from './node-identity.ts';
+import { nodeRoutes } from './node-routes.ts';
 import { openLogs } from './open-logs.ts';
 import { addressesOf, openMetadataLog } from './open-metadata-log.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
@@ -65,6 +68,7 @@ export class NodeParts {
   readonly logManager: LogManager;
   readonly network: NodeNetwork;
   readonly raft: RaftNode;
+  readonly authorizer: Authorizer | undefined;
   readonly controllerHost: ControllerHost;
   readonly channel: ActiveControllerChannel;
   readonly registrar: ControllerRegistrar | undefined;
@@ -93,13 +97,18 @@ export class NodeParts {
     this.logManager = openLogs(this.#contextOf('logs'), dataDirs.offline, (directory) =>
       this.#directoryFailed(directory),
     );
-    this.network = new NodeNetwork({ ...context, addressesOf: (nodeId) => addressesOf(nodeId, this.raft, image) });
+    this.network = new NodeNetwork({
+      ...context,
+      routes: nodeRoutes(node, config),
+      addressesOf: (nodeId) => addressesOf(nodeId, this.raft, image),
+    });
     try {
       this.raft = openMetadataLog(this.#contextOf('raft'), { ...this.#shared, dataDirs });
     } catch (error) {
       this.logManager.close(-1);
       throw error;
     }
+    this.authorizer = node.authorizer && nodeAuthorizer(node.authorizer, context.loader, () => this.raft.hasCaughtUp);
     this.controllerHost = new ControllerHost({ ...this.#contextOf('controller'), ...this.#shared });
     this.channel = new ActiveControllerChannel({
       ...context,

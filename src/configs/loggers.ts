@@ -12,6 +12,7 @@ const NAME_BY_PART = {
   node: 'kafka.server.BrokerServer',
   listeners: 'kafka.network.SocketServer',
   requests: 'kafka.request.logger',
+  authorizer: 'kafka.authorizer.logger',
   replicas: 'kafka.server.ReplicaManager',
   topics: 'state.change.logger',
   logs: 'org.apache.kafka.storage.internals.log',

@@ -4,6 +4,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import type { Connector } from './connector.ts';
 import { PeerConnection, type PeerResult } from './peer-connection.ts';
+import type { Settings } from './settings.ts';
 
 /** The address of a node on one of its listeners. */
 export interface NodeAddress {
@@ -12,10 +13,23 @@ export interface NodeAddress {
   readonly port: number;
 }
 
+/** The protection of the connections to one listener of other nodes. */
+export interface NodeRoute {
+  /** Adds TLS to the streams of a connector. */
+  readonly withTls?: (connector: Connector) => Connector;
+  /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the listener requires a login. */
+  readonly login?: Settings;
+}
+
+/** The routes to the inter-broker listener and to the controller listener. */
+export type NodeRoutes = Readonly<Record<'broker' | 'controller', NodeRoute>>;
+
 export interface NodeNetworkOptions {
   readonly clock: Clock;
-  /** Connects to a node: by plain TCP, TLS, or a simulated network. */
+  /** Connects to a node: by plain TCP or a simulated network. */
   readonly connector: Connector;
+  /** Default: neither TLS nor logins. */
+  readonly routes?: NodeRoutes;
   /** The known addresses of a node on all listeners, for {@link NodeNetwork.cutOffFrom}. */
   addressesOf(nodeId: number): readonly { readonly host: string; readonly port: number }[];
 }
@@ -52,19 +66,26 @@ export class NodeNetwork {
   };
 
   /**
-   * Creates a link to one node, whose address may change. The first request opens the connection. The other side
+   * Creates a link to one broker, whose address may change. The first request opens the connection. The other side
    * handles the requests of a link one by one, so requests that must not wait for each other need separate links.
    * @param destination the current address of the node; undefined while it is not known
    * @param reusesMemory true when responses are valid only until `done` returns
    */
   link(clientId: string, destination: () => NodeAddress | undefined, reusesMemory = false): NodeLink {
-    const { clock } = this.#options;
+    return this.#link(this.#options.routes?.broker ?? {}, { clientId, destination, reusesMemory });
+  }
+
+  /** Creates a link to one controller, like {@link link}. */
+  controllerLink(clientId: string, destination: () => NodeAddress | undefined): NodeLink {
+    return this.#link(this.#options.routes?.controller ?? {}, { clientId, destination, reusesMemory: false });
+  }
+
+  #link(route: NodeRoute, options: Pick<NodeLinkOptions, 'clientId' | 'destination' | 'reusesMemory'>): NodeLink {
     const link = new NodeLink({
-      clientId,
-      destination,
-      reusesMemory,
-      clock,
-      connector: this.connector,
+      ...options,
+      clock: this.#options.clock,
+      connector: route.withTls?.(this.connector) ?? this.connector,
+      login: route.login,
       onClosed: () => this.#links.delete(link),
     });
     this.#links.add(link);
@@ -111,6 +132,7 @@ interface NodeLinkOptions {
   readonly reusesMemory: boolean;
   readonly clock: Clock;
   readonly connector: Connector;
+  readonly login: Settings | undefined;
   readonly onClosed: () => void;
 }
 
@@ -153,7 +175,7 @@ export class NodeLink {
     if (this.#isCurrentAddress(address) && this.#connection?.isClosed === false) return this.#connection;
     this.disconnect('the node has another address now');
     if (address === undefined) return undefined;
-    const { clientId, connector, clock, reusesMemory } = this.#options;
+    const { clientId, connector, clock, reusesMemory, login } = this.#options;
     this.#address = address;
     this.#connection = new PeerConnection({
       host: address.host,
@@ -162,6 +184,7 @@ export class NodeLink {
       connector,
       clock,
       reusesMemory,
+      login,
     });
     return this.#connection;
   }

@@ -29,7 +29,7 @@ export interface PeerConnectionOptions {
    */
   readonly reusesMemory?: boolean;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the node requires a login. */
-  readonly login?: Settings;
+  readonly login?: Settings | undefined;
   readonly random?: Random;
 }
 

@@ -59,6 +59,11 @@ export class RaftListeners {
     if (at >= 0) this.#contexts.splice(at, 1);
   }
 
+  /** True when all listeners have received the records before `offset`. */
+  haveReached(offset: number): boolean {
+    return this.#contexts.every(({ nextOffset }) => nextOffset >= offset);
+  }
+
   /** Updates all listeners. Reads the state again for each step, because a listener may append records or resign. */
   update(state: () => EpochState): void {
     for (const context of [...this.#contexts]) {

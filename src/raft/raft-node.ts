@@ -157,6 +157,12 @@ export class RaftNode {
     return this.#core.state.highWatermark;
   }
 
+  /** True when the high watermark is known and the listeners have all records below it. */
+  get hasCaughtUp(): boolean {
+    const { highWatermark } = this;
+    return highWatermark !== undefined && this.#core.listeners.haveReached(highWatermark);
+  }
+
   get logEndOffset(): number {
     return this.#core.log.endOffset;
   }

@@ -16,6 +16,7 @@ import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/pro
 import { incrementalAlterConfigsRequest } from '../../src/protocol/messages/44-incremental-alter-configs.ts';
 import { alterUserScramCredentialsRequest } from '../../src/protocol/messages/51-alter-user-scram-credentials.ts';
 import type { Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
+import { ANONYMOUS } from '../../src/security/principal.ts';
 import { PlainLogin } from '../../src/security/sasl-plain.ts';
 import { brokers } from '../broker/harness.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
@@ -167,6 +168,7 @@ const connection: ConnectionInfo = {
   lastFetchMs: -1,
   fetched: [],
   connectedMs: 0,
+  principal: ANONYMOUS,
 };
 
 /** A request frame without its size. */

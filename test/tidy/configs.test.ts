@@ -9,7 +9,17 @@ import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../src/configs/topic-configs.ts';
 import { repository } from '../support/processes.ts';
 
 /** The code of a running node. The tables of configs and the checks of their values do not count as a use. */
-const FOLDERS = ['broker', 'log', 'raft', 'metadata/controller', 'groups', 'share', 'transactions'];
+const FOLDERS = [
+  'broker',
+  'log',
+  'raft',
+  'metadata/controller',
+  'groups',
+  'share',
+  'transactions',
+  'security',
+  'network',
+];
 const sources = FOLDERS.map((folder) => join(repository, 'src', folder)).flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts'))

@@ -94,7 +94,7 @@ export class ActiveControllerChannel implements ControllerChannel {
   /** Opens a separate connection that always leads to the active controller. */
   link(): NodeLink {
     const { nodeId, network, leader } = this.#options;
-    const link = network.link(String(nodeId), leader);
+    const link = network.controllerLink(String(nodeId), leader);
     this.#links.push(link);
     return link;
   }

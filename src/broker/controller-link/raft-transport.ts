@@ -84,7 +84,7 @@ export class NetworkRaftTransport implements RaftTransport {
     }
     const destination: Destination = {
       address,
-      link: this.#network.link(`raft-client-${this.#nodeId}`, () => destination.address),
+      link: this.#network.controllerLink(`raft-client-${this.#nodeId}`, () => destination.address),
     };
     this.#destinations.set(address.id, destination);
     return destination.link;

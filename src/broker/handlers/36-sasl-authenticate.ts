@@ -14,6 +14,7 @@ export const saslAuthenticate = defineHandler({
     }
     try {
       login.authenticate(authBytes);
+      connection.principal = { type: 'User', name: login.user ?? '' };
     } catch (error) {
       troubles.note('wrong-password', connection, clientId, () => 'logs in with a wrong user name or password');
       throw error;

@@ -3,9 +3,10 @@
  * contains the response for the client. A controller that is not active sets NOT_CONTROLLER on the envelope, not on
  * that response.
  */
+
+import { addressText } from '../../base/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
-import { addressText } from '../listeners/host-address.ts';
 import { decodePrincipal } from '../requests/forwarder.ts';
 import { defineHandler } from '../requests/handler.ts';
 

@@ -9,6 +9,7 @@ export type ClientTroubleKind =
   | 'needless-login'
   | 'wrong-password'
   | 'unknown-topic'
+  | 'not-allowed'
   | 'other-broker-expected'
   | 'fenced-member'
   | 'unreachable-address';
@@ -18,6 +19,8 @@ export interface TroubleSubject {
   readonly topic?: string;
   readonly group?: string;
   readonly instance?: string;
+  /** The permission that the client lacks. */
+  readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
 }
 
 /** Something that went wrong between one client and this broker, once or again and again. */
@@ -104,17 +107,23 @@ export class ClientTroubles {
 }
 
 function keyOf(kind: ClientTroubleKind, address: string, clientId: string, subject: TroubleSubject): string {
-  const { topic, group, instance } = subject;
-  return JSON.stringify([kind, address, cut(clientId), cut(topic), cut(group), cut(instance)]);
+  const { topic, group, instance, denied = {} } = subject;
+  const names = [clientId, topic, group, instance, ...Object.values<string>(denied)];
+  return JSON.stringify([kind, address, ...names.map(cut)]);
 }
 
 function cut(name = ''): string {
   return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
 }
 
+/** A name from a client for a log line: shortened, in quotes, and without line breaks. */
+export function quoted(name: string): string {
+  return JSON.stringify(cut(name));
+}
+
 /** A client in words: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
 function clientText({ clientSoftwareName, clientSoftwareVersion, remoteAddress }: ConnectionInfo, clientId: string) {
-  const name = clientId === '' ? 'a client' : `client ${JSON.stringify(cut(clientId))}`;
+  const name = clientId === '' ? 'a client' : `client ${quoted(clientId)}`;
   const software =
     clientSoftwareName === 'unknown' ? '' : ` (${cut(clientSoftwareName)} ${cut(clientSoftwareVersion)})`;
   return `${name}${software} at ${remoteAddress}`;

@@ -1,3 +1,4 @@
+import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { PlainLogin } from '../../security/sasl-plain.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
@@ -47,6 +48,8 @@ export interface ConnectionInfo {
   fetched: readonly FetchedPartition[];
   /** The time at which the client connected. */
   readonly connectedMs: number;
+  /** The user: ANONYMOUS until a certificate or a login names another one. */
+  principal: KafkaPrincipal;
   /** The login of this connection; set when the listener requires one. */
   readonly login?: PlainLogin;
 }

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { ANONYMOUS } from '../../security/principal.ts';
 import { PlainLogin } from '../../security/sasl-plain.ts';
 import type { ClientTroubles } from './client-troubles.ts';
 import { Connection, type FrameHandler } from './connection.ts';
@@ -283,6 +284,7 @@ export class Listener {
       lastFetchMs: -1,
       fetched: [],
       connectedMs: this.#options.clock.nowMs(),
+      principal: ANONYMOUS,
       ...(this.info.plainUsers === undefined ? {} : { login: new PlainLogin(this.info.plainUsers) }),
     };
   }

@@ -7,6 +7,7 @@ import type { NodeAddress, NodeLink, NodeNetwork } from '../../network/node-netw
 import { encodeRequest, readResponseHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
+import { THIS_NODE } from '../../security/principal.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 
 export interface BrokerChannelOptions {
@@ -131,5 +132,6 @@ function ownConnection(clientId: string, { clock, interBrokerListenerName }: Bro
     lastFetchMs: -1,
     fetched: [],
     connectedMs: clock.nowMs(),
+    principal: THIS_NODE,
   };
 }

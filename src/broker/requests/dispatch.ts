@@ -5,15 +5,12 @@ import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from 
 import { apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { includesVersion } from '../../protocol/versions.ts';
+import { ALL_PERMISSIONS } from '../../security/acls/authorizer.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
-import {
-  ANONYMOUS,
-  type ForwardedClient,
-  type KafkaPrincipal,
-  type RegisteredHandler,
-  type RequestContext,
-} from './handler.ts';
-import { missingLoginText, unsupportedText } from './refused-clients.ts';
+import type { ForwardedClient, RegisteredHandler, RequestContext } from './handler.ts';
+import { Access } from './needs.ts';
+import { missingLoginText, reportDenial, unsupportedText } from './refused-clients.ts';
 import type { BrokerServices } from './services.ts';
 
 const API_VERSIONS_KEY = 18;
@@ -85,6 +82,7 @@ export class Dispatcher {
     if (login?.takesBareToken === true) {
       login.takesBareToken = false;
       login.authenticate(frame);
+      connection.principal = { type: 'User', name: login.user ?? '' };
       sink.send([EMPTY_FRAME]);
       return;
     }
@@ -114,7 +112,15 @@ export class Dispatcher {
       connection.clientId = header.clientId ?? '';
     }
     if (handler.isFlexible(header.apiVersion)) skipTags(reader);
-    const context = new DispatchContext(header, connection, frame.length, this.#clock.monotonicMs(), link);
+    const context = new DispatchContext(
+      this.#services,
+      handler,
+      header,
+      connection,
+      frame.length,
+      this.#clock.monotonicMs(),
+      link,
+    );
     if (handler.isPassedOn && connection.listener.type === 'broker') {
       this.#services.forwarder.forward(handler, this.#services, frame, reader, context, sink);
     } else handler.serve(this.#services, reader, context, sink);
@@ -136,7 +142,16 @@ export class Dispatcher {
     }
     if (handler.isFlexible(header.apiVersion)) skipTags(reader);
     const { connection, receivedAtMs, link } = envelope;
-    const context = new DispatchContext(header, connection, frame.length, receivedAtMs, link, client);
+    const context = new DispatchContext(
+      this.#services,
+      handler,
+      header,
+      connection,
+      frame.length,
+      receivedAtMs,
+      link,
+      client,
+    );
     handler.serve(this.#services, reader, context, sink);
   };
 }
@@ -156,9 +171,12 @@ class DispatchContext implements RequestContext {
   readonly requestSizeBytes: number;
   readonly receivedAtMs: number;
   readonly link: PeerLink;
+  readonly access: Access;
   readonly #client: ForwardedClient | undefined;
 
   constructor(
+    services: BrokerServices,
+    handler: RegisteredHandler,
     header: RequestHeader,
     connection: ConnectionInfo,
     requestSizeBytes: number,
@@ -172,6 +190,15 @@ class DispatchContext implements RequestContext {
     this.requestSizeBytes = requestSizeBytes;
     this.receivedAtMs = receivedAtMs;
     this.link = link;
+    const { authorizer } = services;
+    this.access =
+      authorizer === undefined
+        ? new Access(ALL_PERMISSIONS, handler.declaredOperations)
+        : new Access(
+            authorizer.permissionsOf(this.principal, this.#clientAddress),
+            handler.declaredOperations,
+            (...denied) => reportDenial(services, handler.name, this, ...denied),
+          );
   }
 
   get apiVersion(): number {
@@ -183,16 +210,15 @@ class DispatchContext implements RequestContext {
   }
 
   get clientHost(): string {
-    return `/${this.#client?.clientAddress ?? this.connection.remoteAddress}`;
+    return `/${this.#clientAddress}`;
+  }
+
+  get #clientAddress(): string {
+    return this.#client?.clientAddress ?? this.connection.remoteAddress;
   }
 
   get principal(): KafkaPrincipal {
-    return this.#client?.principal ?? this.#user ?? ANONYMOUS;
-  }
-
-  get #user(): KafkaPrincipal | undefined {
-    const name = this.connection.login?.user;
-    return name === undefined ? undefined : { type: 'User', name };
+    return this.#client?.principal ?? this.connection.principal;
   }
 
   get isForwarded(): boolean {

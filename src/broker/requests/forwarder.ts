@@ -1,4 +1,5 @@
 import type { Callback } from '../../base/callback.ts';
+import { addressBytes } from '../../base/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { NodeLink } from '../../network/node-network.ts';
@@ -10,20 +11,20 @@ import { type EnvelopeResponse, envelopeRequest, envelopeResponse } from '../../
 import { Reader } from '../../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import { Writer } from '../../protocol/writer.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { ActiveControllerChannel } from '../controller-link/controller-channel.ts';
 import type { ResponseSink } from '../listeners/connection-info.ts';
-import { addressBytes } from '../listeners/host-address.ts';
-import type { KafkaPrincipal, RegisteredHandler, RequestContext } from './handler.ts';
+import type { RegisteredHandler, RequestContext } from './handler.ts';
 import type { BrokerServices } from './services.ts';
 
 const SIZE_BYTES = 4;
 const PRINCIPAL_VERSION = 0;
 
 /** Encodes a principal like Kafka's brokers do in an Envelope. */
-export function encodePrincipal({ type, name }: KafkaPrincipal): Buffer {
+export function encodePrincipal({ type, name, isTokenAuthenticated = false }: KafkaPrincipal): Buffer {
   const writer = new Writer();
   writer.int16(PRINCIPAL_VERSION);
-  defaultPrincipalData.encode(writer, PRINCIPAL_VERSION, { type, name, tokenAuthenticated: false });
+  defaultPrincipalData.encode(writer, PRINCIPAL_VERSION, { type, name, tokenAuthenticated: isTokenAuthenticated });
   return writer.finishWhole();
 }
 
@@ -34,8 +35,8 @@ export function decodePrincipal(bytes: Buffer | null): KafkaPrincipal {
     const reader = new Reader(bytes);
     const version = reader.int16();
     if (version < PRINCIPAL_VERSION) throw new KafkaError('INVALID_REQUEST', `it has version ${version}`);
-    const { type, name } = defaultPrincipalData.decode(reader, PRINCIPAL_VERSION);
-    return { type, name };
+    const { type, name, tokenAuthenticated } = defaultPrincipalData.decode(reader, PRINCIPAL_VERSION);
+    return { type, name, isTokenAuthenticated: tokenAuthenticated };
   } catch (cause) {
     throw new KafkaError('PRINCIPAL_DESERIALIZATION_FAILURE', 'the principal of a forwarded request cannot be read', {
       cause,

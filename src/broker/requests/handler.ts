@@ -6,6 +6,7 @@
  *       request: describeClusterRequest,
  *       response: describeClusterResponse,
  *       listeners: ['broker', 'controller'],
+ *       needs: [checked('DESCRIBE', 'CLUSTER')],
  *       handle(services, request, context, reply) {
  *         reply({ clusterId: services.clusterId, … });
  *       },
@@ -22,6 +23,7 @@ import { errorsIn } from '../../protocol/response-errors.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import type { VersionRange } from '../../protocol/versions.ts';
 import { ShorteningWriter, StringTooLongError } from '../../protocol/writer.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
 import type {
   ConnectionInfo,
   ListenerInfo,
@@ -29,17 +31,8 @@ import type {
   PeerLink,
   ResponseSink,
 } from '../listeners/connection-info.ts';
+import { type Access, type DeclaredOperations, declaredOperations, type Need } from './needs.ts';
 import type { BrokerServices } from './services.ts';
-
-/** The user who sent a request. */
-export interface KafkaPrincipal {
-  /** `User`. */
-  readonly type: string;
-  readonly name: string;
-}
-
-/** `User:ANONYMOUS`: every client of a listener without authentication. */
-export const ANONYMOUS: KafkaPrincipal = { type: 'User', name: 'ANONYMOUS' };
 
 /** The client that sent a forwarded request. */
 export interface ForwardedClient {
@@ -60,6 +53,8 @@ export interface RequestContext {
   readonly connection: ConnectionInfo;
   readonly listener: ListenerInfo;
   readonly principal: KafkaPrincipal;
+  /** The permissions of the principal. */
+  readonly access: Access;
   /** True when a broker forwarded the request in an Envelope; `connection` is then the broker's connection. */
   readonly isForwarded: boolean;
   readonly requestSizeBytes: number;
@@ -103,6 +98,8 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
   readonly advertisedVersions?: VersionRange;
   /** The types of listener that serve the API. */
   readonly listeners: readonly ListenerType[];
+  /** The permissions that the request needs; empty when everybody may send it. */
+  readonly needs?: readonly Need<DecodedFields<NoInfer<Q>>>[];
   /** True when only the active controller can execute the request. Any other broker forwards it in an Envelope (KIP-590). */
   readonly forwarded?: boolean;
   /** True when the handler itself forwards the request with services.forwarder, after checks by the client's broker. */
@@ -133,6 +130,7 @@ export interface RegisteredHandler {
   readonly versions: VersionRange;
   readonly advertisedVersions: VersionRange;
   readonly listeners: readonly ListenerType[];
+  readonly declaredOperations: DeclaredOperations;
   /** True when only the active controller can execute the request. */
   readonly forwarded: boolean;
   /** True when a broker forwards the request without a change. */
@@ -168,6 +166,7 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     versions,
     advertisedVersions: handler.advertisedVersions ?? versions,
     listeners: handler.listeners,
+    declaredOperations: declaredOperations(handler.needs ?? []),
     forwarded: handler.forwarded ?? false,
     isPassedOn: handler.forwarded === true && handler.forwardsItself !== true,
     isIntroduction: INTRODUCTIONS.has(handler.request.apiKey),
@@ -195,7 +194,10 @@ function run<Q extends Fields, P extends Fields>(
   const reply = makeReply(handler, services, request, context, sink);
   const handle = (): void => {
     try {
-      withoutStackTraces(() => handler.handle(services, request, context, reply));
+      withoutStackTraces(() => {
+        if (services.authorizer !== undefined) requireNeeds(handler.needs ?? [], request, context.access);
+        handler.handle(services, request, context, reply);
+      });
     } catch (error) {
       reply.fail(error);
     }
@@ -208,6 +210,13 @@ function run<Q extends Fields, P extends Fields>(
   services.turns.later(() => {
     if (context.link.isConnected()) handle();
   }, expectedMs);
+}
+
+function requireNeeds<Request>(needs: readonly Need<Request>[], request: Request, access: Access): void {
+  for (const { operation, resourceType, nameIn } of needs) {
+    const name = nameIn?.(request) ?? null;
+    if (name !== null) access.require(operation, resourceType, name);
+  }
 }
 
 function makeReply<Q extends Fields, P extends Fields>(

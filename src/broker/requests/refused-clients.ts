@@ -1,7 +1,10 @@
+import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { RequestHeader } from '../../protocol/header.ts';
-import type { ClientTroubles } from '../listeners/client-troubles.ts';
+import { principalText } from '../../security/principal.ts';
+import { type ClientTroubles, quoted } from '../listeners/client-troubles.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { RegisteredHandler } from './handler.ts';
+import type { RegisteredHandler, RequestContext } from './handler.ts';
+import type { BrokerServices } from './services.ts';
 
 /**
  * The libraries with the first version that works with Kafka 4, which removed the requests from before Kafka 2.1 (KIP-896).
@@ -41,4 +44,28 @@ export function unsupportedText(
     return `uses a library that is too old: it sends ${name} version ${apiVersion}, which Kafka 4 has removed; these work: ${works}`;
   };
   return troubles.note('old-client', connection, clientId, describe).sentence;
+}
+
+/** Notes a missing permission for the doctor. Clients retry, so only the first of equal denials is logged at level INFO. */
+export function reportDenial(
+  { troubles, loggers }: BrokerServices,
+  requestName: string,
+  { connection, clientId, principal, clientHost }: RequestContext,
+  operation: Operation,
+  resourceType: ResourceType,
+  name: string,
+): void {
+  const user = principalText(principal);
+  const resource = resourceType === 'CLUSTER' ? 'the cluster' : `${kindOf(resourceType)} ${quoted(name)}`;
+  const describe = () => `is refused ${requestName}: ${quoted(user)} may not ${operation} ${resource}`;
+  const denied = { principal: user, operation, resourceType, name };
+  const client = { ...connection, remoteAddress: clientHost.slice(1) };
+  const { sentence, count } = troubles.note('not-allowed', client, clientId, describe, { denied });
+  const logger = loggers.of('authorizer');
+  if (count === 1) logger.info(sentence);
+  else logger.debug?.(sentence);
+}
+
+function kindOf(resourceType: ResourceType): string {
+  return resourceType.toLowerCase().replace('_', ' ');
 }

@@ -9,6 +9,7 @@ import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
+import type { Authorizer } from '../../security/acls/authorizer.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
 import type { ShareDelivery } from '../delivery/share-delivery.ts';
@@ -46,6 +47,8 @@ export interface BrokerServices {
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly raft: RaftNode;
+  /** Undefined when everybody may do everything. Handlers ask `context.access` instead. */
+  readonly authorizer: Authorizer | undefined;
   /** Forwards requests to the active controller. */
   readonly forwarder: Forwarder;
   /** Handles a client's request that another broker has forwarded. */

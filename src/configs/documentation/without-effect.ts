@@ -1,10 +1,15 @@
 /** The configs of brokers, topics and groups that ottla accepts and does not use. `*` in a name stands for any text. */
 export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])[] = [
-  [
-    'ssl.* sasl.* delegation.token.* authorizer.class.name early.start.listeners connections.max.reauth.ms connection.failed.authentication.delay.ms',
-    'TLS, ACLs and logins other than PLAIN with sasl.jaas.config are not there yet',
-  ],
+  ['ssl.*', 'TLS is not there yet'],
+
+  ['sasl.* connections.max.reauth.ms connection.failed.authentication.delay.ms', 'only PLAIN is there yet'],
+
+  ['delegation.token.*', 'delegation tokens are not there yet'],
+
+  ['authorizer.class.name early.start.listeners', 'ACLs are not there yet'],
+
   ['quota.* controller.quota.* max.connection.creation.rate', 'quotas of clients are stored, but not enforced yet'],
+
   [
     'remote.* log.remote.* *local.retention.* follower.fetch.last.tiered.offset.enable',
     'tiered storage needs a Java plug-in',

@@ -10,7 +10,8 @@ import { ReplicaManager } from '../../../../src/broker/partitions/replica-manage
 import { Replication } from '../../../../src/broker/partitions/replication/replication.ts';
 import { ClusterView } from '../../../../src/broker/requests/cluster-view.ts';
 import { FetchSessionCache } from '../../../../src/broker/requests/fetch-session.ts';
-import { ANONYMOUS, type RequestContext } from '../../../../src/broker/requests/handler.ts';
+import type { RequestContext } from '../../../../src/broker/requests/handler.ts';
+import { Access } from '../../../../src/broker/requests/needs.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../../src/configs/topic-configs.ts';
 import { FilePool } from '../../../../src/log/file-pool.ts';
 import { LogManager } from '../../../../src/log/log-manager.ts';
@@ -24,6 +25,8 @@ import { listOffsetsRequest } from '../../../../src/protocol/messages/02-list-of
 import { Reader } from '../../../../src/protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../../src/protocol/schema.ts';
 import { Writer } from '../../../../src/protocol/writer.ts';
+import { ALL_PERMISSIONS } from '../../../../src/security/acls/authorizer.ts';
+import { ANONYMOUS } from '../../../../src/security/principal.ts';
 import { ControllerHarness, registration, uuid } from '../../../metadata/harness.ts';
 import { ProcessClock } from '../../../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../../simulation/simulated-file-system.ts';
@@ -280,9 +283,11 @@ function contextOf(apiVersion: number, receivedAtMs: number): RequestContext {
       lastFetchMs: -1,
       fetched: [],
       connectedMs: 0,
+      principal: ANONYMOUS,
     },
     listener,
     principal: ANONYMOUS,
+    access: new Access(ALL_PERMISSIONS, { TOPIC: -1, CLUSTER: -1 }),
     isForwarded: false,
     requestSizeBytes: 0,
     receivedAtMs,

@@ -39,3 +39,25 @@ export function addressText(bytes: Buffer): string | undefined {
   if (bytes.length !== IPV6_BYTES) return undefined;
   return Array.from({ length: IPV6_GROUPS }, (_, i) => bytes.readUInt16BE(2 * i).toString(16)).join(':');
 }
+
+/** A range of addresses: all that start with the same `bits` as `bytes`. */
+export interface AddressRange {
+  readonly bytes: Buffer;
+  readonly bits: number;
+}
+
+/** Parses CIDR notation such as `10.0.0.0/8` or `2001:db8::/32`; undefined for any other text. */
+export function parseAddressRange(text: string): AddressRange | undefined {
+  const [, address = '', bits = ''] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
+  if (!isIPv4(address) && !isIPv6(address)) return undefined;
+  const bytes = addressBytes(address);
+  return Number(bits) > 8 * bytes.length ? undefined : { bytes, bits: Number(bits) };
+}
+
+export function isInRange(address: Buffer, { bytes, bits }: AddressRange): boolean {
+  if (address.length !== bytes.length) return false;
+  return bytes.every((byte, i) => {
+    const ignoredBits = Math.min(8, Math.max(0, 8 * (i + 1) - bits));
+    return byte >> ignoredBits === (address[i] ?? 0) >> ignoredBits;
+  });
+}

@@ -1,0 +1,112 @@
+/**
+ * The permissions that a request needs. Each handler lists them in its field `needs`:
+ *
+ *     needs: [onGroup('READ'), checked('READ', 'TOPIC')],
+ *
+ * A request without a permission of the first kind is refused before the handler runs. The handler checks those of the second
+ * kind itself, with {@link Access}, because it refuses or leaves out single topics or groups.
+ */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import { CLUSTER_NAME, OPERATIONS_BY_RESOURCE, type Operation, type ResourceType } from '../../protocol/acls.ts';
+import { operationBit, type Permissions } from '../../security/acls/authorizer.ts';
+
+export interface Need<Request> {
+  readonly operation: Operation;
+  readonly resourceType: ResourceType;
+  /** The resource on which the whole request depends, or null for none. Missing when the handler checks by itself. */
+  readonly nameIn?: (request: Request) => string | null;
+}
+
+export function onCluster(operation: Operation): Need<unknown> {
+  return { operation, resourceType: 'CLUSTER', nameIn: () => CLUSTER_NAME };
+}
+
+export function onGroup(operation: Operation): Need<{ readonly groupId: string | null }> {
+  return { operation, resourceType: 'GROUP', nameIn: ({ groupId }) => groupId ?? '' };
+}
+
+/** A permission that only a request with a transactional id needs. */
+export function onTransactionalId(operation: Operation): Need<{ readonly transactionalId: string | null }> {
+  return { operation, resourceType: 'TRANSACTIONAL_ID', nameIn: ({ transactionalId }) => transactionalId };
+}
+
+/** A permission that the handler checks. */
+export function checked(operation: Operation, resourceType: ResourceType): Need<unknown> {
+  return { operation, resourceType };
+}
+
+/** The operations that a handler has listed, as bits by type of resource. */
+export type DeclaredOperations = Readonly<Partial<Record<ResourceType, number>>>;
+
+export function declaredOperations(needs: readonly Need<never>[]): DeclaredOperations {
+  const declared: Partial<Record<ResourceType, number>> = {};
+  for (const { operation, resourceType } of needs) {
+    declared[resourceType] = (declared[resourceType] ?? 0) | operationBit(operation);
+  }
+  return declared;
+}
+
+/** Hears of a permission that a client asked for and does not have. */
+export type DenialListener = (operation: Operation, resourceType: ResourceType, name: string) => void;
+
+/** The value of `authorizedOperations` when the request did not ask for it. */
+export const OPERATIONS_NOT_ASKED = -0x8000_0000;
+
+/**
+ * The permissions of the sender of one request. Asking for a permission that the handler has not listed is a mistake in the
+ * code and throws RangeError, also on a node without an authorizer. The name of the cluster can be left out.
+ */
+export class Access {
+  readonly #permissions: Permissions;
+  readonly #declared: DeclaredOperations;
+  readonly #onDenied: DenialListener | undefined;
+
+  constructor(permissions: Permissions, declared: DeclaredOperations, onDenied?: DenialListener) {
+    this.#permissions = permissions;
+    this.#declared = declared;
+    this.#onDenied = onDenied;
+  }
+
+  /** Checks a permission that the client has asked for; a denial is logged. */
+  may(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): boolean {
+    if (this.has(operation, resourceType, name)) return true;
+    this.#onDenied?.(operation, resourceType, name);
+    return false;
+  }
+
+  /** Checks a permission without logging a denial: to filter a list, or when another permission is enough. */
+  has(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): boolean {
+    return (this.#permissions.on(resourceType, name) & this.#bit(operation, resourceType)) !== 0;
+  }
+
+  /** True when the operation is allowed on at least one resource of the type. */
+  hasOnAny(operation: Operation, resourceType: ResourceType): boolean {
+    return this.#bit(operation, resourceType) !== 0 && this.#permissions.allowsAny(operation, resourceType);
+  }
+
+  /** Throws the KafkaError of {@link denial} when the permission is missing. */
+  require(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): void {
+    if (!this.may(operation, resourceType, name)) throw denial(operation, resourceType);
+  }
+
+  /** The value of a field `authorizedOperations`. */
+  operationsOn(resourceType: ResourceType, name = CLUSTER_NAME): number {
+    const supported = OPERATIONS_BY_RESOURCE[resourceType].reduce((bits, next) => bits | operationBit(next), 0);
+    return this.#permissions.on(resourceType, name) & supported;
+  }
+
+  #bit(operation: Operation, resourceType: ResourceType): number {
+    const bit = operationBit(operation);
+    if (((this.#declared[resourceType] ?? 0) & bit) !== 0) return bit;
+    throw new RangeError(`the handler does not list ${operation} on ${resourceType} in its needs`);
+  }
+}
+
+/** The error for a missing permission. Only that of the cluster has a message, as in Kafka. */
+export function denial(operation: Operation, resourceType: ResourceType): KafkaError {
+  if (resourceType === 'CLUSTER') {
+    return new KafkaError('CLUSTER_AUTHORIZATION_FAILED', `The request needs ${operation} permission.`);
+  }
+  return new KafkaError(`${resourceType === 'USER' ? 'DELEGATION_TOKEN' : resourceType}_AUTHORIZATION_FAILED`);
+}

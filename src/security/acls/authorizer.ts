@@ -1,0 +1,174 @@
+/** The rules of Kafka's StandardAuthorizer (KIP-801): who may do what, by the ACLs in the metadata log. */
+
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { addressBytes, addressText, isInRange, parseAddressRange } from '../../base/host-address.ts';
+import {
+  type Acl,
+  AclOperation,
+  AclPattern,
+  AclPermission,
+  AclResource,
+  type Operation,
+  type ResourceType,
+} from '../../protocol/acls.ts';
+import { type KafkaPrincipal, principalText, THIS_NODE } from '../principal.ts';
+import { AclIndex, WILDCARD } from './acl-index.ts';
+
+/** The permissions of one user on one host. */
+export interface Permissions {
+  /** The allowed operations on a resource; see {@link operationBit}. */
+  on(resourceType: ResourceType, name: string): number;
+  /** True when the operation is allowed on at least one resource of the type. */
+  allowsAny(operation: Operation, resourceType: ResourceType): boolean;
+}
+
+/** The bit of an operation in {@link Permissions.on} and in the field `authorizedOperations` of responses. */
+export function operationBit(operation: Operation): number {
+  return 1 << AclOperation[operation];
+}
+
+const EVERYTHING = 0xffff;
+const EVERY_USER = 'User:*';
+const IMPLY_DESCRIBE = operationBit('READ') | operationBit('WRITE') | operationBit('DELETE') | operationBit('ALTER');
+/** The number of decisions that are remembered. Clients choose the names, so there has to be a limit. */
+const MAX_REMEMBERED = 50_000;
+const MAX_REMEMBERED_NAME_LENGTH = 256;
+
+/** The permissions of a super user, and of everybody on a node without an authorizer. */
+export const ALL_PERMISSIONS: Permissions = { on: () => EVERYTHING, allowsAny: () => true };
+const NO_PERMISSIONS: Permissions = { on: () => 0, allowsAny: () => false };
+
+export interface AuthorizerOptions {
+  /** `super.users`, each in the form `User:alice`. */
+  readonly superUsers: ReadonlySet<string>;
+  /** `allow.everyone.if.no.acl.found`. */
+  readonly allowsWithoutAcl: boolean;
+  acls(): Iterable<Acl>;
+  /** False while the node has not read all ACLs after its start. Only super users may do anything then. */
+  isLoaded(): boolean;
+}
+
+/** A user on a host. */
+interface Caller {
+  readonly principal: string;
+  readonly address: Buffer;
+  /** The address in the form that Java prints, which ACLs have to use. */
+  readonly host: string;
+}
+
+export class Authorizer {
+  readonly #options: AuthorizerOptions;
+  readonly #byCaller = new Map<string, Permissions>();
+  /** The remembered results of {@link Permissions.on}, of all callers. */
+  readonly #decisions = new Set<Map<string, number>>();
+  #rememberedCount = 0;
+  #index: AclIndex | undefined;
+
+  constructor(options: AuthorizerOptions) {
+    this.#options = options;
+  }
+
+  isSuperUser(principal: KafkaPrincipal): boolean {
+    return principal === THIS_NODE || this.#options.superUsers.has(principalText(principal));
+  }
+
+  /** The permissions of a user who connects from an IP address. They follow later changes of the ACLs. */
+  permissionsOf(principal: KafkaPrincipal, address: string): Permissions {
+    if (principal === THIS_NODE) return ALL_PERMISSIONS;
+    const key = `${address} ${principalText(principal)}`;
+    const known = this.#byCaller.get(key);
+    if (known !== undefined) return known;
+    const isSuperUser = this.isSuperUser(principal);
+    if (!isSuperUser && !this.#options.isLoaded()) return NO_PERMISSIONS;
+    const permissions = isSuperUser ? ALL_PERMISSIONS : this.#permissions(principalText(principal), address);
+    this.#makeRoom();
+    this.#byCaller.set(key, permissions);
+    return permissions;
+  }
+
+  aclsChanged(): void {
+    this.#index = undefined;
+    this.#forget();
+  }
+
+  get #acls(): AclIndex {
+    this.#index ??= new AclIndex(this.#options.acls());
+    return this.#index;
+  }
+
+  #makeRoom(): void {
+    if (++this.#rememberedCount > MAX_REMEMBERED) this.#forget();
+  }
+
+  #forget(): void {
+    for (const decisions of this.#decisions) decisions.clear();
+    this.#decisions.clear();
+    this.#byCaller.clear();
+    this.#rememberedCount = 0;
+  }
+
+  #permissions(principal: string, addressAsText: string): Permissions {
+    const address = addressBytes(addressAsText);
+    const caller = { principal, address, host: addressText(address) ?? addressAsText };
+    const byType = new Map<ResourceType, Map<string, number>>();
+    const on = (resourceType: ResourceType, name: string): number => {
+      const known = byType.get(resourceType)?.get(name);
+      if (known !== undefined) return known;
+      const operations = this.#decide(caller, resourceType, name);
+      if (name.length > MAX_REMEMBERED_NAME_LENGTH) return operations;
+      this.#makeRoom();
+      this.#decisions.add(getOrInsert(byType, resourceType, () => new Map()).set(name, operations));
+      return operations;
+    };
+    return { on, allowsAny: (operation, resourceType) => this.#allowsAny(caller, operation, resourceType) };
+  }
+
+  #decide(caller: Caller, resourceType: ResourceType, name: string): number {
+    const acls = this.#acls.ofResource(AclResource[resourceType], name);
+    if (acls.length === 0) return this.#options.allowsWithoutAcl ? EVERYTHING : 0;
+    let allowed = 0;
+    let denied = 0;
+    for (const acl of acls) {
+      if (!isFor(caller, acl)) continue;
+      if (acl.permissionType === AclPermission.ALLOW) allowed |= bitsOf(acl);
+      else denied |= bitsOf(acl);
+    }
+    // Only an ALLOW implies other operations: a user who must not read a topic may still describe it.
+    if (allowed & IMPLY_DESCRIBE) allowed |= operationBit('DESCRIBE');
+    if (allowed & operationBit('ALTER_CONFIGS')) allowed |= operationBit('DESCRIBE_CONFIGS');
+    return allowed & ~denied;
+  }
+
+  // The same rules as Kafka's Authorizer.authorizeByResourceType, which first tries a resource with this name.
+  #allowsAny(caller: Caller, operation: Operation, resourceType: ResourceType): boolean {
+    const bit = operationBit(operation);
+    if (this.#decide(caller, resourceType, 'hardcode') & bit) return true;
+    const acls = this.#acls.ofType(AclResource[resourceType]).filter((acl) => bitsOf(acl) & bit && isFor(caller, acl));
+    const denials = new AclIndex(acls.filter(({ permissionType }) => permissionType === AclPermission.DENY));
+    // A prefix stays usable when only the resource with exactly that name is denied.
+    const covers = (denial: Acl, acl: Acl): boolean =>
+      denial.patternType === AclPattern.PREFIXED
+        ? !isWildcard(acl)
+        : isWildcard(denial) || acl.patternType === AclPattern.LITERAL;
+    return acls.some(
+      (acl) =>
+        acl.permissionType === AclPermission.ALLOW &&
+        !denials.ofResource(acl.resourceType, acl.resourceName).some((denial) => covers(denial, acl)),
+    );
+  }
+}
+
+function bitsOf({ operation }: Acl): number {
+  return operation === AclOperation.ALL ? EVERYTHING : 1 << operation;
+}
+
+function isWildcard({ patternType, resourceName }: Acl): boolean {
+  return patternType === AclPattern.LITERAL && resourceName === WILDCARD;
+}
+
+function isFor(caller: Caller, { principal, host }: Acl): boolean {
+  if (principal !== caller.principal && principal !== EVERY_USER) return false;
+  if (host === WILDCARD || host === caller.host) return true;
+  const range = parseAddressRange(host);
+  return range !== undefined && isInRange(caller.address, range);
+}
