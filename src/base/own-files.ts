@@ -10,12 +10,40 @@ export const PARTITION_FILES: OwnFiles = [
   [/^(leader-epoch-checkpoint|partition\.metadata|quorum-state(\.copy)?)(\.tmp)?$/],
 ];
 
+/** The mode of a file that holds a secret. */
+export const OWNER_ONLY = 0o600;
+
+/** The files of `--user` and `--tls`, in a data folder or in the folder of a cluster. */
+export const SECURITY_FILE_NAMES = {
+  ca: 'ottla-ca.pem',
+  caKey: 'ottla-ca-key.pem',
+  keyStore: 'ottla-server.pem',
+  state: 'ottla-security.json',
+  server: 'ottla-security.properties',
+  client: 'client.properties',
+  kcat: 'kcat.conf',
+} as const;
+
+export const SECURITY_FILES: OwnFiles = [
+  [/^ottla-((ca|ca-key|server)\.pem|security\.(json|properties))(\.tmp)?$/],
+  [/^(client\.properties|kcat\.conf)(\.tmp)?$/],
+];
+
+/** The first words of ottla's files that have a common name. A file of that name without them is somebody else's. */
+export const OWN_FILE_MARK = '# Written by ottla';
+
+export function isForeignFile(fileSystem: FileSystem, path: string): boolean {
+  if (!/(^|[\\/])(client\.properties|kcat\.conf)$/.test(path) || !fileSystem.exists(path)) return false;
+  return fileSystem.isDirectory(path) || !fileSystem.readFile(path).toString().startsWith(OWN_FILE_MARK);
+}
+
 /** The files in an entry of `log.dirs`. Metadata and identity go first: after a partial removal the entry counts as new. */
 export const DATA_DIR_FILES: OwnFiles = [
   [/^__cluster_metadata-0$/, PARTITION_FILES],
   [/^meta\.properties(\.tmp)?$/],
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES],
   [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint(\.tmp)?$/],
+  ...SECURITY_FILES,
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.lock)$/],
 ];
 
@@ -41,6 +69,7 @@ export function removeOwnFiles(fileSystem: FileSystem, folder: string, own: OwnF
       const path = join(folder, name);
       const isLink = fileSystem.isLink(path);
       if (!isLink && fileSystem.isDirectory(path) !== (inside !== undefined)) continue;
+      if (isForeignFile(fileSystem, path)) continue;
       others.delete(name);
       if (isLink || inside === undefined) fileSystem.remove(path);
       else kept.push(...removeOwnFiles(fileSystem, path, inside).map((other) => join(name, other)));

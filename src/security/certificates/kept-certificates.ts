@@ -1,0 +1,110 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { domainToASCII } from 'node:url';
+import type { FileSystem } from '../../base/file-system.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/own-files.ts';
+import type { Random } from '../../base/random.ts';
+import { type CertifiedKey, DAY_MS, makeAuthority, makeCertificate } from './certificates.ts';
+
+export interface KeepCertificatesOptions {
+  readonly fileSystem: FileSystem;
+  readonly random: Random;
+  readonly nowMs: number;
+  /** An existing folder. The files lie directly in it, because Apache Kafka refuses unknown folders in `log.dirs`. */
+  readonly directory: string;
+  /** More hosts than localhost, the loopback addresses and the name of this machine. */
+  readonly hosts: readonly string[];
+}
+
+/** The paths of two PEM files. */
+export interface KeptCertificates {
+  /** The certificate of the authority: a trust store for clients and nodes. */
+  readonly caFile: string;
+  /** The key of the server with its certificate chain: a key store for nodes. */
+  readonly keyStoreFile: string;
+}
+
+/** A broker must be able to run for this long after its start. */
+const MIN_DAYS_LEFT = 180;
+export const SERVER_SUBJECT = 'CN=ottla';
+
+/**
+ * Gives a folder an authority and a server certificate, unless it has them. The server certificate is made again when the
+ * hosts have changed or its end is near; the authority stays, so clients notice nothing. Throws KafkaError INVALID_CONFIG
+ * when the authority's key is damaged.
+ */
+export function keepCertificates(options: KeepCertificatesOptions): KeptCertificates {
+  const { fileSystem, directory } = options;
+  const authority = keepAuthority(options);
+  const caFile = join(directory, SECURITY_FILE_NAMES.ca);
+  if (readText(fileSystem, caFile) !== authority.certificate)
+    fileSystem.writeFileAtomically(caFile, authority.certificate);
+  const keyStoreFile = join(directory, SECURITY_FILE_NAMES.keyStore);
+  const hosts = certifiedHosts(options.hosts);
+  const present = parse(readText(fileSystem, keyStoreFile));
+  const isGood =
+    present !== undefined &&
+    present.verify(new X509Certificate(authority.certificate).publicKey) &&
+    lastsLongEnough(present, options.nowMs) &&
+    Date.parse(present.validFrom) <= options.nowMs &&
+    namesExactly(present, hosts);
+  if (!isGood) {
+    const { key, certificate } = makeCertificate(authority, { ...options, subject: SERVER_SUBJECT, hosts });
+    fileSystem.writeFileAtomically(keyStoreFile, key + certificate + authority.certificate, OWNER_ONLY);
+  }
+  return { caFile, keyStoreFile };
+}
+
+/** The authority of a folder. Its key and certificate are in one file, so that a crash cannot leave half of it. */
+export function keepAuthority(options: Omit<KeepCertificatesOptions, 'hosts'>): CertifiedKey {
+  const { fileSystem, random, nowMs } = options;
+  const path = join(options.directory, SECURITY_FILE_NAMES.caKey);
+  const text = readText(fileSystem, path);
+  const present = parse(text);
+  if (text !== undefined && present === undefined) {
+    const remedy = 'Restore it from a copy, or remove it to get a new authority, which clients must then trust';
+    throw new KafkaError('INVALID_CONFIG', `${path} is damaged: it must hold a key and its certificate. ${remedy}`);
+  }
+  if (text !== undefined && present !== undefined && lastsLongEnough(present, nowMs))
+    return { certificate: present.toString(), key: text };
+  // Programs look an authority up by its name, so each folder's authority has a name of its own.
+  const made = makeAuthority({ subject: `CN=ottla authority ${random.bytes(4).toString('hex')}`, nowMs, random });
+  fileSystem.writeFileAtomically(path, made.key + made.certificate, OWNER_ONLY);
+  return made;
+}
+
+function readText(fileSystem: FileSystem, path: string): string | undefined {
+  return fileSystem.exists(path) ? fileSystem.readFile(path).toString() : undefined;
+}
+
+/** The first certificate in a PEM text; undefined unless the text has its key, too. */
+function parse(pem: string | undefined): X509Certificate | undefined {
+  if (pem === undefined) return undefined;
+  try {
+    const certificate = new X509Certificate(pem);
+    return certificate.checkPrivateKey(createPrivateKey(pem)) ? certificate : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function lastsLongEnough(certificate: X509Certificate, nowMs: number): boolean {
+  return Date.parse(certificate.validTo) > nowMs + MIN_DAYS_LEFT * DAY_MS;
+}
+
+function certifiedHosts(others: readonly string[]): string[] {
+  const hosts = ['localhost', '127.0.0.1', '::1', hostname(), ...others]
+    .map((host) => (isIP(host) === 0 ? domainToASCII(host) : host.replace(/%.*/, '')))
+    .filter((host) => /^[\w.:-]+$/.test(host) && host !== '0.0.0.0' && host !== '::');
+  return [...new Set(hosts)];
+}
+
+function namesExactly(certificate: X509Certificate, hosts: readonly string[]): boolean {
+  const names = certificate.subjectAltName?.split(', ') ?? [];
+  const isNamed = (host: string): boolean =>
+    isIP(host) === 0 ? names.includes(`DNS:${host}`) : certificate.checkIP(host) !== undefined;
+  return names.length === hosts.length && hosts.every(isNamed);
+}
