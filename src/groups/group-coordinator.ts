@@ -180,7 +180,7 @@ export class GroupCoordinator {
   ): void {
     const { apiVersion } = context;
     const usesIds = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
-    const { topics, answers } = existingTopicsToCommit(request, usesIds, this.#options.metadata);
+    const { topics, answers } = existingTopicsToCommit(request, usesIds, this.#options.metadata, context.access);
     if (topics.length === 0) {
       reply({ topics: answers.topics });
       return;
@@ -204,11 +204,11 @@ export class GroupCoordinator {
 
   commitInTransaction(
     request: TxnOffsetCommitRequest,
-    apiVersion: number,
+    { apiVersion, access }: GroupRequestContext,
     verify: VerifyProducer,
     reply: Reply<TxnOffsetCommitResponseInput>,
   ): void {
-    const environment = { runtime: this.runtime, metadata: this.#options.metadata, verify };
+    const environment = { runtime: this.runtime, metadata: this.#options.metadata, access, verify };
     commitInTransaction(environment, request, apiVersion, reply);
   }
 
@@ -217,16 +217,19 @@ export class GroupCoordinator {
     context: GroupRequestContext,
     reply: Reply<OffsetFetchResponseInput>,
   ): void {
-    const { apiVersion } = context;
+    const { apiVersion, access } = context;
     const { requireStable } = request;
     const groups = groupsToFetch(request, apiVersion);
     const collect = collector<FetchedGroup>(groups.length, (answers) => reply(fetchResponse(answers, apiVersion)));
     const fetchAll = oncePerKey((groupId: string) => {
       const offsets = fetchAllOffsets(this.runtime.stateFor(groupId), groupId, requireStable);
-      return withTopicIds(offsets, apiVersion, this.#options.metadata);
+      const visible = offsets.filter(({ name }) => access.has('DESCRIBE', 'TOPIC', name));
+      return withTopicIds(visible, apiVersion, this.#options.metadata);
     });
     groups.forEach((group, i) => {
-      this.#fetchGroup(group, fetchAll, requireStable, apiVersion, (answer) => collect(i, answer));
+      if (access.may('DESCRIBE', 'GROUP', group.groupId)) {
+        this.#fetchGroup(group, fetchAll, requireStable, context, (answer) => collect(i, answer));
+      } else collect(i, failedGroup(group, ErrorCode.GROUP_AUTHORIZATION_FAILED, apiVersion));
     });
   }
 
@@ -234,7 +237,7 @@ export class GroupCoordinator {
     group: GroupToFetch,
     fetchAll: (groupId: string) => FetchedGroup['topics'],
     requireStable: boolean,
-    apiVersion: number,
+    { apiVersion, access }: GroupRequestContext,
     reply: Reply<FetchedGroup>,
   ): void {
     const { groupId } = group;
@@ -244,8 +247,8 @@ export class GroupCoordinator {
       let topics: FetchedGroup['topics'];
       if (group.topics === null) topics = fetchAll(groupId);
       else {
-        const { known, unknown } = resolveTopics(group.topics, apiVersion, this.#options.metadata);
-        topics = [...fetchOffsets(shard, groupId, known, requireStable), ...unknown];
+        const { known, refused } = resolveTopics(group.topics, apiVersion, this.#options.metadata, access);
+        topics = [...fetchOffsets(shard, groupId, known, requireStable), ...refused];
       }
       const fetched = { groupId, errorCode: ErrorCode.NONE, topics };
       if (!requireStable) answer(fetched);
@@ -256,7 +259,7 @@ export class GroupCoordinator {
 
   deleteOffsets(
     request: OffsetDeleteRequest,
-    _context: GroupRequestContext,
+    { access }: GroupRequestContext,
     reply: Reply<OffsetDeleteResponseInput>,
   ): void {
     const { groupId } = request;
@@ -265,7 +268,7 @@ export class GroupCoordinator {
       reply({ errorCode: refusal });
       return;
     }
-    const { topics, answers } = existingTopicsToDelete(request, this.#options.metadata);
+    const { topics, answers } = existingTopicsToDelete(request, this.#options.metadata, access);
     this.runtime.onKey(groupId, reply, failure, (shard, answer) => {
       const decision = deleteOffsets(shard, groupId, topics);
       shard.performInParts(decision.records, (error) => {

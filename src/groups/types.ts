@@ -14,6 +14,13 @@ export interface GroupRequestContext {
   readonly clientId: string;
   /** The client's address in the form that group descriptions show: `/127.0.0.1`. */
   readonly clientHost: string;
+  readonly access: GroupAccess;
+}
+
+/** The permissions of a client. `may` logs a denial, and `has` does not. */
+export interface GroupAccess {
+  may(operation: 'READ' | 'DESCRIBE', resourceType: 'TOPIC' | 'GROUP', name: string): boolean;
+  has(operation: 'DESCRIBE', resourceType: 'TOPIC', name: string): boolean;
 }
 
 /** The part of the cluster metadata that the coordinator reads. It always shows the newest metadata of this broker. */

@@ -11,6 +11,7 @@ const CONTROLLER_REGISTRATION = 15;
 const DIRECTORY_ASSIGNMENT = 17;
 const ELIGIBLE_LEADER_REPLICAS = 23;
 const CORDONED_LOG_DIRS = 30;
+const ADDRESS_RANGES_IN_ACLS = 32;
 const CONTROLLED_SHUTDOWN_IN_REGISTRATION = 7;
 
 export function registerBrokerRecordVersion(metadataVersion: number): number {
@@ -30,6 +31,10 @@ export const partitionChangeRecordVersion = partitionRecordVersion;
 
 export function supportsCordonedLogDirs(metadataVersion: number): boolean {
   return metadataVersion >= CORDONED_LOG_DIRS;
+}
+
+export function supportsAddressRanges(metadataVersion: number): boolean {
+  return metadataVersion >= ADDRESS_RANGES_IN_ACLS;
 }
 
 export function supportsDirectoryAssignment(metadataVersion: number): boolean {

@@ -1,13 +1,16 @@
 /** Goal: the broker checks what it can, sends the rest to the controller, and answers in the order of the request. */
+
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { alterConfigs } from '../../src/broker/handlers/alter-configs.ts';
 import type { ListenerInfo } from '../../src/broker/listeners/connection-info.ts';
+import { Access } from '../../src/broker/requests/needs.ts';
 import { Loggers } from '../../src/configs/loggers.ts';
 import { BrokerConfig } from '../../src/metadata/configs/broker-config.ts';
 import type { AlterResult } from '../../src/metadata/controller/config-changes.ts';
 import { MetadataImage } from '../../src/metadata/metadata-image.ts';
+import { ALL_PERMISSIONS } from '../../src/security/acls/authorizer.ts';
 
 const services = {
   image: new MetadataImage(),
@@ -32,7 +35,7 @@ function run(resources: ReturnType<typeof resource>[], isForwarded = false, answ
   alterConfigs(
     services,
     { resources, validateOnly: false },
-    { listener, isForwarded },
+    { listener, isForwarded, access: new Access(ALL_PERMISSIONS, { TOPIC: -1, CLUSTER: -1 }) },
     false,
     (passed, done) => {
       asked.push(...passed.map(({ resourceName }) => resourceName));

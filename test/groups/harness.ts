@@ -5,7 +5,7 @@ import { buildCoordinatorBatch } from '../../src/coordinator/batch.ts';
 import type { CoordinatorRecord, TransactionProducer } from '../../src/coordinator/types.ts';
 import { defaultGroupCoordinatorConfig, type GroupCoordinatorConfig } from '../../src/groups/group-config.ts';
 import { GroupCoordinator } from '../../src/groups/group-coordinator.ts';
-import type { GroupMetadataView } from '../../src/groups/types.ts';
+import type { GroupMetadataView, GroupRequestContext } from '../../src/groups/types.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../src/protocol/messages/09-offset-fetch.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
@@ -111,6 +111,8 @@ const TOPIC_IDS: ReadonlyMap<string, Topic> = new Map([
   ['orders', { id: `${'o'.repeat(21)}A`, partitions: 4 }],
   ['payments', { id: `${'p'.repeat(21)}A`, partitions: 2 }],
 ]);
+
+export const FULL_ACCESS = { may: () => true, has: () => true };
 
 /** A group coordinator with a manual clock and a log in memory. Requests can have any version. */
 export class GroupHarness {
@@ -244,16 +246,12 @@ export class GroupHarness {
     response: MessageSchema<P>,
     method: (
       coordinator: GroupCoordinator,
-    ) => (
-      request: DecodedFields<Q>,
-      context: { apiVersion: number; clientId: string; clientHost: string },
-      reply: (response: InputFields<P>) => void,
-    ) => void,
+    ) => (request: DecodedFields<Q>, context: GroupRequestContext, reply: (response: InputFields<P>) => void) => void,
   ) {
     return (apiVersion: number, body: InputFields<Q>, { clientId = 'client' }: ClientOptions = {}) => {
       const decoded = throughBytes(request, apiVersion, body);
       let answer: DecodedFields<P> | undefined;
-      const context = { apiVersion, clientId, clientHost: '/127.0.0.1' };
+      const context = { apiVersion, clientId, clientHost: '/127.0.0.1', access: FULL_ACCESS };
       method(this.coordinator)(decoded, context, (input) => {
         if (answer !== undefined) throw new Error('answered twice');
         answer = throughBytes(response, apiVersion, input);

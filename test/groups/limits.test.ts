@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { ReplyQueue } from '../../src/coordinator/reply-queue.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
-import { GroupHarness } from './harness.ts';
+import { FULL_ACCESS, GroupHarness } from './harness.ts';
 import { joinRequest, RANGE, stableGroup, subscription } from './members.ts';
 
 test('above 10,000 unused member ids the oldest are dropped', () => {
@@ -26,8 +26,10 @@ test('the metadata of a member is copied and does not keep the request frame in 
     reason: null,
   };
   const answers: number[] = [];
-  harness.coordinator.joinGroup(request, { apiVersion: 3, clientId: 'c', clientHost: '/1' }, ({ members }) =>
-    answers.push(Buffer.compare(Buffer.from(members?.[0]?.metadata ?? []), subscription(['orders']))),
+  harness.coordinator.joinGroup(
+    request,
+    { apiVersion: 3, clientId: 'c', clientHost: '/1', access: FULL_ACCESS },
+    ({ members }) => answers.push(Buffer.compare(Buffer.from(members?.[0]?.metadata ?? []), subscription(['orders']))),
   );
   metadata.fill(0xff);
   harness.clock.advance(3_000);
@@ -44,7 +46,7 @@ test('a protocol that is named twice counts once', () => {
 test('a request that is sent from a reply sees the group after the whole change', () => {
   const harness = new GroupHarness().load();
   const states: (string | undefined)[] = [];
-  const context = { apiVersion: 3, clientId: 'c', clientHost: '/1' };
+  const context = { apiVersion: 3, clientId: 'c', clientHost: '/1', access: FULL_ACCESS };
   const describeAfterAnswer = () => {
     states.push(
       harness
@@ -80,7 +82,7 @@ test('replies are sent once, after the operation, and a failed reply does not st
 test('a group that a request names several times is described and fetched once', () => {
   const harness = new GroupHarness().load();
   stableGroup(harness, 2);
-  const context = { apiVersion: 8, clientId: 'c', clientHost: '/1' };
+  const context = { apiVersion: 8, clientId: 'c', clientHost: '/1', access: FULL_ACCESS };
   const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 7 }] }];
   harness.commitOffsets(8, { groupId: 'other', generationIdOrMemberEpoch: -1, topics });
   const parts = new Set<unknown>();

@@ -7,6 +7,7 @@
  *
  * A request with acks=0 gets no response; if it fails, the connection is closed.
  */
+
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -26,6 +27,7 @@ import * as recordBatch from '../../records/record-batch.ts';
 import { RecordValidationError } from '../../records/record-errors.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler, type Reply, type RequestContext } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { WriteToVerify } from '../requests/transaction-verifier.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
@@ -78,6 +80,7 @@ export const produce = defineHandler({
   response: produceResponse,
   advertisedVersions: { min: 0, max: 13 },
   listeners: ['broker'],
+  needs: [checked('WRITE', 'TOPIC'), checked('WRITE', 'TRANSACTIONAL_ID')],
   handle(services, request, context, reply) {
     new ProduceCall(services, request, context, reply).run();
   },
@@ -153,6 +156,9 @@ class ProduceCall {
 
   run(): void {
     const producer = transactionProducerOf(this.#request);
+    if (producer !== undefined) {
+      this.#context.access.require('WRITE', 'TRANSACTIONAL_ID', this.#request.transactionalId ?? '');
+    }
     for (const topic of this.#request.topicData) this.#appendTopic(topic);
     if (producer === undefined || this.#unverified === undefined) this.#appended();
     else this.#verifyAndAppend(producer, this.#unverified);
@@ -206,6 +212,7 @@ class ProduceCall {
   #appendPartition(topic: string | undefined, data: PartitionData): MutableAnswer {
     try {
       if (topic === undefined) throw new KafkaError('UNKNOWN_TOPIC_ID');
+      this.#context.access.require('WRITE', 'TOPIC', topic);
       return this.#append(topic, data);
     } catch (error) {
       return this.#failed(topic ?? '', data.index, error);

@@ -4,9 +4,11 @@
  * v16: NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH come with the current leader (KIP-951). A controller listener
  * serves the metadata log.
  */
+
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 import { FetchCall } from './fetch-call.ts';
 import { raftContext } from './raft-context.ts';
 
@@ -16,8 +18,10 @@ export const fetch = defineHandler({
   request: fetchRequest,
   response: fetchResponse,
   listeners: ['broker', 'controller'],
+  needs: [checked('READ', 'TOPIC'), checked('CLUSTER_ACTION', 'CLUSTER')],
   handle(services, request, context, reply) {
     if (context.listener.type === 'controller') {
+      context.access.require('CLUSTER_ACTION', 'CLUSTER');
       services.raft.handleFetch(request, raftContext(context), reply);
       return;
     }

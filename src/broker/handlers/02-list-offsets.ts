@@ -4,6 +4,7 @@
  * level. v4: leader epochs. v5: OFFSET_NOT_AVAILABLE when the leader does not know the offset yet; older versions get
  * LEADER_NOT_AVAILABLE.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { PartitionSet } from '../../base/partition-set.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
@@ -14,6 +15,7 @@ import {
 } from '../../protocol/messages/02-list-offsets.ts';
 import type { FetchIsolation } from '../partitions/partition.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { checked, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];
@@ -37,30 +39,33 @@ export const listOffsets = defineHandler({
   request: listOffsetsRequest,
   response: listOffsetsResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const duplicates = duplicatePartitions(request);
-    reply({
-      topics: request.topics.map(({ name, partitions }) => ({
-        name,
-        partitions: partitions.map((requested) => {
-          const { partitionIndex } = requested;
-          if (duplicates.has(name, partitionIndex)) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
-          try {
-            return findOffset(services, request, context, name, requested);
-          } catch (error) {
-            return failure(services, context, partitionIndex, error);
-          }
-        }),
-      })),
-    });
-  },
-  errorResponse: (error, request) => ({
-    topics: request.topics.map(({ name, partitions }) => ({
+    const [allowed, refused] = split(request.topics, ({ name }) => context.access.may('DESCRIBE', 'TOPIC', name));
+    const found = allowed.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
-    })),
-  }),
+      partitions: partitions.map((requested) => {
+        const { partitionIndex } = requested;
+        if (duplicates.has(name, partitionIndex)) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
+        try {
+          return findOffset(services, request, context, name, requested);
+        } catch (error) {
+          return failure(services, context, partitionIndex, error);
+        }
+      }),
+    }));
+    reply({ topics: [...found, ...failedTopics(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] });
+  },
+  errorResponse: (error, request) => ({ topics: failedTopics(request.topics, error.code) }),
 });
+
+function failedTopics(topics: ListOffsetsRequest['topics'], errorCode: number) {
+  return topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+  }));
+}
 
 /** The partitions that the request names more than once. */
 function duplicatePartitions(request: ListOffsetsRequest): PartitionSet {

@@ -9,6 +9,7 @@
  *
  * In KRaft every broker forwards requests to the controller, so controllerId is any live broker.
  */
+
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
@@ -22,8 +23,8 @@ import {
   metadataResponse,
 } from '../../protocol/messages/03-metadata.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { checked, OPERATIONS_NOT_ASKED, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED, TOPIC_OPERATIONS } from './authorized-operations.ts';
 import { noteTroubles } from './metadata-troubles.ts';
 import { isValidTopicName } from './topic-names.ts';
 
@@ -37,10 +38,18 @@ const FIRST_VERSION_WITH_OFFLINE_REPLICAS = 1;
 const FIRST_VERSION_WITH_TOPIC_IDS = 12;
 const FIRST_VERSION_WITH_LISTENER_NOT_FOUND = 6;
 
+const NO_TOPICS: ReadonlySet<string> = new Set();
+
 export const metadata = defineHandler({
   request: metadataRequest,
   response: metadataResponse,
   listeners: ['broker'],
+  needs: [
+    checked('DESCRIBE', 'TOPIC'),
+    checked('CREATE', 'TOPIC'),
+    checked('CREATE', 'CLUSTER'),
+    checked('DESCRIBE', 'CLUSTER'),
+  ],
   expectedMs({ image }, request, { apiVersion }) {
     const requested = requestedTopics(request, apiVersion);
     if (requested === null) return image.partitionCount / PARTITIONS_PER_MS;
@@ -94,22 +103,28 @@ class MetadataCall {
   readonly #services: BrokerServices;
   readonly #request: MetadataRequest;
   readonly #context: RequestContext;
-  readonly #operations: number;
+  /** The missing topics that the client wants to create and may not. */
+  #uncreatable: ReadonlySet<string> = NO_TOPICS;
 
   constructor(services: BrokerServices, request: MetadataRequest, context: RequestContext) {
     this.#services = services;
     this.#request = request;
     this.#context = context;
-    this.#operations = request.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : OPERATIONS_NOT_ASKED;
   }
 
-  /** The topics that do not exist and that the request wants to create. */
+  /** The topics that do not exist and that the request wants to create and may create. */
   topicsToCreate(): string[] {
     const { config, image } = this.#services;
     const { topics, allowAutoTopicCreation } = this.#request;
     if (topics === null || !allowAutoTopicCreation || !config.boolean('auto.create.topics.enable')) return [];
     const names = new Set(topics.flatMap(({ name, topicId }) => (topicId === ZERO_UUID ? (name ?? '') : [])));
-    return [...names].filter((name) => image.topic(name) === undefined && isValidTopicName(name));
+    const { access } = this.#context;
+    const missing = [...names].filter(
+      (name) => image.topic(name) === undefined && access.has('DESCRIBE', 'TOPIC', name),
+    );
+    const [allowed, refused] = split(missing, (name) => access.mayCreate(name));
+    if (refused.length > 0) this.#uncreatable = new Set(refused);
+    return allowed.filter(isValidTopicName);
   }
 
   response(): MetadataResponseInput {
@@ -121,7 +136,7 @@ class MetadataCall {
       controllerId: brokers[random.int(Math.max(1, brokers.length))]?.nodeId ?? -1,
       topics: this.#topics(),
       clusterAuthorizedOperations: this.#request.includeClusterAuthorizedOperations
-        ? CLUSTER_OPERATIONS
+        ? this.#context.access.operationsOnCluster()
         : OPERATIONS_NOT_ASKED,
     };
   }
@@ -129,41 +144,52 @@ class MetadataCall {
   #topics(): TopicAnswer[] {
     const { image } = this.#services;
     const requested = requestedTopics(this.#request, this.#context.apiVersion);
-    if (requested === null) return [...image.topics()].map((topic) => this.#describeTopic(topic));
+    if (requested === null) {
+      const visible = [...image.topics()].filter(({ name }) => this.#context.access.has('DESCRIBE', 'TOPIC', name));
+      return visible.map((topic) => this.#describeTopic(topic));
+    }
     const ids = new Set(requested.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID));
     if (ids.size > 0) return this.#byIds(ids);
     return this.#byNames(new Set(requested.map(({ name }) => name ?? '')));
   }
 
   #byIds(ids: ReadonlySet<string>): TopicAnswer[] {
-    const answers: TopicAnswer[] = [];
-    for (const id of ids) {
-      const topic = this.#services.image.topicById(id);
-      if (topic === undefined) {
-        answers.push({ errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId: id });
-      } else answers.push(this.#describeTopic(topic));
-    }
-    return answers;
+    return [...ids].map((topicId) => {
+      const topic = this.#services.image.topicById(topicId);
+      if (topic !== undefined && this.#context.access.may('DESCRIBE', 'TOPIC', topic.name))
+        return this.#describeTopic(topic);
+      const errorCode = topic === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      return { errorCode, name: null, topicId };
+    });
   }
 
   #byNames(names: ReadonlySet<string>): TopicAnswer[] {
     const answers: TopicAnswer[] = [];
-    const missing: string[] = [];
+    const missing: TopicAnswer[] = [];
+    const refused: TopicAnswer[] = [];
+    const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     for (const name of names) {
       const topic = this.#services.image.topic(name);
-      if (topic === undefined || topic.partitions.length === 0) missing.push(name);
+      if (!this.#context.access.may('DESCRIBE', 'TOPIC', name)) refused.push({ errorCode, name });
+      else if (this.#uncreatable.has(name)) missing.push({ errorCode, name, isInternal: INTERNAL_TOPICS.has(name) });
+      else if (topic === undefined || topic.partitions.length === 0) missing.push(this.#missingTopic(name));
       else answers.push(this.#describeTopic(topic));
     }
-    return missing.length > 0 ? [...answers, ...this.#missingTopics(missing)] : answers;
+    return answers.concat(missing, refused);
   }
 
-  #missingTopics(names: readonly string[]): TopicAnswer[] {
-    return names.map((name) => ({
+  #missingTopic(name: string): TopicAnswer {
+    return {
       errorCode: isValidTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
       name,
       isInternal: INTERNAL_TOPICS.has(name),
-      topicAuthorizedOperations: this.#operations,
-    }));
+      topicAuthorizedOperations: this.#operationsOn(name),
+    };
+  }
+
+  #operationsOn(topic: string): number {
+    const isAsked = this.#request.includeTopicAuthorizedOperations;
+    return isAsked ? this.#context.access.operationsOn('TOPIC', topic) : OPERATIONS_NOT_ASKED;
   }
 
   #describeTopic(topic: TopicImage): TopicAnswer {
@@ -172,7 +198,7 @@ class MetadataCall {
       topicId: topic.id,
       isInternal: INTERNAL_TOPICS.has(topic.name),
       partitions: topic.partitions.map((partition, index) => this.#partition(index, partition)),
-      topicAuthorizedOperations: this.#operations,
+      topicAuthorizedOperations: this.#operationsOn(topic.name),
     };
   }
 

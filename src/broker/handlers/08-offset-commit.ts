@@ -5,13 +5,16 @@
  * epochs, and GROUP_ID_NOT_FOUND for an unknown group (KIP-848). v10: topics by id. Topics and partitions that do not
  * exist get their own errors. An error of the group is repeated for every partition.
  */
+
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup } from '../requests/needs.ts';
 
 export const offsetCommit = defineHandler({
   request: offsetCommitRequest,
   response: offsetCommitResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ'), checked('READ', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.commitOffsets(request, context, reply),
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name, topicId, partitions }) => ({

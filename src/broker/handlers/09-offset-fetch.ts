@@ -4,13 +4,16 @@
  * v2: an error for the whole group. v5: leader epochs (KIP-320). v7: requireStable (KIP-447). v8: several groups. v9:
  * member epochs (KIP-848). v10: topics by id. A partition without an offset gets -1, also when the group is unknown.
  */
+
 import { offsetFetchRequest, offsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 
 export const offsetFetch = defineHandler({
   request: offsetFetchRequest,
   response: offsetFetchResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.fetchOffsets(request, context, reply),
   errorResponse(error, request) {
     const errorCode = error.code;

@@ -19,6 +19,7 @@ import {
   findCoordinatorResponse,
 } from '../../protocol/messages/10-find-coordinator.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
@@ -38,10 +39,13 @@ export const findCoordinator = defineHandler({
   request: findCoordinatorRequest,
   response: findCoordinatorResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TRANSACTIONAL_ID'), checked('CLUSTER_ACTION', 'CLUSTER')],
   handle(services, request, context, reply) {
     const respond = (): void => reply(responseTo(services, request, context));
     const topic = TOPIC_BY_KEY_TYPE[request.keyType];
-    if (topic === undefined) {
+    const keys = context.apiVersion >= FIRST_VERSION_WITH_SEVERAL_KEYS ? request.coordinatorKeys : [request.key];
+    // A client without any permission must not create the coordinator's topic.
+    if (topic === undefined || keys.every((key) => refusalOf(topic, key, context) !== undefined)) {
       respond();
       return;
     }
@@ -83,14 +87,27 @@ function coordinatorOf(
   if (topic === undefined) {
     throw new KafkaError('INVALID_REQUEST', `Unknown coordinator type received: ${request.keyType}`);
   }
-  if (topic === SHARE_STATE_TOPIC && !(context.apiVersion >= FIRST_VERSION_WITH_SHARE_GROUPS && isShareKey(key))) {
-    return noCoordinator(ErrorCode.INVALID_REQUEST);
-  }
+  const refusal = refusalOf(topic, key, context);
+  if (refusal !== undefined) return noCoordinator(refusal);
   const partitions = services.image.topic(topic)?.partitions;
   const leader = partitions?.[coordinatorPartition(key, partitions.length)]?.leader ?? -1;
   const node = leader === -1 ? undefined : services.cluster.aliveBroker(leader, context);
   if (node === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   return { errorCode: ErrorCode.NONE, nodeId: node.nodeId, host: node.host, port: node.port };
+}
+
+function refusalOf(topic: string, key: string, { access, apiVersion }: RequestContext): number | undefined {
+  if (topic === OFFSETS_TOPIC) {
+    return access.may('DESCRIBE', 'GROUP', key) ? undefined : ErrorCode.GROUP_AUTHORIZATION_FAILED;
+  }
+  if (topic === TRANSACTIONS_TOPIC) {
+    return access.may('DESCRIBE', 'TRANSACTIONAL_ID', key)
+      ? undefined
+      : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+  }
+  if (apiVersion < FIRST_VERSION_WITH_SHARE_GROUPS) return ErrorCode.INVALID_REQUEST;
+  access.require('CLUSTER_ACTION', 'CLUSTER');
+  return isShareKey(key) ? undefined : ErrorCode.INVALID_REQUEST;
 }
 
 // The key of a share coordinator is `group:topicId:partition`. The name of the group may contain colons.

@@ -4,8 +4,10 @@
  * v1: a separate rebalance timeout. v4: a new member first gets its id, with MEMBER_ID_REQUIRED (KIP-394). v5: static
  * members (KIP-345). v7: protocol type in the response. v8: reason (KIP-800). v9: skipAssignment (KIP-814).
  */
+
 import { joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup } from '../requests/needs.ts';
 import { noteFencing } from './fenced-members.ts';
 
 const FIRST_VERSION_WITH_NULLABLE_PROTOCOL_NAME = 7;
@@ -14,6 +16,8 @@ export const joinGroup = defineHandler({
   request: joinGroupRequest,
   response: joinGroupResponse,
   listeners: ['broker'],
+  // The join of a classic member can renew the patterns of a consumer group, which match only visible topics.
+  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
     services.groups.joinGroup(request, context, (response) => {

@@ -3,14 +3,17 @@
  *
  * v3: static members (KIP-345). While the group is loading, the response has no error.
  */
+
 import { heartbeatRequest, heartbeatResponse } from '../../protocol/messages/12-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onGroup } from '../requests/needs.ts';
 import { noteFencing } from './fenced-members.ts';
 
 export const heartbeat = defineHandler({
   request: heartbeatRequest,
   response: heartbeatResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ')],
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
     services.groups.heartbeat(request, context, (response) => {

@@ -4,13 +4,16 @@
  * v3: several members, each with its own error; administrators name static members without a member id (KIP-345).
  * v5: reasons (KIP-800).
  */
+
 import { leaveGroupRequest, leaveGroupResponse } from '../../protocol/messages/13-leave-group.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onGroup } from '../requests/needs.ts';
 
 export const leaveGroup = defineHandler({
   request: leaveGroupRequest,
   response: leaveGroupResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ')],
   handle: (services, request, context, reply) => services.groups.leaveGroup(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -4,13 +4,16 @@
  * v3: static members (KIP-345). v5: protocol type and name are required; without them the error is
  * INCONSISTENT_GROUP_PROTOCOL (KIP-559).
  */
+
 import { syncGroupRequest, syncGroupResponse } from '../../protocol/messages/14-sync-group.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onGroup } from '../requests/needs.ts';
 
 export const syncGroup = defineHandler({
   request: syncGroupRequest,
   response: syncGroupResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ')],
   handle: (services, request, context, reply) => services.groups.syncGroup(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -4,19 +4,26 @@
  * v3: authorized operations (KIP-430). v4: group instance ids. v6: GROUP_ID_NOT_FOUND with a message for an unknown
  * group (KIP-1043). The state of an unknown group is Dead in all versions.
  */
+
 import { describeGroupsRequest, describeGroupsResponse } from '../../protocol/messages/15-describe-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { withGroupOperations } from './authorized-operations.ts';
+import { checked } from '../requests/needs.ts';
+import { describableGroups } from './group-permissions.ts';
 
 export const describeGroups = defineHandler({
   request: describeGroupsRequest,
   response: describeGroupsResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'GROUP')],
   handle(services, request, context, reply) {
-    services.groups.describeGroups(request, context, (response) => {
-      const { groups = [] } = response;
-      reply(request.includeAuthorizedOperations ? { ...response, groups: withGroupOperations(groups) } : response);
-    });
+    const { groupIds, responseOf } = describableGroups(
+      context.access,
+      request.groups,
+      request.includeAuthorizedOperations,
+    );
+    services.groups.describeGroups({ ...request, groups: groupIds }, context, ({ groups }) =>
+      reply(responseOf(groups)),
+    );
   },
   errorResponse: (error, request) => ({
     groups: request.groups.map((groupId) => ({ groupId, errorCode: error.code })),

@@ -3,13 +3,23 @@
  *
  * v4: states, and a filter by state (KIP-518). v5: types, and a filter by type (KIP-848). Filters ignore case.
  */
+
 import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 
 export const listGroups = defineHandler({
   request: listGroupsRequest,
   response: listGroupsResponse,
   listeners: ['broker'],
-  handle: (services, request, context, reply) => services.groups.listGroups(request, context, reply),
+  needs: [checked('DESCRIBE', 'CLUSTER'), checked('DESCRIBE', 'GROUP')],
+  handle(services, request, context, reply) {
+    const { access } = context;
+    services.groups.listGroups(request, context, (response) => {
+      const isVisible = (groupId = ''): boolean =>
+        access.has('DESCRIBE', 'CLUSTER') || access.has('DESCRIBE', 'GROUP', groupId);
+      reply({ ...response, groups: response.groups?.filter(({ groupId }) => isVisible(groupId)) });
+    });
+  },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -13,6 +13,7 @@ export const saslHandshake = defineHandler({
   request: saslHandshakeRequest,
   response: saslHandshakeResponse,
   listeners: ['broker', 'controller'],
+  needs: [],
   handle({ troubles }, { mechanism }, { connection, clientId, apiVersion }, reply) {
     const { login } = connection;
     if (login === undefined) {

@@ -25,6 +25,7 @@ export const apiVersions = defineHandler({
   request: apiVersionsRequest,
   response: apiVersionsResponse,
   listeners: ['broker', 'controller'],
+  needs: [],
   handle(services, request, context, reply) {
     validate(services, request, context);
     const { apiVersion, connection, listener } = context;

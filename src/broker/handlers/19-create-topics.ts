@@ -1,14 +1,21 @@
 /** CreateTopics, key 19, versions 2-7: the active controller creates the topics. One may fail while others succeed. */
+
 import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 
 export const createTopics = defineHandler({
   request: createTopicsRequest,
   response: createTopicsResponse,
   listeners: ['broker', 'controller'],
+  needs: [checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC'), checked('DESCRIBE_CONFIGS', 'TOPIC')],
   forwarded: true,
-  handle(services, request, { isForwarded }, reply) {
-    services.controller.createTopics(request, { isForwarded }, reply);
+  handle(services, request, { isForwarded, access }, reply) {
+    const permissions = {
+      mayCreate: (topic: string) => access.mayCreate(topic),
+      maySeeConfigs: (topic: string) => access.has('DESCRIBE_CONFIGS', 'TOPIC', topic),
+    };
+    services.controller.createTopics({ ...request, permissions }, { isForwarded }, reply);
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name }) => ({

@@ -1,14 +1,22 @@
 /** DeleteTopics, key 20, versions 1-6: deletes topics by name, since version 6 also by id (KIP-516). */
+
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../protocol/messages/20-delete-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 
 export const deleteTopics = defineHandler({
   request: deleteTopicsRequest,
   response: deleteTopicsResponse,
   listeners: ['broker', 'controller'],
+  needs: [checked('DELETE', 'CLUSTER'), checked('DELETE', 'TOPIC'), checked('DESCRIBE', 'TOPIC')],
   forwarded: true,
-  handle(services, request, { apiVersion }, reply) {
-    services.controller.deleteTopics(request, apiVersion, reply);
+  handle(services, request, { apiVersion, access }, reply) {
+    const mayDeleteAll = access.has('DELETE', 'CLUSTER');
+    const permissions = {
+      maySee: (topic: string) => mayDeleteAll || access.may('DESCRIBE', 'TOPIC', topic),
+      mayDelete: (topic: string) => mayDeleteAll || access.may('DELETE', 'TOPIC', topic),
+    };
+    services.controller.deleteTopics({ ...request, permissions }, apiVersion, reply);
   },
   errorResponse: (error, request) => {
     const result = { errorCode: error.code, errorMessage: error.message };

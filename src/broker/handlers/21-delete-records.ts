@@ -2,6 +2,7 @@
  * DeleteRecords, key 21, versions 0-2: moves the log start offset; offset -1 means the high watermark. The response
  * waits until all replicas have moved theirs, at most timeoutMs.
  */
+
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
@@ -12,6 +13,7 @@ import {
 } from '../../protocol/messages/21-delete-records.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { type Access, checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number];
@@ -34,11 +36,12 @@ export const deleteRecords = defineHandler({
   request: deleteRecordsRequest,
   response: deleteRecordsResponse,
   listeners: ['broker'],
+  needs: [checked('DELETE', 'TOPIC')],
   handle(services, request, context, reply) {
     const pending: Pending[] = [];
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map((requested) => deleteInPartition(services, name, requested, pending)),
+      partitions: partitions.map((requested) => deleteInPartition(services, context.access, name, requested, pending)),
     }));
     services.replicaManager.purgatory.waitOrComplete(
       {
@@ -67,12 +70,14 @@ export const deleteRecords = defineHandler({
 
 function deleteInPartition(
   services: BrokerServices,
+  access: Access,
   topic: string,
   { partitionIndex, offset }: PartitionRequest,
   pending: Pending[],
 ): Answer {
   const answer: Answer = { partitionIndex, lowWatermark: NO_LOW_WATERMARK, errorCode: 0 };
   try {
+    access.require('DELETE', 'TOPIC', topic);
     if (!services.replicaManager.exists(topic, partitionIndex)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
     if (INTERNAL_TOPICS.has(topic)) throw new KafkaError('INVALID_TOPIC_EXCEPTION');
     const partition = services.replicaManager.getOrThrow(topic, partitionIndex);

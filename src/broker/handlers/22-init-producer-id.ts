@@ -4,10 +4,12 @@
  *
  * v3: a producer can continue after an error (KIP-360). v4: PRODUCER_FENCED.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { fencedAs } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onTransactionalId } from '../requests/needs.ts';
 
 const NONE = -1;
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 4;
@@ -17,8 +19,14 @@ export const initProducerId = defineHandler({
   response: initProducerIdResponse,
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
+  needs: [onTransactionalId('WRITE'), checked('IDEMPOTENT_WRITE', 'CLUSTER'), checked('WRITE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { transactionalId, producerId, producerEpoch } = request;
+    const { access } = context;
+    // Since KIP-679, the permission to write to any topic is enough.
+    if (transactionalId === null && !access.has('IDEMPOTENT_WRITE', 'CLUSTER') && !access.hasOnAny('WRITE', 'TOPIC')) {
+      access.require('IDEMPOTENT_WRITE', 'CLUSTER');
+    }
     if ((producerId === NONE) !== (producerEpoch === NONE) || transactionalId === '') {
       throw new KafkaError('INVALID_REQUEST');
     }

@@ -1,34 +1,41 @@
 /** OffsetForLeaderEpoch, key 23, versions 2-4: the end offset of an epoch in the leader's log (KIP-101, KIP-320). */
-import { errorCodeOf } from '../../protocol/error-codes.ts';
+
+import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import {
+  type OffsetForLeaderEpochRequest,
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from '../../protocol/messages/23-offset-for-leader-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, split } from '../requests/needs.ts';
 
 export const offsetForLeaderEpoch = defineHandler({
   request: offsetForLeaderEpochRequest,
   response: offsetForLeaderEpochResponse,
   listeners: ['broker'],
-  handle(services, request, _context, reply) {
-    reply({
-      topics: request.topics.map(({ topic, partitions }) => ({
-        topic,
-        partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
-          try {
-            const log = services.replicaManager.getOrThrow(topic, partition).logFor(currentLeaderEpoch, true);
-            return { partition, ...log.endOffsetForEpoch(leaderEpoch) };
-          } catch (error) {
-            return { partition, errorCode: errorCodeOf(error) };
-          }
-        }),
-      })),
-    });
-  },
-  errorResponse: (error, request) => ({
-    topics: request.topics.map(({ topic, partitions }) => ({
+  needs: [checked('CLUSTER_ACTION', 'CLUSTER'), checked('DESCRIBE', 'TOPIC')],
+  handle(services, request, { access }, reply) {
+    const isBroker = access.has('CLUSTER_ACTION', 'CLUSTER');
+    const [allowed, refused] = split(request.topics, ({ topic }) => isBroker || access.may('DESCRIBE', 'TOPIC', topic));
+    const found = allowed.map(({ topic, partitions }) => ({
       topic,
-      partitions: partitions.map(({ partition }) => ({ partition, errorCode: error.code })),
-    })),
-  }),
+      partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
+        try {
+          const log = services.replicaManager.getOrThrow(topic, partition).logFor(currentLeaderEpoch, true);
+          return { partition, ...log.endOffsetForEpoch(leaderEpoch) };
+        } catch (error) {
+          return { partition, errorCode: errorCodeOf(error) };
+        }
+      }),
+    }));
+    reply({ topics: [...found, ...failedTopics(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] });
+  },
+  errorResponse: (error, request) => ({ topics: failedTopics(request.topics, error.code) }),
 });
+
+function failedTopics(topics: OffsetForLeaderEpochRequest['topics'], errorCode: number) {
+  return topics.map(({ topic, partitions }) => ({
+    topic,
+    partitions: partitions.map(({ partition }) => ({ partition, errorCode })),
+  }));
+}

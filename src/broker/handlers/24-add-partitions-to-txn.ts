@@ -17,6 +17,7 @@ import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
 import { fencedAs } from '../../transactions/transaction-coordinator.ts';
 import type { PartitionErrors } from '../../transactions/types.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { type Access, checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
@@ -33,14 +34,16 @@ export const addPartitionsToTxn = defineHandler({
   request: addPartitionsToTxnRequest,
   response: addPartitionsToTxnResponse,
   listeners: ['broker'],
-  handle(services, request, { apiVersion }, reply) {
+  needs: [checked('WRITE', 'TRANSACTIONAL_ID'), checked('WRITE', 'TOPIC'), checked('CLUSTER_ACTION', 'CLUSTER')],
+  handle(services, request, { apiVersion, access }, reply) {
     if (apiVersion < FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS) {
       const knowsFenced = apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
-      addForClient(services, request, (errorOf) =>
+      addForClient(services, access, request, (errorOf) =>
         reply({ resultsByTopicV3AndBelow: resultsOf(request.v3AndBelowTopics, errorOf, knowsFenced) }),
       );
       return;
     }
+    access.require('CLUSTER_ACTION', 'CLUSTER');
     const byId = new Map(request.transactions.map((transaction) => [transaction.transactionalId, transaction]));
     const collect = collector<TransactionResult>(byId.size, (resultsByTransaction) => reply({ resultsByTransaction }));
     [...byId].forEach(([transactionalId, transaction], i) => {
@@ -58,13 +61,16 @@ export const addPartitionsToTxn = defineHandler({
 
 function addForClient(
   services: BrokerServices,
+  access: Access,
   request: AddPartitionsToTxnRequest,
   done: (errorOf: PartitionErrors) => void,
 ): void {
   const topics = request.v3AndBelowTopics;
-  if (topics.some(({ name, partitions }) => INTERNAL_TOPICS.has(name) && partitions.length > 0)) {
+  access.require('WRITE', 'TRANSACTIONAL_ID', request.v3AndBelowTransactionalId);
+  const isForbidden = (topic: string): boolean => INTERNAL_TOPICS.has(topic) || !access.may('WRITE', 'TOPIC', topic);
+  if (topics.some(({ name, partitions }) => partitions.length > 0 && isForbidden(name))) {
     done((topic, partition) => {
-      if (INTERNAL_TOPICS.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      if (isForbidden(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       const exists = services.replicaManager.exists(topic, partition);
       return exists ? ErrorCode.OPERATION_NOT_ATTEMPTED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     });

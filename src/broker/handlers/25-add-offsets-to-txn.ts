@@ -8,6 +8,7 @@ import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../protocol/messages/25-add-offsets-to-txn.ts';
 import { fencedAs } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onGroup, onTransactionalId } from '../requests/needs.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
 
@@ -15,6 +16,7 @@ export const addOffsetsToTxn = defineHandler({
   request: addOffsetsToTxnRequest,
   response: addOffsetsToTxnResponse,
   listeners: ['broker'],
+  needs: [onTransactionalId('WRITE'), onGroup('READ')],
   handle({ groups, transactions }, request, { apiVersion }, reply) {
     const topics = [{ name: OFFSETS_TOPIC, partitions: [groups.runtime.partitionFor(request.groupId)] }];
     transactions.addPartitions(request, topics, 0, ({ errorCode }) =>

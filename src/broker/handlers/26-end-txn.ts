@@ -3,10 +3,12 @@
  *
  * v2: PRODUCER_FENCED. v5: the end raises the epoch, and the response has the id and epoch to continue with (KIP-890).
  */
+
 import { endTxnRequest, endTxnResponse } from '../../protocol/messages/26-end-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
 import { fencedAs } from '../../transactions/transaction-coordinator.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onTransactionalId } from '../requests/needs.ts';
 
 const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
 const FIRST_VERSION_WITH_EPOCH_BUMP = 5;
@@ -15,6 +17,7 @@ export const endTxn = defineHandler({
   request: endTxnRequest,
   response: endTxnResponse,
   listeners: ['broker'],
+  needs: [onTransactionalId('WRITE')],
   handle({ transactions }, request, { apiVersion }, reply) {
     const transactionVersion = apiVersion >= FIRST_VERSION_WITH_EPOCH_BUMP ? FIRST_LEVEL_WITH_EPOCH_BUMP : 0;
     transactions.end(request, request.committed, transactionVersion, (answer) =>

@@ -11,6 +11,7 @@ import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/
 import type { MarkerReport } from '../../transactions/types.ts';
 import { BatchErrors } from '../requests/batch-queue.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 
 /** More writes would block other requests. The rest gets REQUEST_TIMED_OUT, and coordinators send it again. */
 const MAX_WRITES = 5000;
@@ -19,7 +20,10 @@ export const writeTxnMarkers = defineHandler({
   request: writeTxnMarkersRequest,
   response: writeTxnMarkersResponse,
   listeners: ['broker'],
-  handle({ transactionMarkers }, request, _context, reply) {
+  needs: [checked('ALTER', 'CLUSTER'), checked('CLUSTER_ACTION', 'CLUSTER')],
+  handle({ transactionMarkers }, request, { access }, reply) {
+    // ALTER lets an administrator abort a hanging transaction (KIP-1037).
+    if (!access.has('ALTER', 'CLUSTER')) access.require('CLUSTER_ACTION', 'CLUSTER');
     if (request.markers.some(({ producerId, producerEpoch }) => producerId < 0 || producerEpoch < 0)) {
       // Kafka's own code fails here, and answers UNKNOWN_SERVER_ERROR.
       throw new KafkaError('INVALID_REQUEST');

@@ -12,6 +12,7 @@ import { errorNameOf } from '../../protocol/error-codes.ts';
 import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../../protocol/messages/28-txn-offset-commit.ts';
 import { NO_SEQUENCE } from '../../records/record-batch.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup, onTransactionalId } from '../requests/needs.ts';
 import type { WriteToVerify } from '../requests/transaction-verifier.ts';
 
 const FIRST_VERSION_WITH_ABORTABLE = 4;
@@ -21,7 +22,9 @@ export const txnOffsetCommit = defineHandler({
   request: txnOffsetCommitRequest,
   response: txnOffsetCommitResponse,
   listeners: ['broker'],
-  handle({ groups, replicaManager, transactionVerifier }, request, { apiVersion, requestSizeBytes }, reply) {
+  needs: [onTransactionalId('WRITE'), onGroup('READ'), checked('READ', 'TOPIC')],
+  handle({ groups, replicaManager, transactionVerifier }, request, context, reply) {
+    const { apiVersion, requestSizeBytes } = context;
     const { transactionalId, producerId, producerEpoch } = request;
     const sender = {
       transactionalId,
@@ -39,7 +42,7 @@ export const txnOffsetCommit = defineHandler({
         else done({ producerId, producerEpoch, verificationGuard: write.guard });
       });
     };
-    groups.commitInTransaction(request, apiVersion, verify, reply);
+    groups.commitInTransaction(request, context, verify, reply);
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name, topicId, partitions }) => ({

@@ -1,14 +1,31 @@
-/** DescribeAcls, key 29, versions 1-3: always SECURITY_DISABLED, as in a Kafka broker without an authorizer. */
+/** DescribeAcls, key 29, versions 1-3: the committed ACLs that match a filter, grouped by their resource pattern. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { hasUnknownElements, matchesAclFilter } from '../../metadata/controller/acls.ts';
+import type { Acl } from '../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../protocol/messages/29-describe-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const describeAcls = defineHandler({
   request: describeAclsRequest,
   response: describeAclsResponse,
   listeners: ['broker', 'controller'],
-  handle() {
-    throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured on the broker');
+  needs: [onCluster('DESCRIBE')],
+  handle({ authorizer, image }, request, _context, reply) {
+    if (hasUnknownElements(request)) {
+      reply.disconnect('DescribeAcls contains UNKNOWN elements');
+      return;
+    }
+    if (authorizer === undefined)
+      throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured on the broker');
+    const byPattern = new Map<string, Acl & { acls: Acl[] }>();
+    for (const acl of image.security.acls.values()) {
+      if (!matchesAclFilter(request, acl)) continue;
+      const key = `${acl.resourceType} ${acl.patternType} ${acl.resourceName}`;
+      getOrInsert(byPattern, key, () => ({ ...acl, acls: [] })).acls.push(acl);
+    }
+    reply({ errorMessage: '', resources: [...byPattern.values()] });
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
 });

@@ -1,14 +1,19 @@
-/** CreateAcls, key 30, versions 1-3: always SECURITY_DISABLED, as in a Kafka broker without an authorizer. */
+/** CreateAcls, key 30, versions 1-3: each entry is created or refused separately. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { createAclsRequest, createAclsResponse } from '../../protocol/messages/30-create-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const createAcls = defineHandler({
   request: createAclsRequest,
   response: createAclsResponse,
   listeners: ['broker', 'controller'],
-  handle() {
-    throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
+  needs: [onCluster('ALTER')],
+  forwarded: true,
+  handle({ authorizer, controller }, request, _context, reply) {
+    if (authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
+    controller.createAcls(request, reply);
   },
   errorResponse: (error, request) => ({
     results: request.creations.map(() => ({ errorCode: error.code, errorMessage: error.message })),

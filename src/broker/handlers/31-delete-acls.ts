@@ -1,14 +1,19 @@
-/** DeleteAcls, key 31, versions 1-3: always SECURITY_DISABLED, as in a Kafka broker without an authorizer. */
+/** DeleteAcls, key 31, versions 1-3: deletes the ACLs that match filters, and lists them. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../protocol/messages/31-delete-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const deleteAcls = defineHandler({
   request: deleteAclsRequest,
   response: deleteAclsResponse,
   listeners: ['broker', 'controller'],
-  handle() {
-    throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
+  needs: [onCluster('ALTER')],
+  forwarded: true,
+  handle({ authorizer, controller }, request, _context, reply) {
+    if (authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
+    controller.deleteAcls(request, reply);
   },
   errorResponse: (error, request) => ({
     filterResults: request.filters.map(() => ({ errorCode: error.code, errorMessage: error.message })),

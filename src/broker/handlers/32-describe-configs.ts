@@ -4,8 +4,10 @@
  *
  * v3: documentation, in ottla's own words.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type ConfigKind, documentationOf } from '../../configs/documentation/documentation.ts';
+import { errorFields } from '../../groups/answers.ts';
 import {
   type DescribedConfig,
   describeBrokerConfigs,
@@ -29,7 +31,9 @@ import {
   describeConfigsResponse,
 } from '../../protocol/messages/32-describe-configs.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
+import { checked, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
+import { configDenial } from './alter-configs.ts';
 
 /** The configs of 10,000 topics. A request that names one broker many times could otherwise fill the memory. */
 const MAX_CONFIGS = 500_000;
@@ -47,9 +51,16 @@ export const describeConfigs = defineHandler({
   request: describeConfigsRequest,
   response: describeConfigsResponse,
   listeners: ['broker', 'controller'],
-  handle(services, request, _context, reply) {
+  needs: [
+    checked('DESCRIBE_CONFIGS', 'TOPIC'),
+    checked('DESCRIBE_CONFIGS', 'GROUP'),
+    checked('DESCRIBE_CONFIGS', 'CLUSTER'),
+  ],
+  handle(services, request, { access }, reply) {
     let configCount = 0;
-    const results = request.resources.map((resource) => {
+    const denialOf = (resource: Resource) => configDenial(access, 'DESCRIBE_CONFIGS', resource);
+    const [allowed, refused] = split(request.resources, (resource) => denialOf(resource) === undefined);
+    const results = allowed.map((resource) => {
       const { resourceType, resourceName } = resource;
       if (configCount > MAX_CONFIGS) throw invalid(`Too many configs for one response: more than ${MAX_CONFIGS}`);
       try {
@@ -68,7 +79,11 @@ export const describeConfigs = defineHandler({
         return { resourceType, resourceName, errorCode: code, errorMessage: message ?? '', configs: [] };
       }
     });
-    reply({ results });
+    const refusals = refused.map((resource) => {
+      const { resourceType, resourceName } = resource;
+      return { resourceType, resourceName, ...errorFields(handlerError(denialOf(resource)).code), configs: [] };
+    });
+    reply({ results: [...results, ...refusals] });
   },
   errorResponse: (error, request) => ({
     results: request.resources.map(({ resourceType, resourceName }) => ({

@@ -2,6 +2,7 @@
  * AlterReplicaLogDirs, key 34, versions 1-2 (KIP-113): starts to move replicas to other data folders of this broker. For a
  * replica that is not here yet, the error is REPLICA_NOT_AVAILABLE, and its log will be created in the requested folder.
  */
+
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { fitsFutureDirectory } from '../../log/log-files.ts';
@@ -12,12 +13,14 @@ import {
   alterReplicaLogDirsResponse,
 } from '../../protocol/messages/34-alter-replica-log-dirs.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 export const alterReplicaLogDirs = defineHandler({
   request: alterReplicaLogDirsRequest,
   response: alterReplicaLogDirsResponse,
   listeners: ['broker'],
+  needs: [onCluster('ALTER')],
   handle(services, request, _context, reply) {
     reply(responseTo(request, (...replica) => move(services, ...replica)));
   },

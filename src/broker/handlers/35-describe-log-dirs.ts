@@ -12,6 +12,7 @@ import {
   describeLogDirsResponse,
 } from '../../protocol/messages/35-describe-log-dirs.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** The number of partitions that are measured in about one millisecond. */
@@ -21,6 +22,7 @@ export const describeLogDirs = defineHandler({
   request: describeLogDirsRequest,
   response: describeLogDirsResponse,
   listeners: ['broker'],
+  needs: [onCluster('DESCRIBE')],
   expectedMs: ({ image }, { topics }) => (topics === null ? image.partitionCount / PARTITIONS_PER_MS : 0),
   handle(services, request, _context, reply) {
     const logs = requestedLogs(services, request);

@@ -7,6 +7,7 @@ export const saslAuthenticate = defineHandler({
   request: saslAuthenticateRequest,
   response: saslAuthenticateResponse,
   listeners: ['broker', 'controller'],
+  needs: [],
   handle({ troubles }, { authBytes }, { connection, clientId }, reply) {
     const { login } = connection;
     if (login === undefined || login.user !== undefined) {

@@ -1,12 +1,22 @@
 /** DeleteGroups, key 42, versions 0-3: deletes groups without members, and their offsets. Each has its own error. */
+import { ErrorCode } from '../../protocol/error-codes.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../protocol/messages/42-delete-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, split } from '../requests/needs.ts';
 
 export const deleteGroups = defineHandler({
   request: deleteGroupsRequest,
   response: deleteGroupsResponse,
   listeners: ['broker'],
-  handle: (services, request, context, reply) => services.groups.deleteGroups(request, context, reply),
+  needs: [checked('DELETE', 'GROUP')],
+  handle(services, request, context, reply) {
+    const requested = [...new Set(request.groupsNames)];
+    const [groupsNames, refused] = split(requested, (groupId) => context.access.may('DELETE', 'GROUP', groupId));
+    const refusals = refused.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+    services.groups.deleteGroups({ ...request, groupsNames }, context, ({ results = [] }) =>
+      reply({ results: [...results, ...refusals] }),
+    );
+  },
   errorResponse: (error, request) => ({
     results: request.groupsNames.map((groupId) => ({ groupId, errorCode: error.code })),
   }),

@@ -1,6 +1,8 @@
 /** ElectLeaders, key 43, versions 0-2: elects preferred leaders, since version 1 also unclean ones (KIP-460). */
+
 import { electLeadersRequest, electLeadersResponse } from '../../protocol/messages/43-elect-leaders.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 const FIRST_VERSION_WITH_REQUEST_ERROR = 1;
 
@@ -8,6 +10,7 @@ export const electLeaders = defineHandler({
   request: electLeadersRequest,
   response: electLeadersResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.electLeaders(request, reply);

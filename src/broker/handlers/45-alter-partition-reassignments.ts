@@ -1,14 +1,17 @@
 /** AlterPartitionReassignments, key 45, versions 0-1 (KIP-455, KIP-860): starts or cancels reassignments. */
+
 import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from '../../protocol/messages/45-alter-partition-reassignments.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const alterPartitionReassignments = defineHandler({
   request: alterPartitionReassignmentsRequest,
   response: alterPartitionReassignmentsResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.alterPartitionReassignments(request, reply);

@@ -1,14 +1,17 @@
 /** ListPartitionReassignments, key 46, version 0 (KIP-455): lists ongoing reassignments. */
+
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
 } from '../../protocol/messages/46-list-partition-reassignments.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const listPartitionReassignments = defineHandler({
   request: listPartitionReassignmentsRequest,
   response: listPartitionReassignmentsResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('DESCRIBE')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.listPartitionReassignments(request, reply);

@@ -2,13 +2,16 @@
  * OffsetDelete, key 47, version 0: deletes offsets of a group (KIP-496). A topic that a member subscribes to gets the
  * error GROUP_SUBSCRIBED_TO_TOPIC.
  */
+
 import { offsetDeleteRequest, offsetDeleteResponse } from '../../protocol/messages/47-offset-delete.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup } from '../requests/needs.ts';
 
 export const offsetDelete = defineHandler({
   request: offsetDeleteRequest,
   response: offsetDeleteResponse,
   listeners: ['broker'],
+  needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.deleteOffsets(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

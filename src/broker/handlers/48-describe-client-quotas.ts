@@ -2,6 +2,7 @@
  * DescribeClientQuotas, key 48, versions 0-1 (KIP-546): the quotas of the entities that match every component. With
  * `strict`, an entity must have no other components.
  */
+
 import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ClientQuota } from '../../metadata/security-image.ts';
@@ -11,6 +12,7 @@ import {
   describeClientQuotasResponse,
 } from '../../protocol/messages/48-describe-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 type Component = DescribeClientQuotasRequest['components'][number];
 
@@ -24,6 +26,7 @@ export const describeClientQuotas = defineHandler({
   request: describeClientQuotasRequest,
   response: describeClientQuotasResponse,
   listeners: ['broker'],
+  needs: [onCluster('DESCRIBE_CONFIGS')],
   handle(services, request, _context, reply) {
     checkComponents(request.components);
     const matching = [...services.image.security.clientQuotas()].filter((quota) => matches(quota, request));

@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import { alterClientQuotasRequest, alterClientQuotasResponse } from '../../protocol/messages/49-alter-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const HOST_NAME = /^[\w.-]{1,253}$/;
@@ -13,6 +14,7 @@ export const alterClientQuotas = defineHandler({
   request: alterClientQuotasRequest,
   response: alterClientQuotasResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER_CONFIGS')],
   forwarded: true,
   handle(services, request, _context, reply) {
     const addresses = request.entries.flatMap(({ entity }) => entity).filter(({ entityType }) => entityType === 'ip');

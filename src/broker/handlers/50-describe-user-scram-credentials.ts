@@ -1,4 +1,5 @@
 /** DescribeUserScramCredentials, key 50, version 0 (KIP-554): mechanisms and iterations; no users means all users. */
+
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
@@ -6,11 +7,13 @@ import {
   describeUserScramCredentialsResponse,
 } from '../../protocol/messages/50-describe-user-scram-credentials.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const describeUserScramCredentials = defineHandler({
   request: describeUserScramCredentialsRequest,
   response: describeUserScramCredentialsResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('DESCRIBE')],
   handle(services, request, _context, reply) {
     const known = new Map<string, { mechanism: number; iterations: number }[]>();
     for (const { name, mechanism, iterations } of services.image.security.scramCredentials()) {

@@ -1,14 +1,17 @@
 /** AlterUserScramCredentials, key 51, version 0 (KIP-554): sets and deletes credentials. */
+
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const alterUserScramCredentials = defineHandler({
   request: alterUserScramCredentialsRequest,
   response: alterUserScramCredentialsResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.alterUserScramCredentials(request, reply);

@@ -1,12 +1,15 @@
 /** BeginQuorumEpoch, key 53, versions 0-1 (KIP-595): a new leader of the metadata quorum announces itself. */
+
 import { beginQuorumEpochRequest, beginQuorumEpochResponse } from '../../protocol/messages/53-begin-quorum-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const beginQuorumEpoch = defineHandler({
   request: beginQuorumEpochRequest,
   response: beginQuorumEpochResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     services.raft.handleBeginQuorumEpoch(request, raftContext(context), reply);
   },

@@ -1,12 +1,15 @@
 /** EndQuorumEpoch, key 54, versions 0-1 (KIP-595): the leader of the metadata quorum steps down. */
+
 import { endQuorumEpochRequest, endQuorumEpochResponse } from '../../protocol/messages/54-end-quorum-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const endQuorumEpoch = defineHandler({
   request: endQuorumEpochRequest,
   response: endQuorumEpochResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     services.raft.handleEndQuorumEpoch(request, raftContext(context), reply);
   },

@@ -1,12 +1,15 @@
 /** DescribeQuorum, key 55, versions 0-2 (KIP-595, KIP-853): describes the metadata quorum; only its leader can. */
+
 import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/messages/55-describe-quorum.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const describeQuorum = defineHandler({
   request: describeQuorumRequest,
   response: describeQuorumResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('DESCRIBE')],
   forwarded: true,
   handle(services, request, context, reply) {
     services.raft.handleDescribeQuorum(request, raftContext(context), reply);

@@ -1,11 +1,14 @@
 /** AlterPartition, key 56, versions 2-3 (KIP-497): a partition's leader changes its ISR. */
+
 import { alterPartitionRequest, alterPartitionResponse } from '../../protocol/messages/56-alter-partition.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const alterPartition = defineHandler({
   request: alterPartitionRequest,
   response: alterPartitionResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, context, reply) {
     services.controller.alterPartition(request, context.apiVersion, reply);

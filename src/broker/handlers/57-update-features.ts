@@ -1,11 +1,14 @@
 /** UpdateFeatures, key 57, versions 0-2 (KIP-584, KIP-1022): changes the feature levels of the cluster. */
+
 import { updateFeaturesRequest, updateFeaturesResponse } from '../../protocol/messages/57-update-features.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const updateFeatures = defineHandler({
   request: updateFeaturesRequest,
   response: updateFeaturesResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, { apiVersion }, reply) {
     services.controller.updateFeatures(request, apiVersion, reply);

@@ -9,6 +9,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
 import { decodePrincipal } from '../requests/forwarder.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 const SIZE_BYTES = 4;
 
@@ -16,6 +17,7 @@ export const envelope = defineHandler({
   request: envelopeRequest,
   response: envelopeResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, { requestData, requestPrincipal, clientHostAddress }, context, reply) {
     const principal = decodePrincipal(requestPrincipal === null ? null : Buffer.from(requestPrincipal));

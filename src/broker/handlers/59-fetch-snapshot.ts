@@ -1,12 +1,15 @@
 /** FetchSnapshot, key 59, versions 0-1 (KIP-630): reads a part of a snapshot of the metadata log. */
+
 import { fetchSnapshotRequest, fetchSnapshotResponse } from '../../protocol/messages/59-fetch-snapshot.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const fetchSnapshot = defineHandler({
   request: fetchSnapshotRequest,
   response: fetchSnapshotResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     services.raft.handleFetchSnapshot(request, raftContext(context), reply);
   },

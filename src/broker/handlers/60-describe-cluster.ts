@@ -2,6 +2,7 @@
  * DescribeCluster, key 60, versions 0-2: the nodes of the cluster. v1: endpointType, which must match the listener
  * (KIP-919). v2: fenced brokers, if the request wants them (KIP-1073).
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import {
   type DescribeClusterRequest,
@@ -9,8 +10,8 @@ import {
   describeClusterResponse,
 } from '../../protocol/messages/60-describe-cluster.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { checked, OPERATIONS_NOT_ASKED } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from './authorized-operations.ts';
 
 const FIRST_VERSION_WITH_ENDPOINT_TYPE = 1;
 const BROKERS = 1;
@@ -20,8 +21,11 @@ export const describeCluster = defineHandler({
   request: describeClusterRequest,
   response: describeClusterResponse,
   listeners: ['broker', 'controller'],
+  needs: [checked('DESCRIBE', 'CLUSTER'), checked('ALTER', 'CLUSTER')],
   handle(services, request, context, reply) {
     const endpointType = context.listener.type === 'broker' ? BROKERS : CONTROLLERS;
+    // Kafka asks for ALTER here, so that only administrators learn the addresses of controllers (KIP-919).
+    if (endpointType === CONTROLLERS) context.access.require('ALTER', 'CLUSTER');
     checkEndpointType(request, context, endpointType);
     const brokers =
       endpointType === BROKERS ? brokerNodes(services, request, context) : controllerNodes(services, context);
@@ -31,7 +35,7 @@ export const describeCluster = defineHandler({
       controllerId: endpointType === BROKERS ? randomAlive(services, context) : activeController(services, brokers),
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? CLUSTER_OPERATIONS
+        ? context.access.operationsOnCluster()
         : OPERATIONS_NOT_ASKED,
     });
   },

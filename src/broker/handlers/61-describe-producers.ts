@@ -1,21 +1,24 @@
 /** DescribeProducers, key 61, version 0 (KIP-664): the active producers of this broker's replicas, leaders and followers. */
+
 import { oncePerKey } from '../../base/once-per-key.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { checkTopicName } from '../../metadata/topic-name.ts';
 import { errorCodeOf, errorInfo } from '../../protocol/error-codes.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import { defineHandler, handlerError } from '../requests/handler.ts';
+import { type Access, checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 export const describeProducers = defineHandler({
   request: describeProducersRequest,
   response: describeProducersResponse,
   listeners: ['broker'],
-  handle(services, request, _context, reply) {
+  needs: [checked('READ', 'TOPIC')],
+  handle(services, request, { access }, reply) {
     const producersOf = oncePerKey(activeProducers);
     reply({
       topics: request.topics.map(({ name, partitionIndexes }) => {
-        const refused = checkTopic(services, name);
+        const refused = checkTopic(services, access, name);
         const partitions = partitionIndexes.map((partitionIndex) => {
           if (refused !== undefined) return { partitionIndex, ...refused };
           try {
@@ -44,6 +47,7 @@ export const describeProducers = defineHandler({
 // An error of a topic has a message, an error of a partition has none, as in Kafka.
 function checkTopic(
   services: BrokerServices,
+  access: Access,
   topic: string,
 ): { errorCode: number; errorMessage: string | null } | undefined {
   try {
@@ -52,8 +56,9 @@ function checkTopic(
     const { code, message } = handlerError(error);
     return { errorCode: code, errorMessage: message };
   }
-  if (services.image.topic(topic) !== undefined) return undefined;
-  const { code, message } = errorInfo('UNKNOWN_TOPIC_OR_PARTITION');
+  const mayRead = access.may('READ', 'TOPIC', topic);
+  if (mayRead && services.image.topic(topic) !== undefined) return undefined;
+  const { code, message } = errorInfo(mayRead ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'TOPIC_AUTHORIZATION_FAILED');
   return { errorCode: code, errorMessage: message };
 }
 

@@ -1,14 +1,17 @@
 /** BrokerRegistration, key 62, versions 0-4 (KIP-631): a broker joins the cluster. */
+
 import {
   brokerRegistrationRequest,
   brokerRegistrationResponse,
 } from '../../protocol/messages/62-broker-registration.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const brokerRegistration = defineHandler({
   request: brokerRegistrationRequest,
   response: brokerRegistrationResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.controller.registerBroker(request, reply);

@@ -1,11 +1,14 @@
 /** BrokerHeartbeat, key 63, versions 0-2 (KIP-631): a broker reports that it is alive, or asks to shut down. */
+
 import { brokerHeartbeatRequest, brokerHeartbeatResponse } from '../../protocol/messages/63-broker-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const brokerHeartbeat = defineHandler({
   request: brokerHeartbeatRequest,
   response: brokerHeartbeatResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.controller.heartbeat(request, reply);

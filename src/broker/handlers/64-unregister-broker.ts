@@ -1,11 +1,14 @@
 /** UnregisterBroker, key 64, version 0 (KIP-631): removes the registration of a broker that will not return. */
+
 import { unregisterBrokerRequest, unregisterBrokerResponse } from '../../protocol/messages/64-unregister-broker.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const unregisterBroker = defineHandler({
   request: unregisterBrokerRequest,
   response: unregisterBrokerResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.unregisterBroker(request.brokerId, reply);

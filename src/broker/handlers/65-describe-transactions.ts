@@ -9,14 +9,17 @@ import {
   describeTransactionsResponse,
 } from '../../protocol/messages/65-describe-transactions.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 
 export const describeTransactions = defineHandler({
   request: describeTransactionsRequest,
   response: describeTransactionsResponse,
   listeners: ['broker'],
-  handle({ transactions }, request, _context, reply) {
+  needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID'), checked('DESCRIBE', 'TOPIC')],
+  handle({ transactions }, request, { access }, reply) {
     const describe = oncePerKey((transactionalId: string) => {
       try {
+        access.require('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId);
         const { state, timeoutMs, startTimeMs, producerId, producerEpoch, topics } =
           transactions.describe(transactionalId);
         return {
@@ -26,7 +29,9 @@ export const describeTransactions = defineHandler({
           transactionStartTimeMs: startTimeMs,
           producerId,
           producerEpoch,
-          topics: inKafkasOrder(topics).map(({ name, partitions }) => ({ topic: name, partitions })),
+          topics: inKafkasOrder(topics)
+            .filter(({ name }) => access.has('DESCRIBE', 'TOPIC', name))
+            .map(({ name, partitions }) => ({ topic: name, partitions })),
         };
       } catch (error) {
         return { transactionalId, errorCode: errorCodeOf(error) };

@@ -10,6 +10,7 @@ import type { ListTransactionsRequest } from '../../protocol/messages/66-list-tr
 import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
 import { TRANSACTION_STATES } from '../../transactions/record-schemas.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const STATES: ReadonlySet<string> = new Set(TRANSACTION_STATES);
@@ -20,12 +21,15 @@ export const listTransactions = defineHandler({
   request: listTransactionsRequest,
   response: listTransactionsResponse,
   listeners: ['broker'],
-  handle(services, request, { link }, reply) {
+  needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID')],
+  handle(services, request, { link, access }, reply) {
     const { clock, transactions } = services;
     if (transactions.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
     if (transactions.runtime.isLoading) throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS');
     const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !STATES.has(state));
-    const candidates = filteredTransactions(services, request);
+    const candidates = filteredTransactions(services, request).filter(({ transactionalId }) =>
+      access.has('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId),
+    );
     const regex = request.transactionalIdPattern ?? '';
     if (regex === '') {
       reply({ unknownStateFilters, transactionStates: candidates });

@@ -1,14 +1,17 @@
 /** AllocateProducerIds, key 67, version 0 (KIP-730): a broker gets a block of producer ids. */
+
 import {
   allocateProducerIdsRequest,
   allocateProducerIdsResponse,
 } from '../../protocol/messages/67-allocate-producer-ids.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const allocateProducerIds = defineHandler({
   request: allocateProducerIdsRequest,
   response: allocateProducerIdsResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.controller.allocateProducerIds(request, reply);

@@ -5,20 +5,25 @@
  * v1: subscriptions by regular expression; the member creates its own id (KIP-1082). The error is UNSUPPORTED_VERSION
  * while group.version is finalised at 0, or when group.coordinator.rebalance.protocols does not contain `consumer`.
  */
+
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup } from '../requests/needs.ts';
 import { requireConsumerGroups } from './consumer-group-feature.ts';
 import { noteFencing } from './fenced-members.ts';
+import { requireVisibleTopics } from './group-permissions.ts';
 
 export const consumerGroupHeartbeat = defineHandler({
   request: consumerGroupHeartbeatRequest,
   response: consumerGroupHeartbeatResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireConsumerGroups(services);
+    requireVisibleTopics(context.access, request.subscribedTopicNames);
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
       noteFencing(services, context, request, response.errorCode);
       reply(response);

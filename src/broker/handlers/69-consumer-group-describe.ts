@@ -4,23 +4,37 @@
  * v1: tells whether a member uses the classic protocol (KIP-1099). An unknown group, or a group of another type, gets
  * GROUP_ID_NOT_FOUND. UNSUPPORTED_VERSION means the same as in ConsumerGroupHeartbeat.
  */
+
 import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
 } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { withGroupOperations } from './authorized-operations.ts';
+import { checked } from '../requests/needs.ts';
 import { requireConsumerGroups } from './consumer-group-feature.ts';
+import { describableGroups, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
 
 export const consumerGroupDescribe = defineHandler({
   request: consumerGroupDescribeRequest,
   response: consumerGroupDescribeResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireConsumerGroups(services);
-    services.groups.consumerGroupDescribe(request, context, (response) => {
-      const { groups = [] } = response;
-      reply(request.includeAuthorizedOperations ? { ...response, groups: withGroupOperations(groups) } : response);
+    const { groupIds, responseOf } = describableGroups(
+      context.access,
+      request.groupIds,
+      request.includeAuthorizedOperations,
+    );
+    services.groups.consumerGroupDescribe({ ...request, groupIds }, context, ({ groups }) => {
+      const response = responseOf(groups, {
+        topicsOf: ({ members = [] }) =>
+          members
+            .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
+            .flatMap((assignment) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
+        message: HIDDEN_ASSIGNMENT,
+      });
+      reply(response);
     });
   },
   errorResponse: (error, request) => ({

@@ -1,14 +1,17 @@
 /** ControllerRegistration, key 70, version 0 (KIP-919): a controller registers its endpoints and supported features. */
+
 import {
   controllerRegistrationRequest,
   controllerRegistrationResponse,
 } from '../../protocol/messages/70-controller-registration.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const controllerRegistration = defineHandler({
   request: controllerRegistrationRequest,
   response: controllerRegistrationResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.controller.registerController(request, reply);

@@ -9,6 +9,7 @@ export const getTelemetrySubscriptions = defineHandler({
   request: getTelemetrySubscriptionsRequest,
   response: getTelemetrySubscriptionsResponse,
   listeners: ['broker'],
+  needs: [],
   handle({ telemetry }, request, context, reply) {
     reply(telemetry.subscribe(request.clientInstanceId, context));
   },

@@ -6,6 +6,7 @@ export const pushTelemetry = defineHandler({
   request: pushTelemetryRequest,
   response: pushTelemetryResponse,
   listeners: ['broker'],
+  needs: [],
   handle({ telemetry }, request, context, reply) {
     telemetry.push(request, context);
     reply({});

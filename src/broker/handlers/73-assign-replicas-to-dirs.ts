@@ -1,14 +1,17 @@
 /** AssignReplicasToDirs, key 73, version 0 (KIP-858): a broker reports which log directories hold its replicas. */
+
 import {
   assignReplicasToDirsRequest,
   assignReplicasToDirsResponse,
 } from '../../protocol/messages/73-assign-replicas-to-dirs.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const assignReplicasToDirs = defineHandler({
   request: assignReplicasToDirsRequest,
   response: assignReplicasToDirsResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
     services.controller.assignReplicasToDirs(request, reply);

@@ -2,6 +2,7 @@
  * ListConfigResources, key 74, versions 0-1 (KIP-1142): lists the resources that have configs. Version 0 lists only
  * client metrics subscriptions. In version 1 an empty type list means all types.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import {
   RESOURCE_BROKER,
@@ -15,6 +16,7 @@ import {
   listConfigResourcesResponse,
 } from '../../protocol/messages/74-list-config-resources.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_RESOURCE_TYPES = 1;
@@ -24,6 +26,7 @@ export const listConfigResources = defineHandler({
   request: listConfigResourcesRequest,
   response: listConfigResourcesResponse,
   listeners: ['broker'],
+  needs: [onCluster('DESCRIBE_CONFIGS')],
   handle(services, request, { apiVersion }, reply) {
     const types = requestedTypes(request.resourceTypes, apiVersion);
     const configResources = [...types].flatMap((resourceType) =>

@@ -3,6 +3,7 @@
  * most min(responsePartitionLimit, max.request.partition.size.limit) partitions; `nextCursor` is the start of the next
  * page.
  */
+
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { TopicImage } from '../../metadata/metadata-image.ts';
@@ -14,8 +15,8 @@ import {
   describeTopicPartitionsResponse,
 } from '../../protocol/messages/75-describe-topic-partitions.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { checked, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { TOPIC_OPERATIONS } from './authorized-operations.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 type TopicAnswer = NonNullable<DescribeTopicPartitionsResponseInput['topics']>[number];
@@ -24,36 +25,50 @@ export const describeTopicPartitions = defineHandler({
   request: describeTopicPartitionsRequest,
   response: describeTopicPartitionsResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
-    const names = topicNames(services, request);
-    const limit = services.config.number('max.request.partition.size.limit');
-    let partitionsLeft = Math.max(1, Math.min(limit, request.responsePartitionLimit));
-    const topics: TopicAnswer[] = [];
-    for (const name of names) {
-      if (partitionsLeft === 0) {
-        reply({ topics, nextCursor: { topicName: name, partitionIndex: 0 } });
-        return;
-      }
-      const topic = services.image.topic(name);
-      if (topic === undefined) {
-        if (request.topics.length > 0) topics.push(missingTopic(name));
-        continue;
-      }
-      const start = request.cursor?.topicName === name ? request.cursor.partitionIndex : 0;
-      const end = Math.min(topic.partitions.length, start + partitionsLeft);
-      topics.push(knownTopic(services, context, topic, start, end));
-      if (end < topic.partitions.length) {
-        reply({ topics, nextCursor: { topicName: name, partitionIndex: end } });
-        return;
-      }
-      partitionsLeft -= Math.max(0, end - start);
-    }
-    reply({ topics });
+    const { access } = context;
+    const isForAll = request.topics.length === 0;
+    const [visible, hidden] = split(topicNames(services, request), (name) =>
+      isForAll ? access.has('DESCRIBE', 'TOPIC', name) : access.may('DESCRIBE', 'TOPIC', name),
+    );
+    const page = describePage(services, request, context, visible);
+    const refusals = (isForAll ? [] : hidden).map((name) => ({
+      name,
+      errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    }));
+    reply({ ...page, topics: [...page.topics, ...refusals] });
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name }) => ({ errorCode: error.code, name })),
   }),
 });
+
+/** Describes as many partitions as one response may have. */
+function describePage(
+  services: BrokerServices,
+  request: DescribeTopicPartitionsRequest,
+  context: RequestContext,
+  names: readonly string[],
+) {
+  const limit = services.config.number('max.request.partition.size.limit');
+  let partitionsLeft = Math.max(1, Math.min(limit, request.responsePartitionLimit));
+  const topics: TopicAnswer[] = [];
+  for (const name of names) {
+    if (partitionsLeft === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } };
+    const topic = services.image.topic(name);
+    if (topic === undefined) {
+      if (request.topics.length > 0) topics.push(missingTopic(context, name));
+      continue;
+    }
+    const start = request.cursor?.topicName === name ? request.cursor.partitionIndex : 0;
+    const end = Math.min(topic.partitions.length, start + partitionsLeft);
+    topics.push(knownTopic(services, context, topic, start, end));
+    if (end < topic.partitions.length) return { topics, nextCursor: { topicName: name, partitionIndex: end } };
+    partitionsLeft -= Math.max(0, end - start);
+  }
+  return { topics };
+}
 
 function topicNames(services: BrokerServices, request: DescribeTopicPartitionsRequest): string[] {
   const from = request.cursor?.topicName ?? '';
@@ -72,12 +87,12 @@ function topicNames(services: BrokerServices, request: DescribeTopicPartitionsRe
   return [...names].sort();
 }
 
-function missingTopic(name: string): TopicAnswer {
+function missingTopic({ access }: RequestContext, name: string): TopicAnswer {
   return {
     errorCode: isValidTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
     name,
     isInternal: INTERNAL_TOPICS.has(name),
-    topicAuthorizedOperations: TOPIC_OPERATIONS,
+    topicAuthorizedOperations: access.operationsOn('TOPIC', name),
   };
 }
 
@@ -93,7 +108,7 @@ function knownTopic(
     name: topic.name,
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
-    topicAuthorizedOperations: TOPIC_OPERATIONS,
+    topicAuthorizedOperations: context.access.operationsOn('TOPIC', topic.name),
     partitions: topic.partitions.slice(start, end).map((partition, i) => ({
       partitionIndex: start + i,
       leaderId: cluster.reachable(partition.leader, context) ? partition.leader : -1,

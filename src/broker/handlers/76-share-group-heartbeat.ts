@@ -9,6 +9,8 @@ import {
   shareGroupHeartbeatResponse,
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup } from '../requests/needs.ts';
+import { requireVisibleTopics } from './group-permissions.ts';
 import { requireShareGroups } from './share-group-feature.ts';
 
 const MAX_MEMBER_ID_LENGTH = 36;
@@ -17,10 +19,12 @@ export const shareGroupHeartbeat = defineHandler({
   request: shareGroupHeartbeatRequest,
   response: shareGroupHeartbeatResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
     if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
       throw new KafkaError('INVALID_REQUEST');
+    requireVisibleTopics(context.access, request.subscribedTopicNames);
     services.groups.share.heartbeat(request, context, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),

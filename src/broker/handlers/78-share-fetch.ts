@@ -2,11 +2,13 @@
  * ShareFetch, key 78, versions 1-2 (KIP-932). v2: the number of records can be an exact limit (KIP-1206), and a request
  * can renew locks instead of fetching (KIP-1222).
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../delivery/share-session.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 import { acknowledgeAll, shareMemberOf } from './share-acknowledgements.ts';
 import { ShareFetchCall } from './share-fetch-call.ts';
 
@@ -14,10 +16,11 @@ export const shareFetch = defineHandler({
   request: shareFetchRequest,
   response: shareFetchResponse,
   listeners: ['broker'],
+  needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     const { shareDelivery, replicaManager, image } = services;
     const { shareSessionEpoch: epoch, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs } = request;
-    const member = shareMemberOf(services, request);
+    const member = shareMemberOf(services, context, request);
     const acknowledges = request.topics.some(({ partitions }) =>
       partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
     );
@@ -41,7 +44,7 @@ export const shareFetch = defineHandler({
     if (epoch !== FINAL_EPOCH) session.update(request, image);
     context.connection.lastFetchMs = context.receivedAtMs;
     const call = new ShareFetchCall({ services, request, context, reply, session, groupId: member.groupId });
-    if (acknowledges) acknowledgeAll(services, member, request, (results) => call.runAfter(results));
+    if (acknowledges) acknowledgeAll(services, context, member, request, (results) => call.runAfter(results));
     else call.run();
   },
   errorResponse: (error) => ({ errorCode: error.code }),

@@ -1,8 +1,10 @@
 /** ShareAcknowledge, key 79, versions 1-2 (KIP-932). v2: locks can be renewed (KIP-1222). */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../delivery/share-session.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked } from '../requests/needs.ts';
 import { LeaderHints } from './current-leader.ts';
 import { acknowledgeAll, leaderAfterError, shareMemberOf } from './share-acknowledgements.ts';
 
@@ -10,13 +12,14 @@ export const shareAcknowledge = defineHandler({
   request: shareAcknowledgeRequest,
   response: shareAcknowledgeResponse,
   listeners: ['broker'],
+  needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    const member = shareMemberOf(services, request);
+    const member = shareMemberOf(services, context, request);
     const epoch = request.shareSessionEpoch;
     if (epoch === INITIAL_EPOCH) throw new KafkaError('INVALID_SHARE_SESSION_EPOCH');
     const session = services.shareDelivery.continueSession(member.groupId, member.memberId, epoch);
     const acquisitionLockTimeoutMs = services.shareDelivery.settings(member.groupId).lockDurationMs;
-    acknowledgeAll(services, member, request, (results) => {
+    acknowledgeAll(services, context, member, request, (results) => {
       if (epoch === FINAL_EPOCH) session.close();
       const hints = new LeaderHints();
       const responses = [...results].map(([topicId, partitions]) => ({

@@ -1,12 +1,15 @@
 /** RemoveRaftVoter, key 81, version 0 (KIP-853): removes a voter from the metadata quorum. */
+
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../../protocol/messages/81-remove-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const removeRaftVoter = defineHandler({
   request: removeRaftVoterRequest,
   response: removeRaftVoterResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, context, reply) {
     services.raft.handleRemoveRaftVoter(request, raftContext(context), reply);

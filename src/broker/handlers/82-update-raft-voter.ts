@@ -1,12 +1,15 @@
 /** UpdateRaftVoter, key 82, version 0 (KIP-853): a voter reports its new endpoints. */
+
 import { updateRaftVoterRequest, updateRaftVoterResponse } from '../../protocol/messages/82-update-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const updateRaftVoter = defineHandler({
   request: updateRaftVoterRequest,
   response: updateRaftVoterResponse,
   listeners: ['controller'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
     services.raft.handleUpdateRaftVoter(request, raftContext(context), reply);
   },

@@ -2,17 +2,20 @@
  * InitializeShareGroupState, key 83, version 0: the group coordinator gives share partitions an empty state with a
  * start offset (KIP-932). An older state epoch gets FENCED_STATE_EPOCH.
  */
+
 import {
   initializeShareGroupStateRequest,
   initializeShareGroupStateResponse,
 } from '../../protocol/messages/83-initialize-share-group-state.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { answerEachPartition, failEachPartition } from './share-state-request.ts';
 
 export const initializeShareGroupState = defineHandler({
   request: initializeShareGroupStateRequest,
   response: initializeShareGroupStateResponse,
   listeners: ['broker'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle({ shareCoordinator }, request, _context, reply) {
     answerEachPartition(request, reply, (key, { stateEpoch, startOffset }, done) =>
       shareCoordinator.initialize(key, stateEpoch, startOffset, done),

@@ -2,17 +2,20 @@
  * ReadShareGroupState, key 84, version 0: the leader of a partition reads the state of a share group (KIP-932). From
  * then on, older leaders get FENCED_LEADER_EPOCH.
  */
+
 import {
   readShareGroupStateRequest,
   readShareGroupStateResponse,
 } from '../../protocol/messages/84-read-share-group-state.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { answerEachPartition, failEachPartition } from './share-state-request.ts';
 
 export const readShareGroupState = defineHandler({
   request: readShareGroupStateRequest,
   response: readShareGroupStateResponse,
   listeners: ['broker'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle({ shareCoordinator }, request, _context, reply) {
     answerEachPartition(request, reply, (key, { leaderEpoch }, done) => shareCoordinator.read(key, leaderEpoch, done));
   },

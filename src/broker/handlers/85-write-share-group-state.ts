@@ -3,18 +3,21 @@
  * Kafka's brokers may send several writes for one partition, and expect one answer. v1: the number of completed
  * deliveries (KIP-1226).
  */
+
 import {
   writeShareGroupStateRequest,
   writeShareGroupStateResponse,
 } from '../../protocol/messages/85-write-share-group-state.ts';
 import { combineWrites } from '../../share/state/state-batches.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { answerEachPartition, failEachPartition } from './share-state-request.ts';
 
 export const writeShareGroupState = defineHandler({
   request: writeShareGroupStateRequest,
   response: writeShareGroupStateResponse,
   listeners: ['broker'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle({ shareCoordinator }, request, _context, reply) {
     answerEachPartition(request, reply, (key, last, done, earlier) => {
       const ofSameState = earlier.filter(({ stateEpoch }) => stateEpoch === last.stateEpoch);

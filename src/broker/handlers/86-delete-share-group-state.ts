@@ -2,17 +2,20 @@
  * DeleteShareGroupState, key 86, version 0: the group coordinator deletes the state of share partitions (KIP-932).
  * State that does not exist is no error.
  */
+
 import {
   deleteShareGroupStateRequest,
   deleteShareGroupStateResponse,
 } from '../../protocol/messages/86-delete-share-group-state.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { answerEachPartition, failEachPartition } from './share-state-request.ts';
 
 export const deleteShareGroupState = defineHandler({
   request: deleteShareGroupStateRequest,
   response: deleteShareGroupStateResponse,
   listeners: ['broker'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle({ shareCoordinator }, request, _context, reply) {
     answerEachPartition(request, reply, (key, _entry, done) => shareCoordinator.delete(key, done));
   },

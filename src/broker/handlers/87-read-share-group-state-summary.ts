@@ -2,17 +2,20 @@
  * ReadShareGroupStateSummary, key 87, versions 0-1: reads the start offsets and epochs of share partitions, and fences
  * nobody (KIP-932). v1: the number of completed deliveries (KIP-1226).
  */
+
 import {
   readShareGroupStateSummaryRequest,
   readShareGroupStateSummaryResponse,
 } from '../../protocol/messages/87-read-share-group-state-summary.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 import { answerEachPartition, failEachPartition } from './share-state-request.ts';
 
 export const readShareGroupStateSummary = defineHandler({
   request: readShareGroupStateSummaryRequest,
   response: readShareGroupStateSummaryResponse,
   listeners: ['broker'],
+  needs: [onCluster('CLUSTER_ACTION')],
   handle({ shareCoordinator }, request, _context, reply) {
     answerEachPartition(request, reply, (key, _entry, done) => shareCoordinator.readSummary(key, done));
   },

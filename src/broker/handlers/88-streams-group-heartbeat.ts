@@ -5,46 +5,46 @@
  * v1: the response can ask for the description of the topology (KIP-1331) and names missing client tags. The error is
  * UNSUPPORTED_VERSION while streams.version is 0, or when group.coordinator.rebalance.protocols does not contain `streams`.
  */
+
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import type { HeartbeatResult } from '../../groups/streams/heartbeat.ts';
-import { StatusCode, summarize, type Topology } from '../../groups/streams/topology.ts';
+import { StatusCode, summarize } from '../../groups/streams/topology.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   streamsGroupHeartbeatRequest,
   streamsGroupHeartbeatResponse,
 } from '../../protocol/messages/88-streams-group-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { type Access, checked, onGroup } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { requireStreamsGroups } from './consumer-group-feature.ts';
 import { noteFencing } from './fenced-members.ts';
+import { requireVisibleTopics, topicsOfTopology } from './group-permissions.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 export const streamsGroupHeartbeat = defineHandler({
   request: streamsGroupHeartbeatRequest,
   response: streamsGroupHeartbeatResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC'), checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireStreamsGroups(services);
-    const errorMessage = request.topology && topicNameError(request.topology);
+    const topics = topicsOfTopology(request.topology?.subtopologies ?? []);
+    const errorMessage = topicNameError(topics);
     if (errorMessage !== null) {
       reply({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY, errorMessage });
       return;
     }
+    requireVisibleTopics(context.access, topics);
     services.groups.streams.heartbeat(request, context, (result) => {
       noteFencing(services, context, request, result.errorCode);
-      reply(createMissingTopics(services, result));
+      reply(createMissingTopics(services, context.access, result));
     });
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });
 
-function topicNameError({ subtopologies }: Topology): string | null {
-  const names = subtopologies.flatMap((sub) => [
-    ...sub.sourceTopics,
-    ...sub.repartitionSinkTopics,
-    ...[...sub.repartitionSourceTopics, ...sub.stateChangelogTopics].map(({ name }) => name),
-  ]);
-  const topics = [...new Set(names)];
+function topicNameError(topics: readonly string[]): string | null {
   const prohibited = topics.filter((topic) => INTERNAL_TOPICS.has(topic));
   if (prohibited.length > 0) {
     return `Use of Kafka internal topics ${prohibited.join(',')} in a Kafka Streams topology is prohibited.`;
@@ -54,9 +54,11 @@ function topicNameError({ subtopologies }: Topology): string | null {
 }
 
 // The response does not wait for the controller. Later heartbeats tell the member why a topic was refused.
-function createMissingTopics(services: BrokerServices, result: HeartbeatResult): HeartbeatResult {
+function createMissingTopics(services: BrokerServices, access: Access, result: HeartbeatResult): HeartbeatResult {
   const { missingTopics = [], heartbeatIntervalMs = 0 } = result;
   if (missingTopics.length === 0) return result;
+  const forbidden = missingTopics.map(({ name }) => name).filter((name) => !access.mayCreate(name));
+  if (forbidden.length > 0) return withReason(result, `Unauthorized to CREATE on topics ${forbidden.join(', ')}`);
   const topics = missingTopics.map(({ name, partitions, replicationFactor, topicConfigs }) => ({
     name,
     numPartitions: partitions,
@@ -69,9 +71,13 @@ function createMissingTopics(services: BrokerServices, result: HeartbeatResult):
     refusals.map(({ name, reason }) => `${name} (${reason})`),
     'more',
   );
+  return withReason(result, `Creation failed: ${reasons}`);
+}
+
+function withReason(result: HeartbeatResult, reason: string): HeartbeatResult {
   const statuses = result.status?.map((status) =>
     status.statusCode === StatusCode.MISSING_INTERNAL_TOPICS
-      ? { ...status, statusDetail: `${status.statusDetail}; Creation failed: ${reasons}.` }
+      ? { ...status, statusDetail: `${status.statusDetail}; ${reason}.` }
       : status,
   );
   return { ...result, status: statuses };

@@ -4,22 +4,34 @@
  * v1: the name of the assignor and, on request, the description of the topology (KIP-1331). An unknown group, or a group of
  * another type, gets GROUP_ID_NOT_FOUND. UNSUPPORTED_VERSION means the same as in StreamsGroupHeartbeat.
  */
+
 import {
   streamsGroupDescribeRequest,
   streamsGroupDescribeResponse,
 } from '../../protocol/messages/89-streams-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { withGroupOperations } from './authorized-operations.ts';
+import { checked } from '../requests/needs.ts';
 import { requireStreamsGroups } from './consumer-group-feature.ts';
+import { describableGroups, topicsOfTopology } from './group-permissions.ts';
 
 export const streamsGroupDescribe = defineHandler({
   request: streamsGroupDescribeRequest,
   response: streamsGroupDescribeResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireStreamsGroups(services);
-    services.groups.streams.describe(request, context, ({ groups = [] }) => {
-      reply({ groups: request.includeAuthorizedOperations ? withGroupOperations(groups) : groups });
+    const { groupIds, responseOf } = describableGroups(
+      context.access,
+      request.groupIds,
+      request.includeAuthorizedOperations,
+    );
+    services.groups.streams.describe({ ...request, groupIds }, context, ({ groups }) => {
+      const response = responseOf(groups, {
+        topicsOf: ({ topology }) => topicsOfTopology(topology?.subtopologies ?? []),
+        message: 'The described group uses topics that the client is not authorized to describe.',
+      });
+      reply(response);
     });
   },
   errorResponse: (error, request) => ({

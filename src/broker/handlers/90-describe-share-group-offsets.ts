@@ -2,22 +2,52 @@
  * DescribeShareGroupOffsets, key 90, versions 0-1: returns the start offsets of share groups (KIP-932), or -1 where
  * there is none. Null topics mean all partitions that have state. v1: the lag (KIP-1226).
  */
+import { errorFields } from '../../groups/answers.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
 } from '../../protocol/messages/90-describe-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, split } from '../requests/needs.ts';
 import { requireShareGroups } from './share-group-feature.ts';
 
 export const describeShareGroupOffsets = defineHandler({
   request: describeShareGroupOffsetsRequest,
   response: describeShareGroupOffsetsResponse,
   listeners: ['broker'],
+  needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
-    services.groups.share.describeOffsets(request, context, reply);
+    const { access } = context;
+    const [allowed, refused] = split(request.groups, ({ groupId }) => access.may('DESCRIBE', 'GROUP', groupId));
+    const byTopic = allowed.map(({ topics }) =>
+      split(topics ?? [], ({ topicName }) => access.may('DESCRIBE', 'TOPIC', topicName)),
+    );
+    const groups = allowed.map((group, i) => ({ ...group, topics: group.topics && (byTopic[i]?.[0] ?? []) }));
+    services.groups.share.describeOffsets({ ...request, groups }, context, (response) => {
+      const described = (response.groups ?? []).map((group, i) => {
+        const visible = (group.topics ?? []).filter(({ topicName }) => access.has('DESCRIBE', 'TOPIC', topicName));
+        return group.errorCode
+          ? group
+          : { ...group, topics: [...visible, ...(byTopic[i]?.[1] ?? []).map(hiddenTopic)] };
+      });
+      const refusals = refused.map(({ groupId }) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+      reply({ groups: [...refusals, ...described] });
+    });
   },
   errorResponse: (error, request) => ({
     groups: request.groups.map(({ groupId }) => ({ groupId, errorCode: error.code })),
   }),
 });
+
+function hiddenTopic({
+  topicName,
+  partitions,
+}: {
+  readonly topicName: string;
+  readonly partitions: readonly number[];
+}) {
+  const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  return { topicName, partitions: partitions.map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error })) };
+}

@@ -4,20 +4,32 @@
  */
 
 import { errorFields } from '../../groups/answers.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
 } from '../../protocol/messages/91-alter-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup, split } from '../requests/needs.ts';
 import { requireShareGroups } from './share-group-feature.ts';
 
 export const alterShareGroupOffsets = defineHandler({
   request: alterShareGroupOffsetsRequest,
   response: alterShareGroupOffsetsResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
-    services.groups.share.alterOffsets(request, context, reply);
+    const [topics, refused] = split(request.topics, ({ topicName }) => context.access.may('READ', 'TOPIC', topicName));
+    const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    const refusals = refused.map(({ topicName, partitions }) => ({
+      topicName,
+      topicId: services.image.topic(topicName)?.id,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),
+    }));
+    services.groups.share.alterOffsets({ ...request, topics }, context, (response) =>
+      reply(response.errorCode ? response : { responses: [...refusals, ...(response.responses ?? [])] }),
+    );
   },
   errorResponse: (error) => errorFields(error.code),
 });

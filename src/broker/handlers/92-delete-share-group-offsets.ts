@@ -4,20 +4,28 @@
  */
 
 import { errorFields } from '../../groups/answers.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   deleteShareGroupOffsetsRequest,
   deleteShareGroupOffsetsResponse,
 } from '../../protocol/messages/92-delete-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { checked, onGroup, split } from '../requests/needs.ts';
 import { requireShareGroups } from './share-group-feature.ts';
 
 export const deleteShareGroupOffsets = defineHandler({
   request: deleteShareGroupOffsetsRequest,
   response: deleteShareGroupOffsetsResponse,
   listeners: ['broker'],
+  needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
-    services.groups.share.deleteOffsets(request, context, reply);
+    const [topics, refused] = split(request.topics, ({ topicName }) => context.access.may('READ', 'TOPIC', topicName));
+    const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    const refusals = refused.map(({ topicName }) => ({ topicName, ...error }));
+    services.groups.share.deleteOffsets({ ...request, topics }, context, (response) =>
+      reply(response.errorCode ? response : { responses: [...refusals, ...(response.responses ?? [])] }),
+    );
   },
   errorResponse: (error) => errorFields(error.code),
 });

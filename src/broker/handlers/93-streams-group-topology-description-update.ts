@@ -5,17 +5,20 @@
  * The error is UNSUPPORTED_VERSION as in StreamsGroupHeartbeat, and when group.streams.topology.description.plugin.class
  * is empty.
  */
+
 import {
   streamsGroupTopologyDescriptionUpdateRequest,
   streamsGroupTopologyDescriptionUpdateResponse,
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onGroup } from '../requests/needs.ts';
 import { requireStreamsGroups } from './consumer-group-feature.ts';
 
 export const streamsGroupTopologyDescriptionUpdate = defineHandler({
   request: streamsGroupTopologyDescriptionUpdateRequest,
   response: streamsGroupTopologyDescriptionUpdateResponse,
   listeners: ['broker'],
+  needs: [onGroup('READ')],
   handle(services, request, context, reply) {
     requireStreamsGroups(services);
     services.groups.streams.updateDescription(request, context, reply);

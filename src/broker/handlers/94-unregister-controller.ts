@@ -1,14 +1,17 @@
 /** UnregisterController, key 94, version 0: removes the registration of a controller that will not return. */
+
 import {
   unregisterControllerRequest,
   unregisterControllerResponse,
 } from '../../protocol/messages/94-unregister-controller.ts';
 import { defineHandler } from '../requests/handler.ts';
+import { onCluster } from '../requests/needs.ts';
 
 export const unregisterController = defineHandler({
   request: unregisterControllerRequest,
   response: unregisterControllerResponse,
   listeners: ['broker', 'controller'],
+  needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.unregisterController(request.controllerId, reply);

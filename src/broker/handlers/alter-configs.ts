@@ -3,10 +3,19 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { type AlteredResource, checkAlteredResource } from '../../metadata/configs/alter-checks.ts';
 import { type AlterResult, OP_DELETE } from '../../metadata/controller/config-changes.ts';
 import type { ControllerApi, RequestOrigin } from '../../metadata/controller/controller-api.ts';
-import { RESOURCE_BROKER_LOGGER } from '../../metadata/metadata-image.ts';
+import {
+  RESOURCE_BROKER,
+  RESOURCE_BROKER_LOGGER,
+  RESOURCE_CLIENT_METRICS,
+  RESOURCE_GROUP,
+  RESOURCE_TOPIC,
+} from '../../metadata/metadata-image.ts';
+import { CLUSTER_NAME, type Operation } from '../../protocol/acls.ts';
+import { errorInfo } from '../../protocol/error-codes.ts';
 import type { Fields } from '../../protocol/schema.ts';
 import type { PassedOn } from '../requests/forwarder.ts';
 import { type HandlerError, handlerError, type RequestContext } from '../requests/handler.ts';
+import type { Access } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /**
@@ -17,7 +26,7 @@ import type { BrokerServices } from '../requests/services.ts';
 export function alterConfigs<R extends AlteredResource>(
   services: Pick<BrokerServices, 'image' | 'config' | 'nodeId' | 'loggers'>,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  context: Pick<RequestContext, 'listener' | 'isForwarded'>,
+  context: Pick<RequestContext, 'listener' | 'isForwarded' | 'access'>,
   isLegacy: boolean,
   alter: (passed: R[], reply: Callback<readonly AlterResult[]>) => void,
   reply: Callback<{ responses: readonly AlterResult[] }>,
@@ -36,6 +45,10 @@ export function alterConfigs<R extends AlteredResource>(
       if (counts.get(keyOf(resource)) !== 1) {
         throw new KafkaError('INVALID_REQUEST', 'Each resource must appear at most once.');
       }
+      // The loggers of a controller need the permission of a node (ControllerApis.handleIncrementalAlterConfigs).
+      const operation = isLogger && !isLegacy && !isForThisNode ? 'CLUSTER_ACTION' : 'ALTER_CONFIGS';
+      const denial = configDenial(context.access, operation, resource);
+      if (denial !== undefined) throw denial;
       checkAlteredResource(resource, { image, config, nodeId, isLegacy });
       if (!isLogger) continue;
       for (const { name, configOperation, value } of validateOnly ? [] : configs) {
@@ -59,6 +72,28 @@ export function alterConfigs<R extends AlteredResource>(
     return;
   }
   alter(passed, (result) => (result instanceof KafkaError ? reply(result) : finish(result)));
+}
+
+/** The kinds of ACL that protect the configs of each type of resource. */
+const PROTECTED_AS: ReadonlyMap<number, 'TOPIC' | 'GROUP' | 'CLUSTER'> = new Map([
+  [RESOURCE_TOPIC, 'TOPIC'],
+  [RESOURCE_GROUP, 'GROUP'],
+  [RESOURCE_BROKER, 'CLUSTER'],
+  [RESOURCE_BROKER_LOGGER, 'CLUSTER'],
+  [RESOURCE_CLIENT_METRICS, 'CLUSTER'],
+]);
+
+/** The error when the client may not read or change the configs of a resource. An unknown type is refused later. */
+export function configDenial(
+  access: Access,
+  operation: Operation,
+  { resourceType, resourceName }: Pick<AlteredResource, 'resourceType' | 'resourceName'>,
+): KafkaError | undefined {
+  const type = PROTECTED_AS.get(resourceType);
+  if (type === undefined || access.may(operation, type, type === 'CLUSTER' ? CLUSTER_NAME : resourceName))
+    return undefined;
+  const errorName = `${type}_AUTHORIZATION_FAILED` as const;
+  return new KafkaError(errorName, errorInfo(errorName).message ?? undefined);
 }
 
 /** A request to the controller, in this process or in another. */

@@ -120,12 +120,11 @@ export class FetchCall {
       this.#reply({ errorCode: ErrorCode[this.#session.error] });
       return;
     }
+    const isFalseFollower = this.#isFollower && !this.#context.access.may('CLUSTER_ACTION', 'CLUSTER');
     for (const requested of this.#session.partitions) {
-      if (requested.topicName === undefined) {
-        this.#refused.push(missingPartition(requested, ErrorCode.UNKNOWN_TOPIC_ID));
-      } else if (!this.#services.replicaManager.exists(requested.topicName, requested.partition)) {
-        this.#refused.push(missingPartition(requested, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
-      } else this.#existing.push(requested);
+      const errorCode = isFalseFollower ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : this.#check(requested);
+      if (errorCode === ErrorCode.NONE) this.#existing.push(requested);
+      else this.#refused.push(missingPartition(requested, errorCode));
     }
     this.#context.connection.fetched = this.#existing.length <= MAX_REMEMBERED_PARTITIONS ? this.#existing : [];
     if (this.#existing.length === 0) {
@@ -135,6 +134,13 @@ export class FetchCall {
     const { turns } = this.#services;
     if (turns.isOver && this.#arrivals(LARGE_BYTES).isEnough()) turns.later(() => this.#serveLater());
     else this.#serve();
+  }
+
+  #check({ topicName, partition }: FetchPartition): number {
+    if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
+    const mayRead = this.#isFollower || this.#context.access.may('READ', 'TOPIC', topicName);
+    if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    return this.#services.replicaManager.exists(topicName, partition) ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
   #serveLater(): void {

@@ -27,9 +27,14 @@ export type ByPartition<T> = Map<Uuid, Map<number, T>>;
 
 const MAX_MEMBER_ID_LENGTH = 36;
 
-/** The sender of a request. As in Kafka, it need not have joined the group. Throws UNSUPPORTED_VERSION and INVALID_REQUEST. */
-export function shareMemberOf(services: BrokerServices, { groupId, memberId }: ShareAcknowledgeRequest): ShareMember {
+/** The sender of a request. As in Kafka, it need not have joined the group. Throws KafkaError when it may not send it. */
+export function shareMemberOf(
+  services: BrokerServices,
+  { access }: RequestContext,
+  { groupId, memberId }: ShareAcknowledgeRequest,
+): ShareMember {
   requireShareGroups(services);
+  if (groupId !== null) access.require('READ', 'GROUP', groupId);
   if (groupId === null || !memberId || memberId.length > MAX_MEMBER_ID_LENGTH) throw new KafkaError('INVALID_REQUEST');
   return { groupId, memberId };
 }
@@ -37,6 +42,7 @@ export function shareMemberOf(services: BrokerServices, { groupId, memberId }: S
 /** Applies the acknowledgements of a request, and calls `done`, now or later, when all are written or refused. */
 export function acknowledgeAll(
   { image, replicaManager, shareDelivery }: BrokerServices,
+  { access }: RequestContext,
   { groupId, memberId }: ShareMember,
   { topics, isRenewAck }: ShareAcknowledgeRequest,
   done: (results: ByPartition<Acknowledged>) => void,
@@ -72,6 +78,7 @@ export function acknowledgeAll(
     for (const [index, result] of partitions) {
       if (topic === undefined) result.errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
       else if (!areWellFormed(result.batches, isRenewAck)) result.errorCode = ErrorCode.INVALID_REQUEST;
+      else if (!access.may('READ', 'TOPIC', topic.name)) result.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       else if (topic.partitions[index] === undefined) result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       else if (result.batches.length > 0) acknowledge(topic.name, index, result);
     }

@@ -113,7 +113,7 @@ export class ShareFetchCall implements WaitingRequest {
   }
 
   #findSources(): void {
-    const { services, request, session, groupId } = this.#options;
+    const { services, request, context, session, groupId } = this.#options;
     const { shareAcquireMode: mode, maxRecords, maxBytes } = request;
     // Kafka has no better error for it (ShareAcquireMode.forId).
     if (mode !== BATCH_OPTIMIZED && mode !== RECORD_LIMIT) throw new KafkaError('UNKNOWN_SERVER_ERROR');
@@ -121,6 +121,8 @@ export class ShareFetchCall implements WaitingRequest {
       const { topicId, topicName, partition: index } = entry;
       try {
         if (topicName === undefined) this.#report(entry, ErrorCode.UNKNOWN_TOPIC_ID);
+        else if (!context.access.may('READ', 'TOPIC', topicName))
+          this.#report(entry, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         else if (services.image.topicById(topicId)?.partitions[index] === undefined) {
           this.#report(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         } else if (maxRecords !== 0 && maxBytes > 0) {

@@ -99,7 +99,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
   /** The types of listener that serve the API. */
   readonly listeners: readonly ListenerType[];
   /** The permissions that the request needs; empty when everybody may send it. */
-  readonly needs?: readonly Need<DecodedFields<NoInfer<Q>>>[];
+  readonly needs: readonly Need<DecodedFields<NoInfer<Q>>>[];
   /** True when only the active controller can execute the request. Any other broker forwards it in an Envelope (KIP-590). */
   readonly forwarded?: boolean;
   /** True when the handler itself forwards the request with services.forwarder, after checks by the client's broker. */
@@ -166,7 +166,7 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     versions,
     advertisedVersions: handler.advertisedVersions ?? versions,
     listeners: handler.listeners,
-    declaredOperations: declaredOperations(handler.needs ?? []),
+    declaredOperations: declaredOperations(handler.needs),
     forwarded: handler.forwarded ?? false,
     isPassedOn: handler.forwarded === true && handler.forwardsItself !== true,
     isIntroduction: INTRODUCTIONS.has(handler.request.apiKey),
@@ -195,7 +195,7 @@ function run<Q extends Fields, P extends Fields>(
   const handle = (): void => {
     try {
       withoutStackTraces(() => {
-        if (services.authorizer !== undefined) requireNeeds(handler.needs ?? [], request, context.access);
+        if (services.authorizer !== undefined) requireNeeds(handler.needs, request, context.access);
         handler.handle(services, request, context, reply);
       });
     } catch (error) {

@@ -80,6 +80,11 @@ export class Access {
     return (this.#permissions.on(resourceType, name) & this.#bit(operation, resourceType)) !== 0;
   }
 
+  /** CREATE on the cluster allows to create any topic. */
+  mayCreate(topic: string): boolean {
+    return this.has('CREATE', 'CLUSTER') || this.may('CREATE', 'TOPIC', topic);
+  }
+
   /** True when the operation is allowed on at least one resource of the type. */
   hasOnAny(operation: Operation, resourceType: ResourceType): boolean {
     return this.#bit(operation, resourceType) !== 0 && this.#permissions.allowsAny(operation, resourceType);
@@ -96,6 +101,11 @@ export class Access {
     return this.#permissions.on(resourceType, name) & supported;
   }
 
+  /** The value of a field `clusterAuthorizedOperations`. */
+  operationsOnCluster(): number {
+    return this.has('DESCRIBE', 'CLUSTER') ? this.operationsOn('CLUSTER') : 0;
+  }
+
   #bit(operation: Operation, resourceType: ResourceType): number {
     const bit = operationBit(operation);
     if (((this.#declared[resourceType] ?? 0) & bit) !== 0) return bit;
@@ -109,4 +119,12 @@ export function denial(operation: Operation, resourceType: ResourceType): KafkaE
     return new KafkaError('CLUSTER_AUTHORIZATION_FAILED', `The request needs ${operation} permission.`);
   }
   return new KafkaError(`${resourceType === 'USER' ? 'DELEGATION_TOKEN' : resourceType}_AUTHORIZATION_FAILED`);
+}
+
+/** Splits items into those that pass a check and those that do not. */
+export function split<T>(items: readonly T[], isAllowed: (item: T) => boolean): [allowed: T[], refused: T[]] {
+  const allowed: T[] = [];
+  const refused: T[] = [];
+  for (const item of items) (isAllowed(item) ? allowed : refused).push(item);
+  return [allowed, refused];
 }

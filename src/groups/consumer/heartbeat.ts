@@ -116,7 +116,7 @@ function decide(
       onGroup(ctx, groupId, (applied) => {
         scheduleSession(ctx, applied, memberId);
         if (!hasSameAssignment(wanted, next)) scheduleRebalanceTimeout(ctx, applied, next);
-        if (announced.toResolve !== undefined) scheduleResolution(ctx, applied, announced.toResolve);
+        if (announced.toResolve !== undefined) scheduleResolution(ctx, applied, announced.toResolve, context.access);
         if (applied !== group) startSessions(ctx, applied);
       }),
     response: {

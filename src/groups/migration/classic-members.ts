@@ -125,7 +125,7 @@ function decideJoin(ctx: ShardContext, group: ConsumerGroup, join: Join): JoinDe
   return {
     records,
     onApplied: () => {
-      if (announced.toResolve !== undefined) scheduleResolution(ctx, group, announced.toResolve);
+      if (announced.toResolve !== undefined) scheduleResolution(ctx, group, announced.toResolve, join.context.access);
     },
     onWritten: (error) => {
       const currentMember = group.members.get(memberId);

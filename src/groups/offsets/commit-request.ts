@@ -3,7 +3,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { OffsetDeleteRequest } from '../../protocol/messages/47-offset-delete.ts';
-import type { GroupMetadataView } from '../types.ts';
+import type { GroupAccess, GroupMetadataView } from '../types.ts';
 import type { TopicToCommit } from './commit.ts';
 import type { TopicToDelete } from './deletion.ts';
 
@@ -42,11 +42,12 @@ class TopicAnswers {
   }
 }
 
-/** Finds the topics and partitions that exist. The others get UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION. */
+/** Finds the topics and partitions that exist and that the client may read. The others get their errors in `answers`. */
 export function existingTopicsToCommit(
   request: { readonly topics: readonly TopicToCommit[] },
   usesIds: boolean,
   metadata: GroupMetadataView,
+  access: GroupAccess,
 ): { topics: TopicToCommit[]; answers: TopicAnswers } {
   const answers = new TopicAnswers(usesIds);
   const topics: TopicToCommit[] = [];
@@ -54,7 +55,9 @@ export function existingTopicsToCommit(
     const name = usesIds ? metadata.topicName(topic.topicId) : topic.name;
     const topicId = usesIds ? topic.topicId : metadata.topicId(topic.name);
     if (name === undefined) answers.addError('', topic.topicId, topic.partitions, ErrorCode.UNKNOWN_TOPIC_ID);
-    else {
+    else if (!access.may('READ', 'TOPIC', name)) {
+      answers.addError(name, topic.topicId, topic.partitions, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    } else {
       const partitions = existingPartitions(name, topicId, topic.partitions, metadata, answers);
       if (topicId !== undefined && partitions.length > 0) topics.push({ name, topicId, partitions });
     }
@@ -66,10 +69,15 @@ export function existingTopicsToCommit(
 export function existingTopicsToDelete(
   request: OffsetDeleteRequest,
   metadata: GroupMetadataView,
+  access: GroupAccess,
 ): { topics: TopicToDelete[]; answers: TopicAnswers } {
   const answers = new TopicAnswers(false);
   const topics: TopicToDelete[] = [];
   for (const { name, partitions: requestedPartitions } of request.topics) {
+    if (!access.may('READ', 'TOPIC', name)) {
+      answers.addError(name, ZERO_UUID, requestedPartitions, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      continue;
+    }
     const partitions = existingPartitions(name, metadata.topicId(name), requestedPartitions, metadata, answers);
     if (partitions.length > 0) topics.push({ name, partitions });
   }

@@ -2,7 +2,7 @@
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { OffsetFetchRequest, OffsetFetchResponseInput } from '../../protocol/messages/09-offset-fetch.ts';
-import type { GroupMetadataView } from '../types.ts';
+import type { GroupAccess, GroupMetadataView } from '../types.ts';
 import type { FetchedTopic, TopicToFetch } from './fetch.ts';
 
 const FIRST_VERSION_WITH_TOP_LEVEL_ERROR = 2;
@@ -33,21 +33,22 @@ export function groupsToFetch(request: OffsetFetchRequest, apiVersion: number): 
   return [{ groupId, memberId: null, memberEpoch: -1, topics }];
 }
 
-/** Adds the names of topics that the request identifies by id. Unknown ids get UNKNOWN_TOPIC_ID. */
+/** Adds the names of topics that the request identifies by id. Refuses unknown ids, and topics that the client may not see. */
 export function resolveTopics(
   topics: readonly TopicToFetch[],
   apiVersion: number,
   metadata: GroupMetadataView,
-): { known: TopicToFetch[]; unknown: FetchedTopic[] } {
-  if (apiVersion < FIRST_VERSION_WITH_TOPIC_IDS) return { known: [...topics], unknown: [] };
+  access: GroupAccess,
+): { known: TopicToFetch[]; refused: FetchedTopic[] } {
   const known: TopicToFetch[] = [];
-  const unknown: FetchedTopic[] = [];
+  const refused: FetchedTopic[] = [];
   for (const topic of topics) {
-    const name = metadata.topicName(topic.topicId);
-    if (name === undefined) unknown.push(failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID));
-    else known.push({ ...topic, name });
+    const name = apiVersion < FIRST_VERSION_WITH_TOPIC_IDS ? topic.name : metadata.topicName(topic.topicId);
+    if (name === undefined) refused.push(failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID));
+    else if (access.may('DESCRIBE', 'TOPIC', name)) known.push({ ...topic, name });
+    else refused.push(failedTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
   }
-  return { known, unknown };
+  return { known, refused };
 }
 
 /** Adds topic ids if the version needs them. Deleted topics have no id and are left out. */

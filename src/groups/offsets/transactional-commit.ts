@@ -10,7 +10,7 @@ import type {
   TxnOffsetCommitResponseInput,
 } from '../../protocol/messages/28-txn-offset-commit.ts';
 import type { ShardContext } from '../shard-context.ts';
-import type { GroupMetadataView } from '../types.ts';
+import type { GroupAccess, GroupMetadataView } from '../types.ts';
 import { commitOffsets } from './commit.ts';
 import { existingTopicsToCommit } from './commit-request.ts';
 
@@ -25,17 +25,23 @@ export type VerifyProducer = (partition: number, done: Callback<VerifiedProducer
 interface CommitEnvironment {
   readonly runtime: Pick<CoordinatorRuntime<ShardContext & CoordinatorState>, 'onKey' | 'partitionFor'>;
   readonly metadata: GroupMetadataView;
+  readonly access: GroupAccess;
   readonly verify: VerifyProducer;
 }
 
 export function commitInTransaction(
-  { runtime, metadata, verify }: CommitEnvironment,
+  { runtime, metadata, access, verify }: CommitEnvironment,
   request: TxnOffsetCommitRequest,
   apiVersion: number,
   reply: Reply<TxnOffsetCommitResponseInput>,
 ): void {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request;
-  const { topics, answers } = existingTopicsToCommit(request, apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS, metadata);
+  const { topics, answers } = existingTopicsToCommit(
+    request,
+    apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS,
+    metadata,
+    access,
+  );
   const fail = (errorCode: number): TxnOffsetCommitResponseInput => {
     const knownCode = errorCodeInVersion(errorCode, apiVersion);
     for (const { name, topicId, partitions } of topics) answers.addError(name, topicId, partitions, knownCode);

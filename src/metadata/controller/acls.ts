@@ -1,23 +1,20 @@
+import { parseAddressRange } from '../../base/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { randomUuid } from '../../base/random.ts';
+import { AclOperation, AclPattern, AclPermission, AclResource, aclName, CLUSTER_NAME } from '../../protocol/acls.ts';
 import type { CreateAclsRequest, CreateAclsResponseInput } from '../../protocol/messages/30-create-acls.ts';
 import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../protocol/messages/31-delete-acls.ts';
 import { type MetadataRecord, type MetadataRecordBody, metadataRecord } from '../metadata-record.ts';
+import { supportsAddressRanges } from '../record-versions.ts';
 import type { AccessControlEntry } from '../security-image.ts';
 import { addRecords, type ControllerState, type Decision } from './controller-state.ts';
 import { apiError } from './topics.ts';
 
 type Creation = CreateAclsRequest['creations'][number];
-type Filter = DeleteAclsRequest['filters'][number];
+type Filter = Omit<DeleteAclsRequest['filters'][number], 'unknownTaggedFields'>;
 
-const RESOURCE_TYPES = ['UNKNOWN', 'ANY', 'TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID', 'DELEGATION_TOKEN', 'USER'];
-const PATTERN_TYPES = ['UNKNOWN', 'ANY', 'MATCH', 'LITERAL', 'PREFIXED'];
-const PERMISSION_TYPES = ['UNKNOWN', 'ANY', 'DENY', 'ALLOW'];
-const OPERATION_COUNT = 16;
-const ANY = 1;
-const MATCH = 2;
-const LITERAL = 3;
-const PREFIXED = 4;
+const { ANY, MATCH, PREFIXED } = AclPattern;
+const MAX_DELETIONS = 10_000;
 
 /** CreateAcls: an entry that already exists is reported as a success and not written again. */
 export function decideCreateAcls(
@@ -29,6 +26,7 @@ export function decideCreateAcls(
   const results = request.creations.map((creation) => {
     try {
       checkNewAcl(creation);
+      checkHost(creation.host, state.image.metadataVersion);
       const { resourceType, resourceName, resourcePatternType, principal, host, operation, permissionType } = creation;
       const entry = { resourceType, resourceName, principal, host, operation, permissionType };
       const body = { ...entry, patternType: resourcePatternType };
@@ -52,26 +50,45 @@ function aclKey(acl: Omit<MetadataRecordBody<'AccessControlEntryRecord'>, 'id'>)
 
 function checkNewAcl(acl: Creation): void {
   const refuse = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
-  const nameOf = (names: readonly string[], code: number): string => names[code] ?? 'UNKNOWN';
-  if (acl.resourceType <= ANY || acl.resourceType >= RESOURCE_TYPES.length) {
-    throw refuse(`Invalid resourceType ${nameOf(RESOURCE_TYPES, acl.resourceType)}`);
+  if (acl.resourceType === AclResource.CLUSTER && acl.resourceName !== CLUSTER_NAME) {
+    throw refuse(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
   }
-  if (acl.resourcePatternType !== LITERAL && acl.resourcePatternType !== PREFIXED) {
-    throw refuse(`Invalid patternType ${nameOf(PATTERN_TYPES, acl.resourcePatternType)}`);
+  if (acl.resourceName === '') throw refuse('Invalid empty resource name');
+  const fields = {
+    resourceType: aclName(AclResource, acl.resourceType),
+    patternType: aclName(AclPattern, acl.resourcePatternType),
+    operation: aclName(AclOperation, acl.operation),
+    permissionType: aclName(AclPermission, acl.permissionType),
+  };
+  for (const [field, name] of Object.entries(fields)) {
+    if (['UNKNOWN', 'ANY', 'MATCH'].includes(name)) throw refuse(`Invalid ${field} ${name}`);
   }
-  if (acl.operation <= ANY || acl.operation >= OPERATION_COUNT) {
-    throw refuse(`Invalid operation ${acl.operation === ANY ? 'ANY' : 'UNKNOWN'}`);
-  }
-  if (acl.permissionType <= ANY || acl.permissionType >= PERMISSION_TYPES.length) {
-    throw refuse(`Invalid permissionType ${nameOf(PERMISSION_TYPES, acl.permissionType)}`);
-  }
-  if (acl.resourceName === '') throw refuse('Resource name should not be empty');
   if (!acl.principal.includes(':')) {
     throw refuse(
       `Could not parse principal from \`${acl.principal}\` (no colon is present separating the principal type ` +
         'from the principal name)',
     );
   }
+}
+
+// A host is `*`, an address, or a range of addresses (KIP-1276).
+function checkHost(host: string, metadataVersion: number): void {
+  if (host === '') throw new KafkaError('INVALID_REQUEST', 'Host pattern cannot be null or empty');
+  if (!host.includes('/')) return;
+  if (!supportsAddressRanges(metadataVersion)) {
+    throw new KafkaError(
+      'UNSUPPORTED_VERSION',
+      'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.',
+    );
+  }
+  if (parseAddressRange(host) === undefined) {
+    throw new KafkaError('INVALID_REQUEST', `Invalid CIDR notation '${host}': Could not parse [${host}]`);
+  }
+}
+
+/** True when a filter has the number of UNKNOWN in one of its fields. */
+export function hasUnknownElements(filter: Filter): boolean {
+  return [filter.resourceTypeFilter, filter.patternTypeFilter, filter.operation, filter.permissionType].includes(0);
 }
 
 /** DeleteAcls: removes every entry that matches a filter. */
@@ -93,12 +110,18 @@ export function decideDeleteAcls(
     const matchingAcls = matching.map(({ id: _, ...acl }) => ({ ...acl, errorMessage: null }));
     return { errorMessage: null, matchingAcls };
   });
+  if (removed.size > MAX_DELETIONS) {
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `Cannot remove more than ${MAX_DELETIONS} acls in a single delete operation.`,
+    );
+  }
   const records = [...removed].map((id) => metadataRecord('RemoveAccessControlEntryRecord', { id }));
   return { records, response: { filterResults }, isAtomic: true };
 }
 
-/** True when an entry matches a filter of DeleteAcls; null and ANY match everything. */
-function matchesAclFilter(filter: Filter, acl: AccessControlEntry): boolean {
+/** True when an entry matches a filter; null and ANY match everything. */
+export function matchesAclFilter(filter: Filter, acl: AccessControlEntry): boolean {
   const matches = (filterValue: number, value: number): boolean => filterValue === ANY || filterValue === value;
   if (!matches(filter.resourceTypeFilter, acl.resourceType)) return false;
   if (!matches(filter.operation, acl.operation) || !matches(filter.permissionType, acl.permissionType)) return false;

@@ -1,13 +1,10 @@
 import type { Callback } from '../../base/callback.ts';
-import type { CreateTopicsRequest, CreateTopicsResponseInput } from '../../protocol/messages/19-create-topics.ts';
-import type { DeleteTopicsRequest, DeleteTopicsResponseInput } from '../../protocol/messages/20-delete-topics.ts';
+import type { CreateTopicsResponseInput } from '../../protocol/messages/19-create-topics.ts';
+import type { DeleteTopicsResponseInput } from '../../protocol/messages/20-delete-topics.ts';
 import type { CreateAclsRequest, CreateAclsResponseInput } from '../../protocol/messages/30-create-acls.ts';
 import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../protocol/messages/31-delete-acls.ts';
 import type { AlterConfigsRequest } from '../../protocol/messages/33-alter-configs.ts';
-import type {
-  CreatePartitionsRequest,
-  CreatePartitionsResponseInput,
-} from '../../protocol/messages/37-create-partitions.ts';
+import type { CreatePartitionsResponseInput } from '../../protocol/messages/37-create-partitions.ts';
 import type { ElectLeadersRequest, ElectLeadersResponseInput } from '../../protocol/messages/43-elect-leaders.ts';
 import type { IncrementalAlterConfigsRequest } from '../../protocol/messages/44-incremental-alter-configs.ts';
 import type {
@@ -55,7 +52,7 @@ import { type AlterResult, decideIncrementalAlterConfigs, decideLegacyAlterConfi
 import { Controller } from './controller.ts';
 import { decideElectLeaders } from './elections.ts';
 import { decideUpdateFeatures } from './feature-updates.ts';
-import { decideCreatePartitions } from './partitions.ts';
+import { decideCreatePartitions, type PartitionCreations } from './partitions.ts';
 import { decideAllocateProducerIds } from './producer-ids.ts';
 import {
   decideAlterClientQuotas,
@@ -63,7 +60,7 @@ import {
   type QuotaAlterations,
 } from './quotas-and-credentials.ts';
 import { decideAlterPartitionReassignments, listPartitionReassignments } from './reassignments.ts';
-import { decideCreateTopics, decideDeleteTopics } from './topics.ts';
+import { decideCreateTopics, decideDeleteTopics, type TopicCreations, type TopicDeletions } from './topics.ts';
 
 /** The way in which a request reached the controller. */
 export interface RequestOrigin {
@@ -79,16 +76,16 @@ export type EmptyResponse = Record<string, never>;
  * partitions and resources, with Kafka's texts. A KafkaError as result means that the whole request failed.
  */
 export class ControllerApi extends Controller {
-  createTopics(request: CreateTopicsRequest, origin: RequestOrigin, reply: Callback<CreateTopicsResponseInput>): void {
+  createTopics(request: TopicCreations, origin: RequestOrigin, reply: Callback<CreateTopicsResponseInput>): void {
     const { isForwarded } = origin;
     this.handle('CreateTopics', (state) => decideCreateTopics(state, request, isForwarded), reply, request.timeoutMs);
   }
 
-  deleteTopics(request: DeleteTopicsRequest, apiVersion: number, reply: Callback<DeleteTopicsResponseInput>): void {
+  deleteTopics(request: TopicDeletions, apiVersion: number, reply: Callback<DeleteTopicsResponseInput>): void {
     this.handle('DeleteTopics', (state) => decideDeleteTopics(state, request, apiVersion), reply, request.timeoutMs);
   }
 
-  createPartitions(request: CreatePartitionsRequest, reply: Callback<CreatePartitionsResponseInput>): void {
+  createPartitions(request: PartitionCreations, reply: Callback<CreatePartitionsResponseInput>): void {
     this.handle('CreatePartitions', (state) => decideCreatePartitions(state, request), reply, request.timeoutMs);
   }
 

@@ -60,18 +60,25 @@ export function checkManualAssignment(
   }
 }
 
+/** A CreatePartitions request with the permission of its sender; without it, all topics may be changed. */
+export interface PartitionCreations extends CreatePartitionsRequest {
+  readonly mayAlter?: (topic: string) => boolean;
+}
+
 /** CreatePartitions: each topic succeeds or fails separately. */
 export function decideCreatePartitions(
   state: ControllerState,
-  request: CreatePartitionsRequest,
+  request: PartitionCreations,
 ): Decision<CreatePartitionsResponseInput> {
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const uniqueTopics = request.topics.filter(({ name }) => counts.get(name) === 1);
+  const forbidden = new Set([...counts.keys()].filter((name) => request.mayAlter?.(name) === false));
+  const uniqueTopics = request.topics.filter(({ name }) => counts.get(name) === 1 && !forbidden.has(name));
   checkPartitionCount(state, uniqueTopics);
   const results: NonNullable<CreatePartitionsResponseInput['results']>[number][] = [];
   for (const [name, count] of counts) {
     if (count > 1) results.push({ name, ...apiError(new KafkaError('INVALID_REQUEST', 'Duplicate topic name.')) });
+    else if (forbidden.has(name)) results.push({ name, ...apiError(new KafkaError('TOPIC_AUTHORIZATION_FAILED')) });
   }
   const records: MetadataRecord[] = [];
   for (const topic of uniqueTopics) {

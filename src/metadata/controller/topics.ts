@@ -5,7 +5,7 @@ import type { Uuid } from '../../base/uuid.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { isSensitive } from '../../configs/config-definition.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
-import { errorCodeOf } from '../../protocol/error-codes.ts';
+import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { CreateTopicsRequest, CreateTopicsResponseInput } from '../../protocol/messages/19-create-topics.ts';
 import type { DeleteTopicsRequest, DeleteTopicsResponseInput } from '../../protocol/messages/20-delete-topics.ts';
 import { effectiveTopicConfig } from '../configs/topic-config.ts';
@@ -30,6 +30,18 @@ type CreatableTopic = CreateTopicsRequest['topics'][number];
 type CreatableTopicResult = NonNullable<CreateTopicsResponseInput['topics']>[number];
 type DeletableTopicResult = NonNullable<DeleteTopicsResponseInput['responses']>[number];
 
+/** A CreateTopics request with the permissions of its sender. A broker's own request has none and may do everything. */
+export interface TopicCreations extends CreateTopicsRequest {
+  readonly permissions?: { mayCreate(topic: string): boolean; maySeeConfigs(topic: string): boolean };
+}
+
+/** A DeleteTopics request with the permissions of its sender, like {@link TopicCreations}. */
+export interface TopicDeletions extends DeleteTopicsRequest {
+  readonly permissions?: { maySee(topic: string): boolean; mayDelete(topic: string): boolean };
+}
+
+const ALL_ALLOWED = { mayCreate: () => true, maySeeConfigs: () => true, maySee: () => true, mayDelete: () => true };
+
 /** Maximum number of partitions that one request may create. */
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
 
@@ -46,13 +58,14 @@ export function apiError(error: unknown): { errorCode: number; errorMessage: str
  */
 export function decideCreateTopics(
   state: ControllerState,
-  request: CreateTopicsRequest,
+  request: TopicCreations,
   isForwarded: boolean,
 ): Decision<CreateTopicsResponseInput> {
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const isCreatable = ({ name }: CreatableTopic): boolean => counts.get(name) === 1 && name !== METADATA_TOPIC;
-  const newTopics = request.topics.filter(isCreatable);
+  const { mayCreate, maySeeConfigs } = request.permissions ?? ALL_ALLOWED;
+  const newTopics = request.topics.filter((topic) => isCreatable(topic) && mayCreate(topic.name));
   checkPartitionCount(state, newTopics);
   const collisions = collidingNames(state, newTopics);
   const records: MetadataRecord[] = [];
@@ -62,23 +75,31 @@ export function decideCreateTopics(
     try {
       const created = createTopic(state, topic, collisions, isForwarded);
       addRecords(records, created.records);
+      if (!maySeeConfigs(topic.name)) return withoutConfigs(created.response);
       const configs = topic.configs.length === 0 ? defaults : shownConfigs(state, creationConfigs(topic));
       return { ...created.response, configs };
     } catch (error) {
       return { name: topic.name, ...apiError(error), configs: [] };
     }
   });
+  const answered = new Set(newTopics.map(({ name }) => name));
   for (const [name, count] of counts) {
     if (count > 1) topics.push(refusedTopic(name, 'Duplicate topic name.'));
     else if (name === METADATA_TOPIC) {
       topics.push(refusedTopic(name, `Creation of internal topic ${METADATA_TOPIC} is prohibited.`));
+    } else if (!answered.has(name)) {
+      topics.push(refusedTopic(name, 'Authorization failed.', 'TOPIC_AUTHORIZATION_FAILED'));
     }
   }
   return { records: request.validateOnly ? [] : records, response: { topics }, isAtomic: true };
 }
 
-function refusedTopic(name: string, message: string): CreatableTopicResult {
-  return { name, ...apiError(new KafkaError('INVALID_REQUEST', message)), configs: [] };
+function withoutConfigs({ name, topicId }: CreatableTopicResult): CreatableTopicResult {
+  return { name, topicId, errorMessage: null, configs: [], topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
+}
+
+function refusedTopic(name: string, message: string, errorName = 'INVALID_REQUEST'): CreatableTopicResult {
+  return { name, ...apiError(new KafkaError(errorName, message)), configs: [] };
 }
 
 function checkPartitionCount(state: ControllerState, topics: readonly CreatableTopic[]): void {
@@ -242,7 +263,7 @@ function shownConfigs(state: ControllerState, own: ReadonlyMap<string, string>):
  */
 export function decideDeleteTopics(
   state: ControllerState,
-  request: DeleteTopicsRequest,
+  request: TopicDeletions,
   apiVersion: number,
 ): Decision<DeleteTopicsResponseInput> {
   if (!state.config.boolean('delete.topic.enable')) {
@@ -256,6 +277,8 @@ export function decideDeleteTopics(
     responses.push({ name, topicId, ...apiError(error) });
   };
   const invalid = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
+  const { maySee, mayDelete } = request.permissions ?? ALL_ALLOWED;
+  const forbidden = new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'Topic authorization failed.');
   const names: string[] = [...request.topicNames];
   const ids: Uuid[] = [];
   for (const { name, topicId } of request.topics) {
@@ -276,11 +299,13 @@ export function decideDeleteTopics(
     const topic = state.image.topicById(id);
     if (topic === undefined) {
       refuse(null, id, new KafkaError('UNKNOWN_TOPIC_ID', 'This server does not host this topic ID.'));
-    } else deletedTopics.set(id, topic.name);
+    } else if (mayDelete(topic.name)) deletedTopics.set(id, topic.name);
+    else refuse(maySee(topic.name) ? topic.name : null, id, forbidden);
   }
   for (const name of uniqueNames) {
     const id = state.image.topic(name)?.id;
-    if (id === undefined) {
+    if (!maySee(name) || (id !== undefined && !mayDelete(name))) refuse(name, ZERO_UUID, forbidden);
+    else if (id === undefined) {
       const message = 'This server does not host this topic-partition.';
       refuse(name, ZERO_UUID, new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', message));
     } else if (deletedTopics.has(id) || repeatedIds.has(id)) {

@@ -1,6 +1,8 @@
 /** Subscriptions by pattern: decides when patterns are resolved to topics, and writes the records for it. */
+
 import type { CoordinatorRecord } from '../../../coordinator/types.ts';
 import type { ShardContext } from '../../shard-context.ts';
+import type { GroupAccess } from '../../types.ts';
 import type { ConsumerGroup } from '../consumer-group.ts';
 import type { ConsumerGroupMember } from '../consumer-member.ts';
 import {
@@ -83,11 +85,20 @@ function regexesToResolve(
   return isDue && used.length > 0 ? used : undefined;
 }
 
-/** Resolves patterns of a group in the background. The group gets a new epoch when the matching topics have changed. */
-export function scheduleResolution(ctx: ShardContext, group: ConsumerGroup, regexes: readonly string[]): void {
+/**
+ * Resolves patterns of a group in the background. The group gets a new epoch when the matching topics have changed. As in Kafka,
+ * only topics match that the sender of the current request may describe.
+ */
+export function scheduleResolution(
+  ctx: ShardContext,
+  group: ConsumerGroup,
+  regexes: readonly string[],
+  access: GroupAccess,
+): void {
   group.regexTimer.set(ctx.timers, 0, () => {
     const { clock, metadata } = ctx;
-    const search = new TopicSearch(regexes, metadata.topicNames());
+    const visible = [...metadata.topicNames()].filter((name) => access.has('DESCRIBE', 'TOPIC', name));
+    const search = new TopicSearch(regexes, visible);
     continueSearch(ctx, group, search, { version: metadata.version, timestampMs: clock.nowMs() });
   });
 }

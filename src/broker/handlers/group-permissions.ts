@@ -1,0 +1,62 @@
+/** The permission checks that the APIs of all kinds of groups have in common. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { type Access, split } from '../requests/needs.ts';
+
+interface DescribedGroup {
+  readonly groupId?: string | undefined;
+  readonly errorCode?: number | undefined;
+}
+
+/** The topics that a description reveals. */
+interface TopicRule<G> {
+  topicsOf(group: G): readonly (string | undefined)[];
+  /** Kafka's message when the client may not describe one of them. */
+  readonly message: string;
+}
+
+export const HIDDEN_ASSIGNMENT = 'The group has described topic(s) that the client is not authorized to describe.';
+
+/** Prepares a request that describes groups: returns the groups to describe, and the function that builds the response. */
+export function describableGroups(access: Access, requested: readonly string[], includesOperations: boolean) {
+  const [groupIds, refused] = split(requested, (groupId) => access.may('DESCRIBE', 'GROUP', groupId));
+  const responseOf = <G extends DescribedGroup>(described: readonly G[] = [], rule?: TopicRule<G>) => {
+    const visible = described.map((group) => {
+      const { groupId = '', errorCode } = group;
+      if (rule?.topicsOf(group).some((topic = '') => !access.may('DESCRIBE', 'TOPIC', topic))) {
+        return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: rule.message };
+      }
+      if (errorCode || !includesOperations) return group;
+      return { ...group, authorizedOperations: access.operationsOn('GROUP', groupId) };
+    });
+    const refusals = refused.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+    return { groups: [...refusals, ...visible] };
+  };
+  return { groupIds, responseOf };
+}
+
+/** Throws TOPIC_AUTHORIZATION_FAILED unless the client may describe all topics that it subscribes to. */
+export function requireVisibleTopics(access: Access, topics: readonly string[] | null): void {
+  const [, hidden] = split(topics ?? [], (topic) => access.may('DESCRIBE', 'TOPIC', topic));
+  if (hidden.length > 0) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED');
+}
+
+type Names = readonly string[] | undefined;
+type Topics = readonly { readonly name?: string | undefined }[] | undefined;
+
+interface Subtopology {
+  readonly sourceTopics?: Names;
+  readonly repartitionSinkTopics?: Names;
+  readonly repartitionSourceTopics?: Topics;
+  readonly stateChangelogTopics?: Topics;
+}
+
+/** The topics that the topology of a streams group names, each once. */
+export function topicsOfTopology(subtopologies: readonly Subtopology[]): string[] {
+  const names = subtopologies.flatMap((sub) => [
+    ...(sub.sourceTopics ?? []),
+    ...(sub.repartitionSinkTopics ?? []),
+    ...[...(sub.repartitionSourceTopics ?? []), ...(sub.stateChangelogTopics ?? [])].map(({ name = '' }) => name),
+  ]);
+  return [...new Set(names)];
+}
