@@ -32,8 +32,8 @@ export interface BrokerEnvironment {
   readonly maxFetchWaitMs: number;
   /** The current addresses of the controllers, if they have moved since the metadata log was written. */
   readonly controllerAddresses?: readonly { readonly id: number; readonly host: string; readonly port: number }[];
-  /** Asks the system whether a host name has an address. */
-  isKnownHost(name: string, done: (isKnown: boolean) => void): void;
+  /** Asks the system for the address of a host name. It prefers IPv4, as Java does. */
+  addressOfHost(name: string, done: (address: string | undefined) => void): void;
   /** The total and free bytes of the disk that holds a folder. */
   diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };
 }
@@ -47,8 +47,10 @@ export const systemEnvironment: BrokerEnvironment = {
   connector: tcpConnector,
   listen: tcpListen,
   maxFetchWaitMs: Number.POSITIVE_INFINITY,
-  isKnownHost(name, done) {
-    void import('node:dns').then(({ lookup }) => lookup(name, (error) => done(error === null)));
+  addressOfHost(name, done) {
+    void import('node:dns').then(({ lookup }) =>
+      lookup(name, { verbatim: false }, (error, address) => done(error === null ? address : undefined)),
+    );
   },
   diskSpace(directory) {
     const { bsize, blocks, bavail } = statfsSync(directory);

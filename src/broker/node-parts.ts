@@ -26,6 +26,7 @@ import { MetadataPublisher } from './metadata-publisher.ts';
 import { nodeAuthorizer } from './node-authorizer.ts';
 import { type NodeConfig, updateDynamicConfigs } from './node-config.ts';
 import { brokerRegistration, controllerRegistration } from './node-identity.ts';
+import { followQuotas } from './node-quotas.ts';
 import { nodeRoutes } from './node-routes.ts';
 import { openLogs } from './open-logs.ts';
 import { addressesOf, openMetadataLog } from './open-metadata-log.ts';
@@ -109,6 +110,7 @@ export class NodeParts {
       throw error;
     }
     this.authorizer = node.authorizer && nodeAuthorizer(node.authorizer, context.loader, () => this.raft.hasCaughtUp);
+    followQuotas(listeners.clientQuotas, context.loader, context.addressOfHost);
     this.controllerHost = new ControllerHost({ ...this.#contextOf('controller'), ...this.#shared });
     this.channel = new ActiveControllerChannel({
       ...context,

@@ -200,8 +200,8 @@ export class KafkaClient {
         waitMs = this.network.backoffMs(node);
         if (waitMs === 0) {
           const connection = await this.#tryConnect(node, deadlineMs);
-          if (connection !== undefined) return connection;
-          waitMs = choice === 'any' ? 0 : this.network.backoffMs(node);
+          if (connection?.throttleDelayMs === 0) return connection;
+          waitMs = connection?.throttleDelayMs ?? (choice === 'any' ? 0 : this.network.backoffMs(node));
         }
       }
       const leftMs = deadlineMs - this.environment.clock.nowMs();

@@ -75,6 +75,10 @@ export class Connection {
   #firstInFlight = 0;
   #nextCorrelationId = 0;
   #closedBy: KafkaError | undefined;
+  /** The monotonic time at which the last pause for a quota ends. */
+  #throttledUntilMs = Number.NEGATIVE_INFINITY;
+  /** Set while the stream holds new requests back. */
+  #throttleTimer: Timer | undefined;
 
   constructor(options: ConnectionOptions) {
     const { node, clientId, environment, open, maxResponseBytes = MAX_RESPONSE_BYTES, allocate } = options;
@@ -94,6 +98,11 @@ export class Connection {
   /** The number of requests without a response yet. */
   get inFlightCount(): number {
     return this.#inFlight.length - this.#firstInFlight;
+  }
+
+  /** The rest of the pause that the node has asked for because of a quota; 0 when there is none. */
+  get throttleDelayMs(): number {
+    return Math.max(0, this.#throttledUntilMs - this.#environment.clock.monotonicMs());
   }
 
   /** The correlation id of the next request. */
@@ -150,8 +159,27 @@ export class Connection {
         this.hasServed = true;
         this.onServed();
       }
+      this.#throttle(decoded);
       done(undefined, decoded);
     });
+  }
+
+  // The node reads no request during the pause that a response names (KIP-219).
+  #throttle(response: object): void {
+    const throttleTimeMs = 'throttleTimeMs' in response ? response.throttleTimeMs : 0;
+    if (typeof throttleTimeMs !== 'number' || throttleTimeMs <= 0 || !this.isOpen) return;
+    const { clock } = this.#environment;
+    this.#throttledUntilMs = clock.monotonicMs() + throttleTimeMs;
+    if (this.#throttleTimer === undefined) this.#stream.cork();
+    else this.#throttleTimer.cancel();
+    this.#throttleTimer = clock.schedule(throttleTimeMs, () => this.#releaseRequests(), true);
+  }
+
+  #releaseRequests(): void {
+    if (this.#throttleTimer === undefined) return;
+    this.#throttleTimer.cancel();
+    this.#throttleTimer = undefined;
+    this.#stream.uncork();
   }
 
   /** Does the same as {@link request}, but returns the undecoded frame with its header. */
@@ -173,12 +201,14 @@ export class Connection {
       fail: (error) => done(error, undefined),
       timer: undefined,
     };
-    inFlight.timer = this.#environment.clock.schedule(timeoutMs, () => this.#timeOut());
+    inFlight.timer = this.#environment.clock.schedule(timeoutMs, () => this.#timeOut(inFlight, timeoutMs));
     this.#inFlight.push(inFlight);
   }
 
   /** Sends a request without a response (Produce with acks=0). */
   sendOneWay<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): void {
+    // The caller takes the request as sent, and may close the connection.
+    this.#releaseRequests();
     if (this.#closedBy === undefined) this.#write(request, version, body);
   }
 
@@ -233,7 +263,14 @@ export class Connection {
     }
   }
 
-  #timeOut(): void {
+  #timeOut(inFlight: InFlight, timeoutMs: number): void {
+    // The time of a request begins when a pause for a quota is over.
+    const { clock } = this.#environment;
+    const leftMs = this.#throttledUntilMs + timeoutMs - clock.monotonicMs();
+    if (leftMs > 0) {
+      inFlight.timer = clock.schedule(leftMs, () => this.#timeOut(inFlight, timeoutMs));
+      return;
+    }
     this.#environment.logger.info(`Disconnecting from node ${this.node.id} due to request timeout.`);
     this.close(silentPeer(this.node));
   }
@@ -250,6 +287,7 @@ export class Connection {
   close(error: KafkaError = disconnectError('The connection was closed by the client.')): void {
     if (this.#closedBy !== undefined) return;
     this.#closedBy = error;
+    this.#throttleTimer?.cancel();
     this.#stream.destroy();
     const inFlight = this.#inFlight.splice(this.#firstInFlight);
     this.#inFlight.length = 0;

@@ -86,7 +86,9 @@ test('the level of a logger decides which lines its part writes', async () => {
 
 test('a quota needs an address or a name that has one', async () => {
   const { address } = await lone({
-    environment: { isKnownHost: (name, done) => queueMicrotask(() => done(name === 'known')) },
+    environment: {
+      addressOfHost: (name, done) => queueMicrotask(() => done(name === 'known' ? '10.0.0.7' : undefined)),
+    },
   });
   const entries = ['10.0.0.1', 'known', 'not-an-address', '300.0.0.1'].map((entityName) => ({
     entity: [{ entityType: 'ip', entityName }],

@@ -85,6 +85,7 @@ export class FetchCall {
       : request.isolationLevel === READ_COMMITTED
         ? 'lastStableOffset'
         : 'highWatermark';
+    if (this.#isFollower && context.meter !== undefined) context.meter.isExempt = true;
     this.#mustLead =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetchSessions.newContext<Answer>(
@@ -98,7 +99,9 @@ export class FetchCall {
   // A response that the client does not read must not use up the memory of other connections.
   get #limitBytes(): number {
     const { networkMemory, config } = this.#services;
-    return Math.min(this.#request.maxBytes, config.number('fetch.max.bytes'), networkMemory.shareBytes);
+    const limitBytes = Math.min(this.#request.maxBytes, config.number('fetch.max.bytes'), networkMemory.shareBytes);
+    const { meter } = this.#context;
+    return meter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, meter.maxFetchBytes);
   }
 
   // A large response must not delay the requests that wait for their turn.
@@ -192,6 +195,7 @@ export class FetchCall {
   #wait(arrivals: FetchArrivals): void {
     const { replicaManager, maxFetchWaitMs } = this.#services;
     const { maxWaitMs } = this.#request;
+    this.#context.meter?.pause();
     replicaManager.purgatory.waitOrComplete(
       {
         isReady: (touched) => arrivals.isEnough(touched),
@@ -208,6 +212,7 @@ export class FetchCall {
   }
 
   #readAll(updatesFollower: boolean, onlyChecks = false): Answer[] {
+    this.#context.meter?.resume();
     let bytesLeft = onlyChecks ? 0 : this.#maxBytes;
     let minOneMessage = !onlyChecks;
     return this.#existing.map((requested) => {
@@ -369,7 +374,20 @@ export class FetchCall {
     }
   }
 
+  // The session does not see the answers, so the next response has them. A new session is not even created.
+  #respondThrottled(answers: readonly Answer[]): void {
+    const { buffers } = this.#services.networkMemory;
+    for (const { chunks } of answers) for (const chunk of chunks) buffers.giveBack(chunk);
+    const session = this.#request.sessionEpoch > 0 ? this.#session.respond([]) : undefined;
+    this.#reply({ errorCode: ErrorCode[session?.error ?? 'NONE'], sessionId: session?.sessionId ?? 0 });
+  }
+
   #respond(answers: readonly Answer[]): void {
+    const { meter } = this.#context;
+    if (meter !== undefined && !this.#isFollower && !meter.mayFetch(recordsSizeOf(answers))) {
+      this.#respondThrottled(answers);
+      return;
+    }
     const all = this.#refused.length === 0 ? answers : [...answers, ...this.#refused];
     const { error, sessionId, answers: toSend } = this.#session.respond(all);
     if (this.#isFollower) this.#countReplicated(toSend);
@@ -381,6 +399,10 @@ export class FetchCall {
       nodeEndpoints: this.#leaders.endpoints,
     });
   }
+}
+
+function recordsSizeOf(answers: readonly Answer[]): number {
+  return answers.reduce((sum, answer) => sum + answer.recordsSizeBytes, 0);
 }
 
 function refusal(

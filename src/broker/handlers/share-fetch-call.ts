@@ -67,8 +67,9 @@ export class ShareFetchCall implements WaitingRequest {
   }
 
   get #limitBytes(): number {
-    const { request, services } = this.#options;
-    return Math.min(request.maxBytes, services.config.number('fetch.max.bytes'), services.networkMemory.shareBytes);
+    const { request, services, context } = this.#options;
+    const maxBytes = Math.min(request.maxBytes, context.meter?.maxFetchBytes ?? request.maxBytes);
+    return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.networkMemory.shareBytes);
   }
 
   runAfter(acknowledged: ByPartition<Acknowledged>): void {
@@ -161,10 +162,14 @@ export class ShareFetchCall implements WaitingRequest {
   }
 
   complete(): void {
-    const { services, session, groupId, reply } = this.#options;
+    const { services, session, groupId, reply, context } = this.#options;
+    context.meter?.resume();
     // The member may have sent another request on another connection.
     const isOvertaken = session.epoch !== this.#nextEpoch;
-    if (session.isOpen && !isOvertaken) this.#deliver();
+    // Kafka locks the records first, and drops them from a response that is above the quota. They would stay locked and
+    // lose a delivery attempt. Here the records are delivered, and the next request has to pause.
+    const mayFetch = context.meter?.mayFetch(0) ?? true;
+    if (session.isOpen && !isOvertaken && mayFetch) this.#deliver();
     reply({
       errorCode: isOvertaken ? ErrorCode.INVALID_SHARE_SESSION_EPOCH : ErrorCode.NONE,
       acquisitionLockTimeoutMs: services.shareDelivery.settings(groupId).lockDurationMs,

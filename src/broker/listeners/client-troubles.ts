@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 
 /** The kinds of trouble between a client and a broker that only the broker can see. */
@@ -12,6 +13,8 @@ export type ClientTroubleKind =
   | 'not-allowed'
   | 'other-broker-expected'
   | 'fenced-member'
+  | 'throttled'
+  | 'starved'
   | 'unreachable-address';
 
 /** The things that a trouble is about. */
@@ -19,9 +22,14 @@ export interface TroubleSubject {
   readonly topic?: string;
   readonly group?: string;
   readonly instance?: string;
+  /** The quota that holds the client back. */
+  readonly quota?: Quota;
   /** The permission that the client lacks. */
   readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
 }
+
+/** The facts that name a client in a sentence. */
+export type TroubledClient = Pick<ConnectionInfo, 'remoteAddress' | 'clientSoftwareName' | 'clientSoftwareVersion'>;
 
 /** Something that went wrong between one client and this broker, once or again and again. */
 export interface ClientTrouble {
@@ -62,7 +70,7 @@ export class ClientTroubles {
    */
   note(
     kind: ClientTroubleKind,
-    connection: ConnectionInfo,
+    connection: TroubledClient,
     clientId: string,
     describe: () => string,
     subject: TroubleSubject = {},
@@ -109,7 +117,7 @@ export class ClientTroubles {
 function keyOf(kind: ClientTroubleKind, address: string, clientId: string, subject: TroubleSubject): string {
   const { topic, group, instance, denied = {} } = subject;
   const names = [clientId, topic, group, instance, ...Object.values<string>(denied)];
-  return JSON.stringify([kind, address, ...names.map(cut)]);
+  return JSON.stringify([kind, address, subject.quota, ...names.map(cut)]);
 }
 
 function cut(name = ''): string {
@@ -122,7 +130,7 @@ export function quoted(name: string): string {
 }
 
 /** A client in words: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
-function clientText({ clientSoftwareName, clientSoftwareVersion, remoteAddress }: ConnectionInfo, clientId: string) {
+function clientText({ clientSoftwareName, clientSoftwareVersion, remoteAddress }: TroubledClient, clientId: string) {
   const name = clientId === '' ? 'a client' : `client ${quoted(clientId)}`;
   const software =
     clientSoftwareName === 'unknown' ? '' : ` (${cut(clientSoftwareName)} ${cut(clientSoftwareVersion)})`;

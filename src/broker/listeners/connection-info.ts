@@ -59,6 +59,8 @@ export interface PeerLink {
   isConnected(): boolean;
   /** Calls `run` once when the connection closes, unless the returned function was called before. */
   onClose(run: () => void): () => void;
+  /** Handles no further request of the connection for some time. Missing when the peer is this node. */
+  mute?(timeMs: number): void;
 }
 
 /** Takes the response to one request. */

@@ -1,4 +1,4 @@
-import type { Clock } from '../../base/clock.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ClientTroubles } from './client-troubles.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.ts';
@@ -75,6 +75,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #isInLoop = false;
   /** True while the connection waits for its turn. */
   #isWaiting = false;
+  /** Set while a quota makes the client pause. */
+  #muteTimer: Timer | undefined;
   readonly #smallCost = new Cost(0);
   readonly #largeCost = new Cost(LONG_MS);
   #isClosed = false;
@@ -123,6 +125,18 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     return () => this.#closeListeners.delete(run);
   }
 
+  mute(timeMs: number): void {
+    if (this.#isClosed) return;
+    this.#muteTimer?.cancel();
+    this.#muteTimer = this.#options.clock.schedule(timeMs, this.#unmute, true);
+  }
+
+  readonly #unmute = (): void => {
+    this.#muteTimer = undefined;
+    this.#lastActiveMs = this.#options.clock.monotonicMs();
+    this.#next();
+  };
+
   get lastActiveMs(): number {
     return this.#lastActiveMs;
   }
@@ -135,9 +149,9 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     this.#adjustReading();
   }
 
-  /** Milliseconds since bytes were received or sent; 0 while a request is being handled. */
+  /** Milliseconds since bytes were received or sent; 0 while a request is being handled, or the connection is muted. */
   idleMs(nowMs: number): number {
-    return this.#isHandling ? 0 : nowMs - this.#lastActiveMs;
+    return this.#isHandling || this.#muteTimer !== undefined ? 0 : nowMs - this.#lastActiveMs;
   }
 
   /** Closes at once; unsent data is lost. */
@@ -264,7 +278,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     const { clock, turns } = this.#options;
     const startedMs = this.#lastActiveMs;
     let isFirst = true;
-    while (!this.#isClosed && !this.#isHandling && !this.#isDraining) {
+    while (!this.#isClosed && !this.#isHandling && !this.#isDraining && this.#muteTimer === undefined) {
       const frame = this.#frames[0];
       if (frame === undefined) break;
       const isLarge = frame.length > SMALL_BYTES;
@@ -375,6 +389,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #onClose(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#muteTimer?.cancel();
     for (const frame of this.#frames) this.#options.memory.buffers.giveBack(frame);
     this.#frames = [];
     this.#reader.close();

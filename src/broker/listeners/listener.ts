@@ -3,6 +3,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import { PlainLogin } from '../../security/sasl-plain.ts';
+import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientTroubles } from './client-troubles.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
@@ -99,6 +100,8 @@ export interface ListenerOptions {
   readonly port: number;
   readonly listen: ListenFunction;
   readonly quotas: ConnectionQuotas;
+  /** Limits the rate of new connections; without it, there is no limit. */
+  readonly throttle?: AcceptThrottle;
   /** True when only other brokers use this listener; its connections do not wait for room. */
   readonly isForBrokersAlone?: boolean;
   readonly memory: NetworkMemory;
@@ -160,7 +163,7 @@ export class Listener {
   open(): void {
     const held = this.#held ?? [];
     this.#held = undefined;
-    for (const socket of held) if (!socket.destroyed) this.#accept(socket);
+    for (const socket of held) if (!socket.destroyed) this.#arrive(socket);
     this.#scheduleSweep();
   }
 
@@ -186,7 +189,7 @@ export class Listener {
       port,
       backlog: quotas.limits.backlog,
       onStream: (socket) => {
-        if (this.#held === undefined) this.#accept(socket);
+        if (this.#held === undefined) this.#arrive(socket);
         else this.#hold(socket);
       },
       onError: (error) => logger.warn(`listener ${this.info.name}: ${error.message}`),
@@ -217,6 +220,12 @@ export class Listener {
     // The peer may disconnect while it is held; open() checks that.
     socket.on('error', () => {});
     this.#held.push(socket);
+  }
+
+  #arrive(socket: AcceptedStream): void {
+    const { throttle } = this.#options;
+    if (throttle === undefined) this.#accept(socket);
+    else throttle.admit(socket, plainAddress(socket.remoteAddress), () => this.#accept(socket));
   }
 
   #accept(socket: AcceptedStream): void {
@@ -313,6 +322,7 @@ export class Listener {
     for (const server of this.#servers) server.close();
     for (const socket of this.#held ?? []) socket.destroy();
     this.#held = undefined;
+    this.#options.throttle?.close();
     this.#options.quotas.wakeAll();
   }
 

@@ -2,6 +2,9 @@ import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import { ClientQuotas } from '../../security/quotas/client-quotas.ts';
+import { type QuotaWindows, SampledRate } from '../../security/quotas/rates.ts';
+import { AcceptThrottle } from './accept-throttle.ts';
 import { ClientTroubles } from './client-troubles.ts';
 import type { Connection, FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-info.ts';
@@ -41,6 +44,17 @@ function connectionLimits(config: BrokerConfig): ConnectionLimits {
   };
 }
 
+function quotaWindows(config: BrokerConfig): [clients: QuotaWindows, controller: QuotaWindows] {
+  const windows = (count: string, seconds: string) => ({
+    count: config.number(count),
+    sizeMs: config.number(seconds) * 1000,
+  });
+  return [
+    windows('quota.window.num', 'quota.window.size.seconds'),
+    windows('controller.quota.window.num', 'controller.quota.window.size.seconds'),
+  ];
+}
+
 export interface ListenersOptions {
   readonly listeners: readonly ListenerConfig[];
   readonly interBrokerListenerName: string;
@@ -69,6 +83,9 @@ export class Listeners {
   readonly turns: Turns;
   /** The troubles of clients that only this broker can see. */
   readonly troubles: ClientTroubles;
+  readonly clientQuotas: ClientQuotas;
+  /** The limits on the rate of new connections, by the name of the listener. */
+  readonly acceptThrottles = new Map<string, AcceptThrottle>();
   /** Handles the requests; set before {@link open}. */
   handleFrame: FrameHandler = () => {
     throw new KafkaError('BROKER_NOT_AVAILABLE', 'this node is not open yet');
@@ -91,12 +108,18 @@ export class Listeners {
     this.troubles = troubles;
     const handleFrame: FrameHandler = (frame, connection, sink, link) =>
       this.handleFrame(frame, connection, sink, link);
+    const clientQuotas = new ClientQuotas(...quotaWindows(options.config));
+    this.clientQuotas = clientQuotas;
+    const rates = { broker: new SampledRate(clientQuotas.windows), controller: new SampledRate(clientQuotas.windows) };
     const hasClientListener = options.listeners.filter(({ type }) => type === 'broker').length > 1;
     this.#listeners = options.listeners.map((info) => {
       const isForBrokersAlone = hasClientListener && info.name === options.interBrokerListenerName;
       const shared = { listen, quotas: this.#quotas[info.type], memory, turns, troubles, handleFrame, clock, logger };
       const httpDoor = () => (info.type === 'broker' ? this.httpDoor : undefined);
-      return new Listener({ info, port: info.port, isForBrokersAlone, httpDoor, ...shared });
+      const nodeRate = isForBrokersAlone ? undefined : rates[info.type];
+      const throttle = new AcceptThrottle({ ...options, listenerName: info.name, nodeRate, clientQuotas, troubles });
+      this.acceptThrottles.set(info.name, throttle);
+      return new Listener({ info, port: info.port, throttle, isForBrokersAlone, httpDoor, ...shared });
     });
   }
 

@@ -7,11 +7,13 @@ import { Reader } from '../../protocol/reader.ts';
 import { includesVersion } from '../../protocol/versions.ts';
 import { ALL_PERMISSIONS } from '../../security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
+import type { RequestMeter } from '../../security/quotas/request-meter.ts';
 import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 import type { ForwardedClient, RegisteredHandler, RequestContext } from './handler.ts';
 import { Access } from './needs.ts';
 import { missingLoginText, reportDenial, unsupportedText } from './refused-clients.ts';
 import type { BrokerServices } from './services.ts';
+import { meterOf } from './throttling.ts';
 
 const API_VERSIONS_KEY = 18;
 /** SaslHandshake, ApiVersions and SaslAuthenticate: clients may send them before the login. */
@@ -124,6 +126,7 @@ export class Dispatcher {
     if (handler.isPassedOn && connection.listener.type === 'broker') {
       this.#services.forwarder.forward(handler, this.#services, frame, reader, context, sink);
     } else handler.serve(this.#services, reader, context, sink);
+    context.meter?.pause();
   };
 
   /**
@@ -153,6 +156,7 @@ export class Dispatcher {
       client,
     );
     handler.serve(this.#services, reader, context, sink);
+    context.meter?.pause();
   };
 }
 
@@ -172,6 +176,7 @@ class DispatchContext implements RequestContext {
   readonly receivedAtMs: number;
   readonly link: PeerLink;
   readonly access: Access;
+  readonly meter: RequestMeter | undefined;
   readonly #client: ForwardedClient | undefined;
 
   constructor(
@@ -190,6 +195,7 @@ class DispatchContext implements RequestContext {
     this.requestSizeBytes = requestSizeBytes;
     this.receivedAtMs = receivedAtMs;
     this.link = link;
+    this.meter = meterOf(services, this);
     const { authorizer } = services;
     this.access =
       authorizer === undefined

@@ -16,6 +16,7 @@ import type { ActiveControllerChannel } from '../controller-link/controller-chan
 import type { ResponseSink } from '../listeners/connection-info.ts';
 import type { RegisteredHandler, RequestContext } from './handler.ts';
 import type { BrokerServices } from './services.ts';
+import { throttleForwarded } from './throttling.ts';
 
 const SIZE_BYTES = 4;
 const PRINCIPAL_VERSION = 0;
@@ -89,9 +90,13 @@ export class Forwarder {
     sink: ResponseSink,
   ): void {
     const request = handler.decode(reader, context);
+    const answerOf = (responseData: Buffer): Answer => {
+      const throttled = throttleForwarded(services, context, handler.response, responseData);
+      return throttled === undefined ? sendResponse(responseData) : (client) => client.send(throttled);
+    };
     this.#channel.ask<Answer>({
       local: (_controller, answered) => request.handle(services, sinkFor(answered)),
-      remote: (answered, timeoutMs) => this.#send(frame, context, timeoutMs, answered, sendResponse),
+      remote: (answered, timeoutMs) => this.#send(frame, context, timeoutMs, answered, answerOf),
       reply: (answer) => {
         if (answer instanceof KafkaError) request.refuse(services, answer, sink);
         else answer(sink);

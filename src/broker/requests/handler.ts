@@ -24,6 +24,7 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../pr
 import type { VersionRange } from '../../protocol/versions.ts';
 import { ShorteningWriter, StringTooLongError } from '../../protocol/writer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
+import type { RequestMeter } from '../../security/quotas/request-meter.ts';
 import type {
   ConnectionInfo,
   ListenerInfo,
@@ -33,6 +34,7 @@ import type {
 } from '../listeners/connection-info.ts';
 import { type Access, type DeclaredOperations, declaredOperations, type Need } from './needs.ts';
 import type { BrokerServices } from './services.ts';
+import { throttle, throttleUnanswered } from './throttling.ts';
 
 /** The client that sent a forwarded request. */
 export interface ForwardedClient {
@@ -55,6 +57,8 @@ export interface RequestContext {
   readonly principal: KafkaPrincipal;
   /** The permissions of the principal. */
   readonly access: Access;
+  /** Charges the request to the quotas of its client; undefined while there are none. */
+  readonly meter?: RequestMeter | undefined;
   /** True when a broker forwarded the request in an Envelope; `connection` is then the broker's connection. */
   readonly isForwarded: boolean;
   readonly requestSizeBytes: number;
@@ -127,6 +131,7 @@ export interface DecodedRequest {
 export interface RegisteredHandler {
   readonly apiKey: number;
   readonly name: string;
+  readonly response: MessageSchema;
   readonly versions: VersionRange;
   readonly advertisedVersions: VersionRange;
   readonly listeners: readonly ListenerType[];
@@ -163,6 +168,7 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     definition: handler,
     apiKey: handler.request.apiKey,
     name: handler.request.name,
+    response: handler.response,
     versions,
     advertisedVersions: handler.advertisedVersions ?? versions,
     listeners: handler.listeners,
@@ -208,7 +214,10 @@ function run<Q extends Fields, P extends Fields>(
     return;
   }
   services.turns.later(() => {
-    if (context.link.isConnected()) handle();
+    if (!context.link.isConnected()) return;
+    context.meter?.resume();
+    handle();
+    context.meter?.pause();
   }, expectedMs);
 }
 
@@ -227,18 +236,23 @@ function makeReply<Q extends Fields, P extends Fields>(
   sink: ResponseSink,
 ): Reply<P> {
   let isDone = false;
-  const encode = (response: InputFields<P>): Uint8Array[] => {
-    const { apiVersion, header } = context;
-    try {
-      return encodeResponse(handler.response, apiVersion, header.correlationId, response);
-    } catch (error) {
-      if (!(error instanceof StringTooLongError)) throw error;
-      return encodeResponse(handler.response, apiVersion, header.correlationId, response, new ShorteningWriter());
-    }
+  const { meter } = context;
+  let throttleTimeMs: number | undefined;
+  const encode = (response: InputFields<P>, error?: unknown): Uint8Array[] => {
+    if (meter === undefined) return encodeFitting(handler.response, context, response);
+    throttleTimeMs ??= throttle(services, context, meter, error);
+    const chunks = encodeFitting(
+      handler.response,
+      context,
+      throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response,
+    );
+    meter.finish(chunks);
+    return chunks;
   };
-  const encodeRefusal = (refusal: HandlerError): Uint8Array[] => {
+  const encodeRefusal = (cause: unknown): Uint8Array[] => {
+    const refusal = handlerError(cause);
     try {
-      return encode(handler.errorResponse(refusal, request, context));
+      return encode(handler.errorResponse(refusal, request, context), cause);
     } catch (error) {
       // The response is too large if a long message is repeated for each of many partitions.
       if (!(error instanceof KafkaError)) throw error;
@@ -253,7 +267,7 @@ function makeReply<Q extends Fields, P extends Fields>(
     services.logger.debug?.(refusalText(name, context, [handlerError(error).name]));
     if (!(error instanceof KafkaError)) services.logger.error(`${name} failed unexpectedly`, error);
     try {
-      sink.send(encodeRefusal(handlerError(error)));
+      sink.send(encodeRefusal(error));
     } catch (encodeError) {
       services.logger.error(`the error response of ${name} v${context.apiVersion} cannot be encoded`, encodeError);
       sink.disconnect('the response could not be encoded');
@@ -279,14 +293,27 @@ function makeReply<Q extends Fields, P extends Fields>(
   const nothing = (): void => {
     if (isDone) return;
     isDone = true;
+    if (meter !== undefined) throttleUnanswered(services, context, meter);
     sink.nothing();
   };
   const disconnect = (reason: string): void => {
     if (isDone) return;
     isDone = true;
+    if (meter !== undefined) throttleUnanswered(services, context, meter);
     sink.disconnect(reason);
   };
   return Object.assign(reply, { fail, nothing, disconnect });
+}
+
+/** Encodes a response. Strings that are too long for it are shortened. */
+function encodeFitting<P extends Fields>(schema: MessageSchema<P>, context: RequestContext, response: InputFields<P>) {
+  const { apiVersion, header } = context;
+  try {
+    return encodeResponse(schema, apiVersion, header.correlationId, response);
+  } catch (error) {
+    if (!(error instanceof StringTooLongError)) throw error;
+    return encodeResponse(schema, apiVersion, header.correlationId, response, new ShorteningWriter());
+  }
 }
 
 /** Converts a thrown value to the error that the client gets. Details of unexpected errors are only logged, as in Kafka. */

@@ -10,6 +10,7 @@ import type { ControllerApi } from '../../metadata/controller/controller-api.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { Authorizer } from '../../security/acls/authorizer.ts';
+import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
 import type { ShareDelivery } from '../delivery/share-delivery.ts';
@@ -63,6 +64,8 @@ export interface BrokerServices {
   readonly networkMemory: NetworkMemory;
   readonly turns: Turns;
   readonly troubles: ClientTroubles;
+  /** Handlers ask `context.meter` instead. */
+  readonly quotas: ClientQuotas;
   readonly shareCoordinator: ShareCoordinator;
   readonly groups: GroupCoordinator;
   readonly shareDelivery: ShareDelivery;

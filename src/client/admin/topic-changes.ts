@@ -1,3 +1,4 @@
+import { KafkaError } from '../../base/kafka-error.ts';
 import { errorOf, namedError } from '../../network/errors.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../protocol/messages/20-delete-topics.ts';
@@ -31,11 +32,61 @@ export interface NewPartitions {
   readonly newAssignments?: readonly (readonly number[])[] | undefined;
 }
 
+export interface TopicChangeOptions extends CallOptions {
+  /** False when THROTTLING_QUOTA_EXCEEDED is a result. By default the change is tried again until the call's time is over. */
+  readonly retryOnQuotaViolation?: boolean;
+}
+
+type CreationOptions = TopicChangeOptions & { readonly validateOnly?: boolean };
+
+/** Repeats a change for the topics that the controller refuses because of `controller_mutation_rate` (KIP-599). */
+async function withQuotaRetries<T>(
+  client: KafkaClient,
+  options: CreationOptions,
+  change: (isDue: (name: string) => boolean, options: CreationOptions) => Promise<Results<string, T>>,
+): Promise<Results<string, T>> {
+  const { clock } = client.environment;
+  const deadlineMs = clock.nowMs() + (options.timeoutMs ?? client.config.defaultApiTimeoutMs);
+  const results = await change(() => true, options);
+  const isThrottled = (name: string): boolean => isError(results.get(name), 'THROTTLING_QUOTA_EXCEEDED');
+  while (options.retryOnQuotaViolation !== false && [...results.keys()].some(isThrottled)) {
+    // The call itself waits for the pause that the response has named.
+    await client.sleep(client.config.retryBackoffMs);
+    const timeoutMs = deadlineMs - clock.nowMs();
+    if (timeoutMs <= 0) break;
+    try {
+      for (const [name, result] of await change(isThrottled, { ...options, timeoutMs })) results.set(name, result);
+    } catch (error) {
+      if (isError(error, 'REQUEST_TIMED_OUT')) break;
+      throw error;
+    }
+  }
+  return results;
+}
+
+function isError(result: unknown, errorName: string): boolean {
+  return result instanceof KafkaError && result.errorName === errorName;
+}
+
 /** Creates topics; each has its own result. */
-export async function createTopics(
+export function createTopics(
   client: KafkaClient,
   topics: readonly NewTopic[],
-  options: CallOptions & { readonly validateOnly?: boolean } = {},
+  options: CreationOptions = {},
+): Promise<Results<string, CreatedTopic>> {
+  return withQuotaRetries(client, options, (isDue, attempt) =>
+    requestTopics(
+      client,
+      topics.filter(({ name }) => isDue(name)),
+      attempt,
+    ),
+  );
+}
+
+async function requestTopics(
+  client: KafkaClient,
+  topics: readonly NewTopic[],
+  options: CreationOptions,
 ): Promise<Results<string, CreatedTopic>> {
   const response = await requestOfController(client, {
     name: 'createTopics',
@@ -74,10 +125,18 @@ function missingTopics<T>(names: readonly string[]): Results<string, T> {
 }
 
 /** Deletes topics by name; success is undefined. */
-export async function deleteTopics(
+export function deleteTopics(
   client: KafkaClient,
   topics: readonly string[],
-  options: CallOptions = {},
+  options: TopicChangeOptions = {},
+): Promise<Results<string, undefined>> {
+  return withQuotaRetries(client, options, (isDue, attempt) => requestDeletion(client, topics.filter(isDue), attempt));
+}
+
+async function requestDeletion(
+  client: KafkaClient,
+  topics: readonly string[],
+  options: CallOptions,
 ): Promise<Results<string, undefined>> {
   const response = await requestOfController(client, {
     name: 'deleteTopics',
@@ -98,10 +157,20 @@ export async function deleteTopics(
 }
 
 /** Increases the number of partitions of topics; success is undefined. */
-export async function createPartitions(
+export function createPartitions(
   client: KafkaClient,
   topics: ReadonlyMap<string, NewPartitions>,
-  options: CallOptions & { readonly validateOnly?: boolean } = {},
+  options: CreationOptions = {},
+): Promise<Results<string, undefined>> {
+  return withQuotaRetries(client, options, (isDue, attempt) =>
+    requestPartitions(client, new Map([...topics].filter(([name]) => isDue(name))), attempt),
+  );
+}
+
+async function requestPartitions(
+  client: KafkaClient,
+  topics: ReadonlyMap<string, NewPartitions>,
+  options: CreationOptions,
 ): Promise<Results<string, undefined>> {
   const response = await requestOfController(client, {
     name: 'createPartitions',

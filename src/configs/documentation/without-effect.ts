@@ -8,8 +8,6 @@ export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])
 
   ['authorizer.class.name early.start.listeners', 'ACLs are not there yet'],
 
-  ['quota.* controller.quota.* max.connection.creation.rate', 'quotas of clients are stored, but not enforced yet'],
-
   [
     'remote.* log.remote.* *local.retention.* follower.fetch.last.tiered.offset.enable',
     'tiered storage needs a Java plug-in',

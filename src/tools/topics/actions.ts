@@ -27,6 +27,9 @@ import type { TopicsAction, TopicsLine } from './command.ts';
 import { printDescriptions } from './describe.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from './values.ts';
 
+/** Kafka's tool reports an exceeded `controller_mutation_rate` at once. */
+const NO_QUOTA_RETRY = { retryOnQuotaViolation: false };
+
 interface Run {
   readonly line: TopicsLine;
   readonly admin: KafkaClient;
@@ -102,7 +105,9 @@ async function create({ line, admin, io }: Run): Promise<void> {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `The given topic name '' cannot be represented in a request.`);
   }
   const topic = { name, numPartitions, replicationFactor, replicaAssignments, configs };
-  const results = await withProgress(io, { what: `Creating topic ${name}` }, () => createTopics(admin, [topic]));
+  const results = await withProgress(io, { what: `Creating topic ${name}` }, () =>
+    createTopics(admin, [topic], NO_QUOTA_RETRY),
+  );
   const result = results.get(name);
   if (result instanceof KafkaError) {
     if (result.errorName === 'TOPIC_ALREADY_EXISTS' && line.has('if-not-exists')) return;
@@ -140,7 +145,11 @@ async function alter(run: Run): Promise<void> {
       replicaAssignments === undefined ? undefined : [...replicaAssignments.values()].slice(partitions.length);
     changes.set(name, { totalCount, newAssignments: added });
   }
-  throwFirst(await withProgress(io, { what: `Extending ${countOf(names)}` }, () => createPartitions(admin, changes)));
+  throwFirst(
+    await withProgress(io, { what: `Extending ${countOf(names)}` }, () =>
+      createPartitions(admin, changes, NO_QUOTA_RETRY),
+    ),
+  );
   if (line.output === 'json') printJson(io, { altered: names, partitions: totalCount });
 }
 
@@ -148,7 +157,9 @@ async function remove(run: Run): Promise<void> {
   const { line, admin, io } = run;
   const names = await requiredTopics(run);
   if (names.length === 0) return;
-  throwFirst(await withProgress(io, { what: `Deleting ${countOf(names)}` }, () => deleteTopics(admin, names)));
+  throwFirst(
+    await withProgress(io, { what: `Deleting ${countOf(names)}` }, () => deleteTopics(admin, names, NO_QUOTA_RETRY)),
+  );
   if (line.output === 'json') printJson(io, { deleted: names });
 }
 

@@ -1,0 +1,145 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import { addressBytes, addressText } from '../../base/host-address.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
+import { charge, countThrottle } from '../../security/quotas/quota-table.ts';
+import { SampledRate, type Usage } from '../../security/quotas/rates.ts';
+import type { ClientTroubles } from './client-troubles.ts';
+import type { AcceptedStream } from './tcp-server.ts';
+import { noteThrottle } from './throttle-troubles.ts';
+
+const RATE_CONFIG = 'max.connection.creation.rate';
+const NO_LIMIT = 0x7fffffff;
+/** The most sockets that wait to be accepted, and the most that wait to be closed. Further ones are closed at once. */
+const MAX_HELD = 1024;
+
+export interface AcceptThrottleOptions {
+  readonly listenerName: string;
+  /** The rate of all listeners of this type; undefined for the listener between brokers, which clients must not block. */
+  readonly nodeRate: Usage | undefined;
+  readonly clientQuotas: ClientQuotas;
+  readonly config: BrokerConfig;
+  readonly troubles: ClientTroubles;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface Arrival {
+  readonly socket: AcceptedStream;
+  readonly address: string;
+  readonly accept: () => void;
+}
+
+/**
+ * Limits the rate of new connections of one listener (KIP-612). Above `max.connection.creation.rate`, connections wait and are
+ * accepted one by one. Above the `connection_creation_rate` of its address, a connection is held unread and then closed. Both
+ * pauses last one window at most.
+ */
+export class AcceptThrottle {
+  /** The time for which the listener has accepted nothing because of `max.connection.creation.rate`. */
+  throttleTimeMs = 0;
+  readonly #options: AcceptThrottleOptions;
+  readonly #listenerRate: Usage;
+  readonly #listenerConfig: string;
+  /** The first one has been counted, and waits for the timer. */
+  readonly #waiting: Arrival[] = [];
+  #timer: Timer | undefined;
+  readonly #refused = new Map<AcceptedStream, Timer>();
+
+  constructor(options: AcceptThrottleOptions) {
+    this.#options = options;
+    this.#listenerRate = new SampledRate(options.clientQuotas.windows);
+    this.#listenerConfig = `listener.name.${options.listenerName.toLowerCase()}.${RATE_CONFIG}`;
+  }
+
+  /** Calls `accept` now, later or never. */
+  admit(socket: AcceptedStream, address: string, accept: () => void): void {
+    if (this.#waiting.length >= MAX_HELD) {
+      hold(socket).destroy();
+      return;
+    }
+    if (this.#waiting.push({ socket, address, accept }) === 1) this.#advance();
+    else hold(socket);
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    for (const { socket } of this.#waiting.splice(0)) socket.destroy();
+    for (const [socket, timer] of this.#refused) {
+      timer.cancel();
+      socket.destroy();
+    }
+    this.#refused.clear();
+  }
+
+  #advance(): void {
+    for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
+      const timeMs = this.#count(1);
+      if (timeMs === 0) {
+        this.#passFirst();
+        continue;
+      }
+      hold(first.socket);
+      this.throttleTimeMs += timeMs;
+      this.#timer = this.#options.clock.schedule(timeMs, () => {
+        this.#passFirst();
+        this.#advance();
+      });
+      return;
+    }
+  }
+
+  #count(connections: number): number {
+    const { nodeRate, config, clock, clientQuotas } = this.#options;
+    const pauseOf = (rate: Usage | undefined, limit: number): number => {
+      if (rate === undefined || limit >= NO_LIMIT) return 0;
+      const nowMs = clock.monotonicMs();
+      rate.record(connections, limit, nowMs);
+      return Math.min(rate.throttleTimeMs(limit, nowMs), clientQuotas.windows.sizeMs);
+    };
+    const nodeTimeMs = pauseOf(nodeRate, config.number(RATE_CONFIG));
+    return Math.max(nodeTimeMs, pauseOf(this.#listenerRate, config.number(this.#listenerConfig)));
+  }
+
+  #passFirst(): void {
+    const arrival = this.#waiting.shift();
+    if (arrival === undefined || arrival.socket.destroyed) return;
+    const timeMs = this.#countAddress(arrival.address);
+    if (timeMs === 0) {
+      arrival.accept();
+      return;
+    }
+    // A refused connection must not use up the rate of other addresses.
+    this.#count(-1);
+    const socket = hold(arrival.socket);
+    const close = (): void => {
+      this.#refused.delete(socket);
+      socket.destroy();
+    };
+    if (this.#refused.size >= MAX_HELD) close();
+    else this.#refused.set(socket, this.#options.clock.schedule(timeMs, close));
+  }
+
+  /** Returns the time after which the connection is closed; 0 when it is accepted. */
+  #countAddress(remoteAddress: string): number {
+    const { clientQuotas, clock, troubles, logger } = this.#options;
+    const table = clientQuotas.tables.connection_creation_rate;
+    const allowance = table.isEmpty ? undefined : table.allowanceOf(addressText(addressBytes(remoteAddress)) ?? '');
+    if (allowance === undefined) return 0;
+    const nowMs = clock.monotonicMs();
+    const timeMs = Math.min(charge(allowance, 1, nowMs), clientQuotas.windows.sizeMs);
+    if (timeMs === 0) return 0;
+    const { quota } = allowance;
+    charge(allowance, -1, nowMs);
+    countThrottle(quota, timeMs);
+    const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
+    noteThrottle(troubles, logger, client, '', { timeMs, quota, isHopeless: false });
+    return timeMs;
+  }
+}
+
+// The peer may disconnect while its socket is held.
+function hold(socket: AcceptedStream): AcceptedStream {
+  return socket.pause().on('error', () => {});
+}

@@ -1,0 +1,80 @@
+/**
+ * Applies quotas to requests (KIP-219): the response leaves at once and names a pause, and the connection is muted for that
+ * time. Requests have a `meter` only while a user or a client id has a quota.
+ */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import { decodeWhole, encodeResponse, readResponseHeader } from '../../protocol/header.ts';
+import { Reader } from '../../protocol/reader.ts';
+import type { MessageSchema } from '../../protocol/schema.ts';
+import { ANONYMOUS, THIS_NODE } from '../../security/principal.ts';
+import { RequestMeter } from '../../security/quotas/request-meter.ts';
+import { noteThrottle } from '../listeners/throttle-troubles.ts';
+import type { RequestContext } from './handler.ts';
+import type { BrokerServices } from './services.ts';
+
+const PRODUCE = 0;
+const FETCH = 1;
+/** WriteTxnMarkers, AlterPartition, Envelope and the requests of the quorum: Kafka does not charge their time. */
+const EXEMPT_KEYS: ReadonlySet<number> = new Set([27, 52, 53, 54, 55, 56, 58, 59, 80, 81, 82]);
+
+/** The meter of a request; undefined when no quota can apply to it. */
+export function meterOf({ quotas, clock }: BrokerServices, context: RequestContext): RequestMeter | undefined {
+  if (!quotas.limitsRequests) return undefined;
+  const { principal, listener, header } = context;
+  // All clients are anonymous before their login. One of them must not slow down the logins of the others.
+  const isLoggingIn = principal === ANONYMOUS && listener.securityProtocol.startsWith('SASL');
+  if (principal === THIS_NODE || isLoggingIn) return undefined;
+  const meter = new RequestMeter(quotas, clock, principal.name, context.clientId, context.receivedAtMs);
+  meter.isExempt = EXEMPT_KEYS.has(header.apiKey) || (header.apiKey === FETCH && listener.type === 'controller');
+  return meter;
+}
+
+/** Charges a request whose work is done, and mutes its connection if necessary. Returns the `throttleTimeMs` of the response. */
+export function throttle(services: BrokerServices, context: RequestContext, meter: RequestMeter, error?: unknown) {
+  // A client cannot escape its quota with requests that only nodes may send.
+  if (error instanceof KafkaError && error.errorName === 'CLUSTER_AUTHORIZATION_FAILED') meter.isExempt = false;
+  if (context.header.apiKey === PRODUCE) meter.produced(context.requestSizeBytes);
+  const pause = meter.settle();
+  if (pause === undefined) return 0;
+  const client = { ...context.connection, remoteAddress: context.clientHost.slice(1) };
+  noteThrottle(services.troubles, services.logger, client, context.clientId, pause);
+  // The connection of a forwarded request belongs to a broker, and that broker mutes the client.
+  if (!context.isForwarded) context.link.mute?.(pause.timeMs);
+  return pause.timeMs;
+}
+
+/** Charges a request without a response: only its bytes count (Produce with acks=0). */
+export function throttleUnanswered(services: BrokerServices, context: RequestContext, meter: RequestMeter): void {
+  meter.isExempt = true;
+  throttle(services, context, meter);
+}
+
+/**
+ * Applies quotas to a response that another node's controller has encoded. The longer one of its pause and ours counts.
+ * Returns undefined when the response stays as it is.
+ */
+export function throttleForwarded(
+  services: BrokerServices,
+  context: RequestContext,
+  schema: MessageSchema,
+  responseData: Buffer,
+): Uint8Array[] | undefined {
+  const { meter, apiVersion, header, link } = context;
+  if (meter === undefined) return undefined;
+  const reader = new Reader(responseData);
+  readResponseHeader(schema, apiVersion, reader);
+  const response: object = decodeWhole(schema, apiVersion, reader);
+  const controllerTimeMs = 'throttleTimeMs' in response ? Number(response.throttleTimeMs) : 0;
+  const throttleTimeMs = throttle(services, context, meter);
+  if (throttleTimeMs > controllerTimeMs) {
+    return encodeResponse(schema, apiVersion, header.correlationId, Object.assign({}, response, { throttleTimeMs }));
+  }
+  if (controllerTimeMs > 0) link.mute?.(controllerTimeMs);
+  return undefined;
+}
+
+/** Charges the partitions that a request creates or deletes. Older versions do not know THROTTLING_QUOTA_EXCEEDED. */
+export function mutationQuota({ meter, apiVersion }: RequestContext, firstVersionWithError: number) {
+  return (partitionCount: number): void => meter?.mutate(partitionCount, apiVersion >= firstVersionWithError);
+}

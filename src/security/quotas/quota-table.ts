@@ -1,0 +1,129 @@
+import { createHash } from 'node:crypto';
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import type { Usage } from './rates.ts';
+
+export type QuotaKey =
+  | 'producer_byte_rate'
+  | 'consumer_byte_rate'
+  | 'request_percentage'
+  | 'controller_mutation_rate'
+  | 'connection_creation_rate';
+
+/** A name, null for the default of its type, or undefined when the entity has no part of that type. */
+export type EntityName = string | null | undefined;
+
+/** The clients that a quota is set for. */
+export interface QuotaEntity {
+  readonly user?: EntityName;
+  readonly clientId?: EntityName;
+  readonly ip?: EntityName;
+}
+
+/** One configured quota. */
+export interface Quota {
+  readonly key: QuotaKey;
+  readonly entity: QuotaEntity;
+  /** The address that `entity.ip` stands for, in Java's form. The entity may have another form, or a host name. */
+  readonly address?: string | undefined;
+  /** The amount per second. */
+  readonly limit: number;
+}
+
+/** A quota with the pauses that it has caused on this node. */
+export interface CountedQuota extends Quota {
+  throttleCount: number;
+  throttleTimeMs: number;
+}
+
+/** The quota of a client, and the use of it by all who share it. */
+export interface Allowance {
+  readonly quota: CountedQuota;
+  readonly usage: Usage;
+}
+
+/** Clients choose their ids, so a table keeps at most twice this number of usages. */
+const USAGES_PER_GENERATION = 5000;
+const MAX_KEY_LENGTH = 200;
+
+/** The quotas with one key, and their use. */
+export class QuotaTable {
+  readonly #newUsage: () => Usage;
+  /** Quotas by user or address, and then by client id. */
+  #quotas = new Map<EntityName, Map<EntityName, CountedQuota>>();
+  #usages = new Map<string, Usage>();
+  /** A usage moves back from here when it is needed. The others are dropped when `#usages` is full again. */
+  #olderUsages = new Map<string, Usage>();
+
+  constructor(newUsage: () => Usage) {
+    this.#newUsage = newUsage;
+  }
+
+  get isEmpty(): boolean {
+    return this.#quotas.size === 0;
+  }
+
+  /** Replaces all quotas. The measured use stays, so it is compared with the new limits at once. */
+  replace(quotas: readonly Quota[]): void {
+    const before = this.#quotas;
+    this.#quotas = new Map();
+    for (const quota of quotas) {
+      const { user, clientId, ip } = quota.entity;
+      const owner = ip === undefined ? user : (quota.address ?? ip);
+      const counted = { throttleCount: 0, throttleTimeMs: 0, ...before.get(owner)?.get(clientId), ...quota };
+      getOrInsert(this.#quotas, owner, () => new Map()).set(clientId, counted);
+    }
+    if (!this.isEmpty) return;
+    this.#usages.clear();
+    this.#olderUsages.clear();
+  }
+
+  *quotas(): Generator<CountedQuota> {
+    for (const byClientId of this.#quotas.values()) yield* byClientId.values();
+  }
+
+  /**
+   * Finds the most specific quota of a client (KIP-55). Clients share an allowance when they are equal in the parts that
+   * the entity of the quota has. So a default gives each user, client id or address an allowance of its own.
+   * @param owner a user, or an address
+   */
+  allowanceOf(owner: string, clientId = ''): Allowance | undefined {
+    if (this.isEmpty) return undefined;
+    const quota = this.#find(owner, clientId) ?? this.#find(null, clientId) ?? this.#find(undefined, clientId);
+    if (quota === undefined) return undefined;
+    const { entity } = quota;
+    const sharedOwner = entity.user === undefined && entity.ip === undefined ? '' : owner;
+    const key = `${sharedOwner.length}:${sharedOwner}${entity.clientId === undefined ? '' : clientId}`;
+    const shortKey = key.length > MAX_KEY_LENGTH ? createHash('sha256').update(key).digest('base64') : key;
+    return { quota, usage: this.#usageOf(shortKey) };
+  }
+
+  #find(owner: EntityName, clientId: string): CountedQuota | undefined {
+    const byClientId = this.#quotas.get(owner);
+    // The default of client ids does not apply to a client without one (ClientQuotaManager.findQuota).
+    const specific = clientId === '' ? undefined : (byClientId?.get(clientId) ?? byClientId?.get(null));
+    return specific ?? byClientId?.get(undefined);
+  }
+
+  #usageOf(key: string): Usage {
+    const recent = this.#usages.get(key);
+    if (recent !== undefined) return recent;
+    const usage = this.#olderUsages.get(key) ?? this.#newUsage();
+    if (this.#usages.size >= USAGES_PER_GENERATION) {
+      this.#olderUsages = this.#usages;
+      this.#usages = new Map();
+    }
+    this.#usages.set(key, usage);
+    return usage;
+  }
+}
+
+/** Counts an amount, and returns the pause that the allowance then asks for. */
+export function charge({ quota, usage }: Allowance, amount: number, nowMs: number): number {
+  usage.record(amount, quota.limit, nowMs);
+  return usage.throttleTimeMs(quota.limit, nowMs);
+}
+
+export function countThrottle(quota: CountedQuota, throttleTimeMs: number): void {
+  quota.throttleCount++;
+  quota.throttleTimeMs += throttleTimeMs;
+}

@@ -1,0 +1,85 @@
+/** The two ways in which Kafka measures the use of a quota. */
+
+/** The windows of a measurement: `quota.window.num` and `quota.window.size.seconds`, or those of the controller. */
+export interface QuotaWindows {
+  readonly count: number;
+  readonly sizeMs: number;
+}
+
+/** The use of a quota by those who share it. Limits are amounts per second. */
+export interface Usage {
+  /** Counts an amount; a negative one takes an earlier amount back. */
+  record(amount: number, limit: number, nowMs: number): void;
+  /** The pause after which the use is within the limit again; 0 when it is within it now. */
+  throttleTimeMs(limit: number, nowMs: number): number;
+}
+
+interface Sample {
+  readonly startMs: number;
+  lastMs: number;
+  amount: number;
+}
+
+/** The average over the last windows, like Kafka's Rate. */
+export class SampledRate implements Usage {
+  readonly #windows: QuotaWindows;
+  readonly #samples: Sample[] = [];
+
+  constructor(windows: QuotaWindows) {
+    this.#windows = windows;
+  }
+
+  record(amount: number, _limit: number, nowMs: number): void {
+    const last = this.#samples.at(-1);
+    if (last !== undefined && nowMs - last.startMs < this.#windows.sizeMs) {
+      last.amount += amount;
+      last.lastMs = nowMs;
+    } else if (this.#samples.push({ startMs: nowMs, lastMs: nowMs, amount }) > this.#windows.count + 1) {
+      this.#samples.shift();
+    }
+  }
+
+  throttleTimeMs(limit: number, nowMs: number): number {
+    const { count, sizeMs } = this.#windows;
+    let amount = 0;
+    let elapsedMs = 0;
+    for (const sample of this.#samples) {
+      if (nowMs - sample.lastMs >= count * sizeMs) continue;
+      amount += sample.amount;
+      elapsedMs = Math.max(elapsedMs, nowMs - sample.startMs);
+    }
+    if (amount <= 0) return 0;
+    // Missing windows count as empty ones. So a client that was quiet may use the amount of all windows at once.
+    const missingWindows = Math.max(0, count - 1 - Math.floor(elapsedMs / sizeMs));
+    const measuredMs = Math.max(1, elapsedMs + missingWindows * sizeMs);
+    return Math.max(0, Math.round((amount * 1000) / limit - measuredMs));
+  }
+}
+
+/** A bucket that fills at the rate of the limit and holds the amount of all windows (KIP-599). It can be overdrawn. */
+export class TokenBucket implements Usage {
+  readonly #windows: QuotaWindows;
+  #tokens = Number.POSITIVE_INFINITY;
+  #filledMs = 0;
+
+  constructor(windows: QuotaWindows) {
+    this.#windows = windows;
+  }
+
+  record(amount: number, limit: number, nowMs: number): void {
+    this.#fill(limit, nowMs);
+    this.#tokens -= amount;
+  }
+
+  throttleTimeMs(limit: number, nowMs: number): number {
+    this.#fill(limit, nowMs);
+    return this.#tokens >= 0 ? 0 : Math.round((-this.#tokens * 1000) / limit);
+  }
+
+  #fill(limit: number, nowMs: number): void {
+    const { count, sizeMs } = this.#windows;
+    const added = nowMs > this.#filledMs ? (limit * (nowMs - this.#filledMs)) / 1000 : 0;
+    this.#tokens = Math.min((limit * count * sizeMs) / 1000, this.#tokens + added);
+    this.#filledMs = nowMs;
+  }
+}
