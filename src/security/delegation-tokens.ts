@@ -1,6 +1,12 @@
 /** The rules of delegation tokens (KIP-48, KIP-373). */
 
 import { createHmac } from 'node:crypto';
+import { KafkaError } from '../base/kafka-error.ts';
+import type {
+  CreateDelegationTokenRequest,
+  CreateDelegationTokenResponseInput,
+} from '../protocol/messages/38-create-delegation-token.ts';
+import { ANONYMOUS, type KafkaPrincipal, principalText } from './principal.ts';
 
 /**
  * The secret of a token. It is never stored: every node computes it from `delegation.token.secret.key`. In Base64 it is the
@@ -8,4 +14,49 @@ import { createHmac } from 'node:crypto';
  */
 export function tokenHmac(secretKey: string, tokenId: string): Buffer {
   return createHmac('sha512', secretKey).update(tokenId).digest();
+}
+
+/**
+ * True when a user may create, renew, expire and describe tokens. The user must have proved a name, and not with a token: a
+ * token that could make tokens would never end.
+ * @param securityProtocol the protocol of the user's listener; undefined when a broker has checked it and forwarded the request
+ */
+export function mayManageTokens(principal: KafkaPrincipal, securityProtocol: string | undefined): boolean {
+  if (principal.isTokenAuthenticated === true || securityProtocol === 'PLAINTEXT') return false;
+  return securityProtocol !== 'SSL' || principalText(principal) !== principalText(ANONYMOUS);
+}
+
+/** The owner of a new token: the user that the request names, else its sender. */
+export function requestedOwner(request: CreateDelegationTokenRequest, requester: KafkaPrincipal): KafkaPrincipal {
+  const { ownerPrincipalType: type, ownerPrincipalName: name } = request;
+  if (name === null || name === '') return requester;
+  // Kafka fails with a NullPointerException here.
+  if (type === null) throw new KafkaError('UNKNOWN_SERVER_ERROR', 'the owner of the token has a name but no type');
+  return { type, name };
+}
+
+/** The fields of a response that name the owner of a token, and the user who asked for it. */
+export function tokenParties(owner: KafkaPrincipal, requester: KafkaPrincipal) {
+  return {
+    principalType: owner.type,
+    principalName: owner.name,
+    tokenRequesterPrincipalType: requester.type,
+    tokenRequesterPrincipalName: requester.name,
+  };
+}
+
+/** The response to a CreateDelegationToken that is refused. */
+export function refusedToken(
+  errorCode: number,
+  owner: KafkaPrincipal,
+  requester: KafkaPrincipal,
+): CreateDelegationTokenResponseInput {
+  const times = { issueTimestampMs: -1, expiryTimestampMs: -1, maxTimestampMs: -1 };
+  return { errorCode, ...tokenParties(owner, requester), ...times };
+}
+
+/** Reads a principal of a DelegationTokenRecord: `User:alice`. The name may contain colons. */
+export function recordedPrincipal(text: string): KafkaPrincipal {
+  const at = text.indexOf(':');
+  return { type: text.slice(0, Math.max(at, 0)), name: text.slice(at + 1) };
 }

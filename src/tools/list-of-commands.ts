@@ -54,7 +54,7 @@ export const COMMAND_GROUPS: readonly {
       'kafka-configs': 'describe and change the configs of topics, brokers, groups, users and clients',
       'kafka-acls': 'say who may do what',
       'kafka-client-metrics': 'say which metrics clients should send',
-      'kafka-delegation-tokens': 'create, renew and expire delegation tokens (not available yet)',
+      'kafka-delegation-tokens': 'create, renew and expire delegation tokens',
     },
   },
   {

@@ -29,10 +29,6 @@ const isWhole = process.env['OTTLA_CONFORMANCE'] === 'whole';
 /** Cases that fail, each with its reason; docs/compatibility.md lists them for users. */
 type Known = Readonly<Record<string, string>>;
 
-const BROKER_DIFFERENCES: Known = {
-  'admin/api-versions-all': 'delegation tokens are not advertised',
-};
-
 /**
  * Cases that expect one broker. On three nodes of Apache Kafka 4.4, our tools fail in the same way
  * (topics/alter-partitions at an earlier step; groups/consumer-protocol was not tried, but only the coordinator's id
@@ -77,7 +73,7 @@ function halfOf(names: readonly string[]): readonly string[] {
 }
 
 /** Runs the cases, which must pass. Cases known to fail run only with OTTLA_CONFORMANCE=whole. */
-async function expectPasses(kit: KitRun, names: readonly string[], known: Known): Promise<void> {
+async function expectPasses(kit: KitRun, names: readonly string[], known: Known = {}): Promise<void> {
   const good = names.filter((name) => known[name] === undefined);
   const { failed, passed, output } = await runKit({ ...kit, only: isWhole ? names : good });
   // The kit runs every case whose name contains a given name, so more cases may run than requested.
@@ -122,7 +118,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
     async () => {
       const { broker, dataDir } = await ourBroker();
       const kit = { tools: ourTools, bootstrap: broker.bootstrap, dataDir };
-      await expectPasses(kit, names, BROKER_DIFFERENCES);
+      await expectPasses(kit, names);
     },
     HOUR_MS,
   );
@@ -135,7 +131,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
       stops.push(() => cluster.purge());
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
       const meant = names.filter((name) => !WITHOUT_BROKERS.test(name));
-      await expectPasses(kit, halfOf(meant), { ...BROKER_DIFFERENCES, ...ONE_BROKER });
+      await expectPasses(kit, halfOf(meant), ONE_BROKER);
     },
     HOUR_MS,
   );
@@ -147,7 +143,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
       const env = await quickJavaTools(newFolder(), broker.bootstrap);
       const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2, env };
       const meant = isWhole ? names : names.filter((name) => CHOICE.some((part) => name.includes(part)));
-      await expectPasses(kit, meant, BROKER_DIFFERENCES);
+      await expectPasses(kit, meant);
     },
     HOUR_MS,
   );

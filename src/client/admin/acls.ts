@@ -1,20 +1,18 @@
 import type { KafkaError } from '../../base/kafka-error.ts';
 import { errorOf, namedError } from '../../network/errors.ts';
+import type { Acl } from '../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../protocol/messages/29-describe-acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../protocol/messages/30-create-acls.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../protocol/messages/31-delete-acls.ts';
 import type { KafkaClient } from '../client.ts';
 import type { CallOptions, Result } from '../types.ts';
 
-/** One access control entry, with Kafka's numbers (AclOperation, ResourceType, PatternType, AclPermissionType). */
-export interface AclBinding {
-  readonly resourceType: number;
-  readonly resourceName: string;
-  readonly patternType: number;
-  readonly principal: string;
-  readonly host: string;
-  readonly operation: number;
-  readonly permissionType: number;
+// Tools do not import the protocol, so they get its tables from here.
+export * from '../../protocol/acls.ts';
+
+/** An operation as kafka-acls takes it: `DescribeConfigs` for `DESCRIBE_CONFIGS`. */
+export function operationOption(name: string): string {
+  return name.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_match, letter: string) => letter.toUpperCase());
 }
 
 /** A filter for access control entries; null and the number 1 (ANY) match everything. */
@@ -41,11 +39,7 @@ function filterFields(filter: AclFilter) {
 }
 
 /** The access control entries that match a filter. */
-export async function describeAcls(
-  client: KafkaClient,
-  filter: AclFilter,
-  options: CallOptions = {},
-): Promise<AclBinding[]> {
+export async function describeAcls(client: KafkaClient, filter: AclFilter, options: CallOptions = {}): Promise<Acl[]> {
   const response = await client.request({
     name: 'describeAcls',
     node: 'any',
@@ -70,10 +64,10 @@ export async function describeAcls(
   );
 }
 
-/** Creates access control entries. Returns undefined or the error for each binding, in order. */
+/** Creates access control entries. Returns undefined or the error for each ACL, in order. */
 export async function createAcls(
   client: KafkaClient,
-  bindings: readonly AclBinding[],
+  acls: readonly Acl[],
   options: CallOptions = {},
 ): Promise<(KafkaError | undefined)[]> {
   const response = await client.request({
@@ -84,10 +78,10 @@ export async function createAcls(
     request: createAclsRequest,
     response: createAclsResponse,
     body: () => ({
-      creations: bindings.map(({ patternType, ...rest }) => ({ ...rest, resourcePatternType: patternType })),
+      creations: acls.map(({ patternType, ...rest }) => ({ ...rest, resourcePatternType: patternType })),
     }),
   });
-  return bindings.map((_, i) => {
+  return acls.map((_, i) => {
     const result = response.results[i];
     if (result !== undefined) return errorOf(result.errorCode, result.errorMessage);
     return namedError('UNKNOWN_SERVER_ERROR', 'The broker reported no creation result for the given ACL.');
@@ -96,7 +90,7 @@ export async function createAcls(
 
 /** An entry that matched a filter. */
 export interface DeletedAcl {
-  readonly binding: AclBinding;
+  readonly acl: Acl;
   /** The reason why it was not deleted; undefined when it was. */
   readonly error: KafkaError | undefined;
 }
@@ -126,11 +120,9 @@ export async function deleteAcls(
   });
 }
 
-function deletedAcl(
-  matching: AclBinding & { readonly errorCode: number; readonly errorMessage: string | null },
-): DeletedAcl {
+function deletedAcl(matching: Acl & { readonly errorCode: number; readonly errorMessage: string | null }): DeletedAcl {
   const { errorCode, errorMessage, resourceType, resourceName, patternType, principal, host, operation } = matching;
   const { permissionType } = matching;
-  const binding = { resourceType, resourceName, patternType, principal, host, operation, permissionType };
-  return { binding, error: errorOf(errorCode, errorMessage) };
+  const acl = { resourceType, resourceName, patternType, principal, host, operation, permissionType };
+  return { acl, error: errorOf(errorCode, errorMessage) };
 }

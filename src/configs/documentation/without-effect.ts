@@ -4,8 +4,6 @@ export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])
 
   ['sasl.* connections.max.reauth.ms connection.failed.authentication.delay.ms', 'only PLAIN is there yet'],
 
-  ['delegation.token.*', 'delegation tokens are not there yet'],
-
   ['authorizer.class.name early.start.listeners', 'ACLs are not there yet'],
 
   [

@@ -5,6 +5,12 @@ import type { CreateAclsRequest, CreateAclsResponseInput } from '../../protocol/
 import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../protocol/messages/31-delete-acls.ts';
 import type { AlterConfigsRequest } from '../../protocol/messages/33-alter-configs.ts';
 import type { CreatePartitionsResponseInput } from '../../protocol/messages/37-create-partitions.ts';
+import type {
+  CreateDelegationTokenRequest,
+  CreateDelegationTokenResponseInput,
+} from '../../protocol/messages/38-create-delegation-token.ts';
+import type { RenewDelegationTokenRequest } from '../../protocol/messages/39-renew-delegation-token.ts';
+import type { ExpireDelegationTokenRequest } from '../../protocol/messages/40-expire-delegation-token.ts';
 import type { ElectLeadersRequest, ElectLeadersResponseInput } from '../../protocol/messages/43-elect-leaders.ts';
 import type { IncrementalAlterConfigsRequest } from '../../protocol/messages/44-incremental-alter-configs.ts';
 import type {
@@ -39,6 +45,7 @@ import type {
   AssignReplicasToDirsRequest,
   AssignReplicasToDirsResponseInput,
 } from '../../protocol/messages/73-assign-replicas-to-dirs.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
 import { decideCreateAcls, decideDeleteAcls } from './acls.ts';
 import { decideAlterPartition, decideAssignReplicasToDirs } from './alter-partition.ts';
 import {
@@ -50,6 +57,7 @@ import {
 } from './brokers.ts';
 import { type AlterResult, decideIncrementalAlterConfigs, decideLegacyAlterConfigs } from './config-changes.ts';
 import { Controller } from './controller.ts';
+import { decideCreateToken, type TokenExpiry, TokenRenewals } from './delegation-tokens.ts';
 import { decideElectLeaders } from './elections.ts';
 import { decideUpdateFeatures } from './feature-updates.ts';
 import { decideCreatePartitions, type PartitionCreations } from './partitions.ts';
@@ -76,6 +84,8 @@ export type EmptyResponse = Record<string, never>;
  * partitions and resources, with Kafka's texts. A KafkaError as result means that the whole request failed.
  */
 export class ControllerApi extends Controller {
+  readonly #tokenRenewals = new TokenRenewals();
+
   createTopics(request: TopicCreations, origin: RequestOrigin, reply: Callback<CreateTopicsResponseInput>): void {
     const { isForwarded } = origin;
     this.handle('CreateTopics', (state) => decideCreateTopics(state, request, isForwarded), reply, request.timeoutMs);
@@ -194,6 +204,22 @@ export class ControllerApi extends Controller {
     reply: Callback<AlterUserScramCredentialsResponseInput>,
   ): void {
     this.handle('AlterUserScramCredentials', (state) => decideAlterUserScramCredentials(state, request), reply);
+  }
+
+  createToken(
+    request: CreateDelegationTokenRequest,
+    requester: KafkaPrincipal,
+    reply: Callback<CreateDelegationTokenResponseInput>,
+  ): void {
+    this.handle('CreateDelegationToken', (state) => decideCreateToken(state, request, requester), reply);
+  }
+
+  renewToken(request: RenewDelegationTokenRequest, renewer: KafkaPrincipal, reply: Callback<TokenExpiry>): void {
+    this.handle('RenewDelegationToken', (state) => this.#tokenRenewals.renew(state, request, renewer), reply);
+  }
+
+  expireToken(request: ExpireDelegationTokenRequest, renewer: KafkaPrincipal, reply: Callback<TokenExpiry>): void {
+    this.handle('ExpireDelegationToken', (state) => this.#tokenRenewals.expire(state, request, renewer), reply);
   }
 
   createAcls(request: CreateAclsRequest, reply: Callback<CreateAclsResponseInput>): void {

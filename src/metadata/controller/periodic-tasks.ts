@@ -3,6 +3,7 @@ import type { BrokerConfig } from '../configs/broker-config.ts';
 import { type MetadataRecord, metadataRecord } from '../metadata-record.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
 import type { ControllerState } from './controller-state.ts';
+import { removeExpiredTokens, tokenSecretKey } from './delegation-tokens.ts';
 import { balanceLeaders, electUncleanLeaders } from './elections.ts';
 import { fenceBroker } from './partition-updates.ts';
 
@@ -39,6 +40,10 @@ export class PeriodicTasks {
     }
     const uncleanMs = this.#config.number('unclean.leader.election.interval.ms');
     this.#schedule('elect unclean leaders', uncleanMs, (state) => electUncleanLeaders(state, MAX_ELECTIONS));
+    if (tokenSecretKey(this.#config) !== undefined) {
+      const intervalMs = this.#config.number('delegation.token.expiry.check.interval.ms');
+      this.#schedule('remove expired delegation tokens', intervalMs, removeExpiredTokens);
+    }
   }
 
   stop(): void {

@@ -1,3 +1,4 @@
+import { KafkaError } from '../../base/kafka-error.ts';
 import { openAdmin } from '../shared/admin/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../shared/java/errors.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
@@ -13,6 +14,10 @@ const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   parserErrors: 'message and usage',
   examples: [
     { does: 'list all ACLs', line: '--bootstrap-server localhost:9092 --list' },
+    {
+      does: 'let a user write to a topic',
+      line: '--bootstrap-server localhost:9092 --add --allow-principal User:bob --producer --topic orders',
+    },
     {
       does: 'let a user read a topic in a group',
       line: '--bootstrap-server localhost:9092 --add --allow-principal User:alice --consumer --topic orders --group billing',
@@ -54,6 +59,13 @@ function check(line: AclsLine): void {
   }
 }
 
+function reasonForPeople(error: unknown): string {
+  const cause = error instanceof Error ? error.cause : undefined;
+  if (!(cause instanceof KafkaError) || cause.errorName !== 'SECURITY_DISABLED') return reasonOf(error);
+  const config = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+  return `this cluster has no ACLs, so everybody may do everything. Start it with --acls, or with ${config}`;
+}
+
 export const tool: Tool = {
   name: 'kafka-acls',
   summary: 'say who may do what',
@@ -80,7 +92,7 @@ export const tool: Tool = {
     } catch (error) {
       if (error instanceof ToolExit) throw error;
       const stdout = `Error while executing ACL command: ${javaMessageOf(error)}\n${javaTrace(error)}\n\n`;
-      throw new ToolExit(1, { stdout, reason: reasonOf(error) });
+      throw new ToolExit(1, { stdout, reason: reasonForPeople(error) });
     }
   },
 };

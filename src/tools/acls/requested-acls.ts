@@ -1,24 +1,24 @@
-import type { AclBinding, AclFilter } from '../../client/admin/acls.ts';
-import { illegalArgument } from '../shared/java/errors.ts';
-import { JoptError } from '../shared/options/jopt-error.ts';
 import {
-  OPERATIONS,
-  operationName,
-  operationText,
-  PATTERN_TYPES,
-  PERMISSION_TYPES,
-  RESOURCE_TYPES,
-  SUPPORTED_OPERATIONS,
-} from './acl-text.ts';
+  type Acl,
+  AclOperation,
+  AclPattern,
+  AclPermission,
+  AclResource,
+  aclName,
+  CLUSTER_NAME,
+  OPERATIONS_BY_RESOURCE,
+  type Operation,
+  type ResourceType,
+} from '../../client/admin/acls.ts';
+import { parsePrincipal } from '../shared/java/principal.ts';
+import { JoptError } from '../shared/options/jopt-error.ts';
 import type { AclsLine } from './command.ts';
 
 /** A resource that the command line names. */
-export type ResourceFilter = Pick<AclFilter, 'resourceType' | 'resourceName' | 'patternType'> & {
-  readonly resourceName: string;
-};
+export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 
 /** The part of an ACL that belongs to a principal: the principal, its host, the operation and the permission. */
-export type Entry = Pick<AclBinding, 'principal' | 'host' | 'operation' | 'permissionType'>;
+export type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 /** A resource with its requested entries; an empty list means all entries. */
 export interface ResourceEntries {
@@ -27,16 +27,16 @@ export interface ResourceEntries {
 }
 
 const CLUSTER: ResourceFilter = {
-  resourceType: RESOURCE_TYPES['CLUSTER'] ?? 0,
-  resourceName: 'kafka-cluster',
-  patternType: PATTERN_TYPES['LITERAL'] ?? 0,
+  resourceType: AclResource.CLUSTER,
+  resourceName: CLUSTER_NAME,
+  patternType: AclPattern.LITERAL,
 };
 
 /** The name of the pattern type. Throws JoptError for an unknown type. */
-export function patternTypeName(line: AclsLine): string {
+export function patternTypeName(line: AclsLine): keyof typeof AclPattern {
   const text = line.valueOf('resource-pattern-type') ?? 'LITERAL';
-  const name = text.toUpperCase();
-  if (Object.hasOwn(PATTERN_TYPES, name) && name !== 'UNKNOWN') return name;
+  const name = (['ANY', 'MATCH', 'LITERAL', 'PREFIXED'] as const).find((known) => known === text.toUpperCase());
+  if (name !== undefined) return name;
   throw new JoptError(
     'OptionArgumentConversionException',
     `Cannot parse argument '${text}' of option resource-pattern-type`,
@@ -45,16 +45,7 @@ export function patternTypeName(line: AclsLine): string {
 
 /** The principals of an option. Throws JavaException when a text is not a principal. */
 export function principalsOf(line: AclsLine, option: 'allow-principal' | 'deny-principal' | 'principal'): string[] {
-  const principals = line.valuesGiven(option).map((text) => {
-    const trimmed = text.trim();
-    if (trimmed === '')
-      throw illegalArgument('expected a string in format principalType:principalName but got empty string');
-    if (!/^[^:]+:.*$/s.test(trimmed)) {
-      throw illegalArgument(`expected a string in format principalType:principalName but got ${trimmed}`);
-    }
-    return trimmed;
-  });
-  return [...new Set(principals)];
+  return [...new Set(line.valuesGiven(option).map(parsePrincipal))];
 }
 
 const RESOURCE_OPTIONS = {
@@ -68,11 +59,13 @@ const RESOURCE_OPTIONS = {
 /** The resources that the command line names. */
 export function resourcesOf(line: AclsLine): ResourceFilter[] {
   const pattern = patternTypeName(line);
-  const patternType = PATTERN_TYPES[pattern] ?? 0;
+  const patternType = AclPattern[pattern];
   const resources: ResourceFilter[] = [];
-  for (const [option, type] of Object.entries(RESOURCE_OPTIONS) as [keyof typeof RESOURCE_OPTIONS, string][]) {
-    for (const name of new Set(line.valuesGiven(option).map((text) => text.trim()))) {
-      resources.push({ resourceType: RESOURCE_TYPES[type] ?? 0, resourceName: name, patternType });
+  for (const [option, type] of Object.entries(RESOURCE_OPTIONS) as [keyof typeof RESOURCE_OPTIONS, ResourceType][]) {
+    // Kafka trims every name but a transactional id.
+    const names = line.valuesGiven(option).map((text) => (type === 'TRANSACTIONAL_ID' ? text : text.trim()));
+    for (const name of new Set(names)) {
+      resources.push({ resourceType: AclResource[type], resourceName: name, patternType });
     }
     if (option === 'topic' && pattern === 'LITERAL' && line.count('cluster', 'idempotent') > 0) resources.push(CLUSTER);
   }
@@ -90,7 +83,15 @@ function requiredResources(line: AclsLine): ResourceFilter[] {
   return resources;
 }
 
-function entriesFor(line: AclsLine, operations: readonly string[]): Entry[] {
+type OperationName = keyof typeof AclOperation;
+
+/** Finds the operation for a name that a person typed (`Read`, `describeConfigs`); UNKNOWN for anything else. */
+function operationName(text: string): OperationName {
+  const names = Object.keys(AclOperation) as OperationName[];
+  return names.find((name) => name.replaceAll('_', '') === text.toUpperCase()) ?? 'UNKNOWN';
+}
+
+function entriesFor(line: AclsLine, operations: readonly OperationName[]): Entry[] {
   const sides = [
     ['allow-principal', 'allow-host', 'ALLOW'],
     ['deny-principal', 'deny-host', 'DENY'],
@@ -104,23 +105,23 @@ function entriesFor(line: AclsLine, operations: readonly string[]): Entry[] {
         hosts.map((host) => ({
           principal,
           host,
-          operation: OPERATIONS[operation] ?? 0,
-          permissionType: PERMISSION_TYPES[permission] ?? 0,
+          operation: AclOperation[operation],
+          permissionType: AclPermission[permission],
         })),
       ),
     );
   });
 }
 
-function byType(resources: readonly ResourceFilter[], type: string): ResourceFilter[] {
-  return resources.filter(({ resourceType }) => resourceType === RESOURCE_TYPES[type]);
+function byType(resources: readonly ResourceFilter[], type: ResourceType): ResourceFilter[] {
+  return resources.filter(({ resourceType }) => resourceType === AclResource[type]);
 }
 
 function checkOperations(line: AclsLine, requested: readonly ResourceEntries[]): void {
   for (const { resource, entries } of requested) {
-    const type = Object.keys(RESOURCE_TYPES).find((name) => RESOURCE_TYPES[name] === resource.resourceType) ?? '';
-    const valid = [...(SUPPORTED_OPERATIONS[type] ?? []), 'ALL'];
-    if (entries.some(({ operation }) => !valid.includes(operationText(operation)))) {
+    const type = aclName(AclResource, resource.resourceType) as ResourceType;
+    const valid: (Operation | 'ALL')[] = [...OPERATIONS_BY_RESOURCE[type], 'ALL'];
+    if (entries.some(({ operation }) => !valid.some((name) => AclOperation[name] === operation))) {
       line.refuse(`ResourceType ${type} only supports operations [${valid.join(', ')}]`);
     }
   }

@@ -10,6 +10,7 @@ import { ClusterLayout, defaultClusterDir } from '../../cluster/layout.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { type GroupKind, kindOf } from '../shared/admin/group-tools.ts';
 import { isListening, LOCAL_BROKER } from '../shared/admin/local-broker.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 /** The place of a value on a command line. */
@@ -61,8 +62,10 @@ function groupKindOf(tool: string): GroupKind | undefined {
   return tool.includes('consume') ? 'consumer' : undefined;
 }
 
-function addressOn(before: readonly string[]): string | undefined {
-  const at = before.findIndex((word) => /^--bootstrap-server(?:=|$)/.test(word));
+/** The value of an option among the words before the cursor. */
+function valueOn(before: readonly string[], option: string): string | undefined {
+  const at = before.findIndex((word) => word === option || word.startsWith(`${option}=`));
+  if (at < 0) return undefined;
   const word = before[at];
   return word?.includes('=') === true ? word.slice(word.indexOf('=') + 1) : before[at + 1];
 }
@@ -70,24 +73,26 @@ function addressOn(before: readonly string[]): string | undefined {
 /** Reads names from the cluster that the command line refers to. Returns none when the cluster does not answer at once. */
 async function lookUp(names: Names, { before, io }: ValuePlace): Promise<string[]> {
   const addresses = (list: string) => list.split(',').flatMap((address) => parseHostPort(address) ?? []);
-  const given = before.some((word) => word.startsWith('--bootstrap-server')) ? addressOn(before) : undefined;
+  const given = valueOn(before, '--bootstrap-server');
   const bootstrapServers = given ?? (await defaultAddress(io)).bootstrapServers;
   const answers = await Promise.all(addresses(bootstrapServers).map(({ host, port }) => isListening(host, port)));
   if (!answers.some(Boolean)) return [];
-  const properties = new Map([
-    ['bootstrap.servers', bootstrapServers],
-    ['request.timeout.ms', String(PATIENCE_MS)],
-    ['default.api.timeout.ms', String(PATIENCE_MS)],
-  ]);
-  const { clock, random } = io;
-  const admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
+  let admin: KafkaClient | undefined;
   try {
+    const properties = new Map([
+      ...readCommandConfig(valueOn(before, '--command-config'), io),
+      ['bootstrap.servers', bootstrapServers],
+      ['request.timeout.ms', String(PATIENCE_MS)],
+      ['default.api.timeout.ms', String(PATIENCE_MS)],
+    ]);
+    const { clock, random } = io;
+    admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
     return await names(admin);
   } catch {
     // An error message would disturb the command line, so there are just no suggestions.
     return [];
   } finally {
-    admin.close();
+    admin?.close();
   }
 }
 

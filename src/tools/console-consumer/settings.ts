@@ -2,6 +2,7 @@ import type { Random } from '../../base/random.ts';
 import { type Properties, parseKeyValues, readPropertiesFile } from '../../configs/properties.ts';
 import { clusterNames } from '../shared/admin/names.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { CommandLine } from '../shared/options/command-line.ts';
 import type { OptionDeclarations } from '../shared/options/option-types.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
@@ -48,7 +49,16 @@ function checkRequired(line: ConsumerLine, io: ToolIo): void {
     if (sources > 1) line.refuse(message);
     // The list of topics to choose from comes from the broker, so its address is needed first.
     if (!line.has('bootstrap-server')) line.refuseOrAsk(message, ['bootstrap-server']);
-    line.refuseOrAsk(message, ['topic'], clusterNames(io, line.valueOf('bootstrap-server')), { acceptsOthers: true });
+    line.refuseOrAsk(
+      message,
+      ['topic'],
+      clusterNames(
+        io,
+        line.valueOf('bootstrap-server'),
+        line.valueOf('command-config') ?? line.valueOf('consumer.config'),
+      ),
+      { acceptsOthers: true },
+    );
   }
   if (line.integerOf('partition') !== undefined) {
     if (!line.has('topic')) line.refuse('The topic is required when partition is specified.');
@@ -106,7 +116,7 @@ export function givenProperties(line: ConsoleLine, io: ToolIo, oldFileOption: Na
   refuseBoth(line, oldFileOption, 'command-config');
   const propertyName = deprecated(line, io, 'consumer-property', 'command-property');
   const configName = deprecated(line, io, oldFileOption, 'command-config');
-  const fromFile = fileOf(line, configName, io);
+  const fromFile = readCommandConfig(line.valueOf(configName), io);
   const given = parseKeyValues(line.valuesOf(propertyName));
   const groupId = groupIdOf(line, oldFileOption, fromFile, given);
   const properties: Properties = new Map([...fromFile, ...given]);

@@ -1,6 +1,7 @@
 import { type Properties, parseKeyValues, readPropertiesFile } from '../../configs/properties.ts';
 import { bootstrapAddressProblem } from '../shared/admin/bootstrap-address.ts';
 import { clusterNames } from '../shared/admin/names.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { CommandLine } from '../shared/options/command-line.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
@@ -21,7 +22,10 @@ export function checkLine(line: ProducerLine, io: ToolIo): void {
   if (line.count('topic', 'bootstrap-server') === 0) {
     line.refuseOrAsk('Missing required argument "[topic]"', ['bootstrap-server']);
   }
-  line.requireOrChoose(['topic'], clusterNames(io, line.valueOf('bootstrap-server')), { acceptsOthers: true });
+  const commandConfig = line.valueOf('command-config') ?? line.valueOf('producer.config');
+  line.requireOrChoose(['topic'], clusterNames(io, line.valueOf('bootstrap-server'), commandConfig), {
+    acceptsOthers: true,
+  });
   for (const [current, old] of RENAMED) {
     if (line.has(current) && line.has(old)) {
       line.refuse(`Options --${current} and --${old} cannot be specified together.`);
@@ -86,7 +90,7 @@ function codecOf(line: ProducerLine): string {
 }
 
 function givenProperties(line: ProducerLine, io: ToolIo): Properties {
-  const properties = fileOf(line, eitherName(line, 'command-config', 'producer.config'), io);
+  const properties = readCommandConfig(line.valueOf(eitherName(line, 'command-config', 'producer.config')), io);
   const given = parseKeyValues(line.valuesOf(eitherName(line, 'command-property', 'producer-property')));
   for (const [name, value] of given) properties.set(name, value);
   return properties;

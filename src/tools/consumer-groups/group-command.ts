@@ -1,8 +1,9 @@
 import { listGroups } from '../../client/admin/groups.ts';
-import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
-import { openAdmin } from '../shared/admin/admin-session.ts';
+import type { Properties } from '../../configs/properties.ts';
+import { openAdminWith } from '../shared/admin/admin-session.ts';
 import { type GroupKind, pointToTools } from '../shared/admin/group-tools.ts';
 import { JavaException, javaClassOf, javaMessageOf } from '../shared/java/errors.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { Choices, CommandLine } from '../shared/options/command-line.ts';
 import type { OptionDeclaration } from '../shared/options/option-types.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
@@ -99,7 +100,7 @@ export function readScenario(line: LineWith<Exclude<ScenarioName, 'to-current'>>
 function clientProperties(line: ClientLine, io: ToolIo): Properties {
   const configFile = line.valueOf('command-config');
   try {
-    const properties = configFile === undefined ? new Map<string, string>() : readPropertiesFile(configFile, io.cwd);
+    const properties = readCommandConfig(configFile, io);
     return properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
   } catch (error) {
     throw runtimeException(new JavaException(javaClassOf(error), javaMessageOf(error)));
@@ -109,7 +110,7 @@ function clientProperties(line: ClientLine, io: ToolIo): Properties {
 async function openContext(line: ClientLine, io: ToolIo): Promise<GroupsContext> {
   const properties = clientProperties(line, io);
   const limitMs = line.longOf('timeout') ?? Number.POSITIVE_INFINITY;
-  const client = await openAdmin(io, { properties });
+  const client = await openAdminWith(io, properties);
   // Without the option, a shorter limit in the file of --command-config holds.
   const timeoutMs = line.has('timeout') ? limitMs : Math.min(limitMs, client.config.defaultApiTimeoutMs);
   return { client, io, timeoutMs, json: line.output === 'json' };

@@ -1,8 +1,9 @@
 /** The parts that kafka-consumer-perf-test and kafka-share-consumer-perf-test have in common. */
 
-import { type Properties, parseKeyValues, readPropertiesFile } from '../../configs/properties.ts';
+import { type Properties, parseKeyValues } from '../../configs/properties.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { metricsTable } from '../shared/java/padded-table.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { CommandLine } from '../shared/options/command-line.ts';
 import type { OptionDeclaration } from '../shared/options/option-types.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../shared/terminal/progress.ts';
@@ -45,7 +46,7 @@ export function checkCommonOptions(line: Line, io: ToolIo): void {
 
 export function commonProperties(line: Line, io: ToolIo): Properties {
   const path = line.valueOf(line.has('consumer.config') ? 'consumer.config' : 'command-config');
-  const properties: Properties = path === undefined ? new Map() : readPropertiesFile(path, io.cwd);
+  const properties = readCommandConfig(path, io);
   for (const [name, value] of parseKeyValues(line.valuesOf('command-property'))) properties.set(name, value);
   properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
   properties.set('group.id', line.valueOf('group') ?? '');

@@ -2,7 +2,6 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
 import { Doctor, type Examination, INSIDE_RULES, INSIDE_STATES, sorted } from '../../doctor/diagnose.ts';
 import { type GroupFacts, MIN_PAUSE_MS, nextRecords } from '../../doctor/facts.ts';
 import type { Finding } from '../../doctor/types.ts';
@@ -10,6 +9,7 @@ import { unknownGroup, unknownTopic } from '../../doctor/unknown-names.ts';
 import { chooseAddress } from '../shared/admin/default-address.ts';
 import { isListening } from '../shared/admin/local-broker.ts';
 import { printJson } from '../shared/json-output.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { DoctorCommandOptions } from './command.ts';
 import { insideFindings } from './inside.ts';
@@ -28,8 +28,7 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     if (output === 'json') printJson(io, { findings, checked });
     else await printFindings(findings, checked, io);
   };
-  const properties =
-    commandConfig === undefined ? new Map<string, string>() : readPropertiesFile(commandConfig, io.cwd);
+  const properties = readCommandConfig(commandConfig, io);
   properties.set('bootstrap.servers', addresses).set('client.id', 'ottla-doctor');
   for (const name of ['default.api.timeout.ms', 'request.timeout.ms']) {
     if (!properties.has(name)) properties.set(name, TIMEOUT_MS);

@@ -1,5 +1,5 @@
-import { readPropertiesFile } from '../../configs/properties.ts';
 import { javaMessageOf, javaTrace } from '../shared/java/errors.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { LatencyRun, type LatencySettings } from './latency.ts';
@@ -63,7 +63,7 @@ function settingsOf(line: Line, io: ToolIo): LatencySettings {
   if (headerSize < -1)
     line.refuse('Value for --record-header-size must be a non-negative integer or -1 for null header value.');
   const configFile = line.valueOf('command-config');
-  const properties = configFile === undefined ? new Map<string, string>() : readPropertiesFile(configFile, io.cwd);
+  const properties = readCommandConfig(configFile, io);
   properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
   return {
     topic: line.valueOf('topic') ?? '',

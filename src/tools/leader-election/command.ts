@@ -1,12 +1,12 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ElectionType, electLeaders } from '../../client/admin/partitions.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
 import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { clusterNames } from '../shared/admin/names.ts';
 import { executionException, JavaException, javaToString } from '../shared/java/errors.ts';
 import { arrayIn, integerIn, objectOf, parseJson, readJsonFile, stringIn } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import { JoptError } from '../shared/options/jopt-error.ts';
 import { withProgress } from '../shared/terminal/progress.ts';
@@ -147,21 +147,25 @@ async function elect(line: ElectionLine, io: ToolIo): Promise<void> {
   const properties = new Map([
     ['default.api.timeout.ms', String(TIMEOUT_MS)],
     ['request.timeout.ms', String(TIMEOUT_MS / 2)],
-    ...(file === undefined ? [] : readPropertiesFile(file, io.cwd)),
+    ...readCommandConfig(file, io),
   ]);
-  await withAdmin(io, { bootstrapServer: line.valueOf('bootstrap-server'), properties }, async (admin) => {
-    const results = await withProgress(io, { what: 'Electing leaders' }, () =>
-      electLeaders(admin, ElectionType[type], partitions),
-    ).catch((error: unknown) => {
-      throw wholeFailure(error, io);
-    });
-    if (line.output === 'text') report(type, results, io);
-    else {
-      const entries = [...results].map(([partition, error]) => ({ partition, error: error?.errorName ?? null }));
-      printJson(io, entries);
-      if (entries.some(({ error }) => error !== null && error !== 'ELECTION_NOT_NEEDED')) throw new ToolExit(1);
-    }
-  });
+  await withAdmin(
+    io,
+    { bootstrapServer: line.valueOf('bootstrap-server'), commandConfig: file, properties },
+    async (admin) => {
+      const results = await withProgress(io, { what: 'Electing leaders' }, () =>
+        electLeaders(admin, ElectionType[type], partitions),
+      ).catch((error: unknown) => {
+        throw wholeFailure(error, io);
+      });
+      if (line.output === 'text') report(type, results, io);
+      else {
+        const entries = [...results].map(([partition, error]) => ({ partition, error: error?.errorName ?? null }));
+        printJson(io, entries);
+        if (entries.some(({ error }) => error !== null && error !== 'ELECTION_NOT_NEEDED')) throw new ToolExit(1);
+      }
+    },
+  );
 }
 
 export const tool: Tool = {

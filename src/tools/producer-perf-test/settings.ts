@@ -1,10 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { randomUuid } from '../../base/random.ts';
-import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
+import type { Properties } from '../../configs/properties.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
 import { argumentRefusal } from '../shared/options/argparse-command.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
 
@@ -103,7 +104,7 @@ function renamed(args: ParsedArguments, io: ToolIo, before: string, now: string)
 function readProperties(args: ParsedArguments, io: ToolIo): Properties {
   const propertyName = renamed(args, io, 'producer-props', 'command-property');
   const configFile = args.valueOf(renamed(args, io, 'producer.config', 'command-config'));
-  const properties: Properties = configFile === undefined ? new Map() : readPropertiesFile(configFile, io.cwd);
+  const properties = readCommandConfig(configFile, io);
   for (const text of args.valuesOf(propertyName)) {
     const [name, value, ...rest] = text.split('=');
     if (name === undefined || value === undefined || value === '' || rest.length > 0) {

@@ -11,6 +11,7 @@ const EXAMPLES: readonly Example[] = [
 /** The options of `ottla ready`. */
 export interface ReadyOptions {
   readonly bootstrapServer?: string;
+  readonly commandConfig?: string;
   /** The time limit in ms. */
   readonly wait: number;
   readonly topic: readonly string[];
@@ -26,6 +27,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   );
   program
     .option('--bootstrap-server <host:port,...>', 'brokers to ask (default: those that run here)', notEmpty)
+    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
     .option('--wait <duration>', 'keep trying for this long, e.g. 10s (default: try once)', duration, 0)
     .option('--topic <name>', 'a topic that must exist, with a leader for each partition; repeatable', collect, [])
     .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n')

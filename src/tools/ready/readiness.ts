@@ -3,8 +3,10 @@ import { silentLogger } from '../../base/logger.ts';
 import { describeTopics, listTopics } from '../../client/admin/topics.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
+import type { Properties } from '../../configs/properties.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { isListening } from '../shared/admin/local-broker.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { ReadyOptions } from './command.ts';
 
@@ -25,11 +27,17 @@ async function topicProblem(admin: KafkaClient, topics: readonly string[]): Prom
 }
 
 /** Returns the reason why the brokers cannot be used yet; undefined when they can. */
-async function problemOf(addresses: string, topics: readonly string[], io: ToolIo): Promise<string | undefined> {
+async function problemOf(
+  addresses: string,
+  settings: Properties,
+  topics: readonly string[],
+  io: ToolIo,
+): Promise<string | undefined> {
   const places = addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
   const answers = await Promise.all(places.map(({ host, port }) => isListening(host, port)));
   if (!answers.some(Boolean)) return 'no broker is running';
   const properties = new Map([
+    ...settings,
     ['bootstrap.servers', addresses],
     ['request.timeout.ms', String(ANSWER_MS)],
     ['default.api.timeout.ms', String(ANSWER_MS)],
@@ -51,10 +59,11 @@ async function problemOf(addresses: string, topics: readonly string[], io: ToolI
 /** Tries until the brokers are ready or the time is over. Returns the exit code. */
 export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise<number> {
   const deadlineMs = io.clock.monotonicMs() + options.wait;
+  const settings = readCommandConfig(options.commandConfig, io);
   for (;;) {
     // The address is looked up each time, because the broker may start later and on any port.
     const addresses = options.bootstrapServer ?? (await defaultAddress(io)).bootstrapServers;
-    const problem = await problemOf(addresses, options.topic, io);
+    const problem = await problemOf(addresses, settings, options.topic, io);
     if (problem === undefined) {
       io.stdout.write(`ottla: ${addresses} is ready\n`);
       return 0;

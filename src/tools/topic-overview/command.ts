@@ -17,6 +17,7 @@ const KAFKA_ACTION = /^--(?:list|create|delete|alter|describe|version)$/;
 
 interface Options {
   readonly bootstrapServer?: string;
+  readonly commandConfig?: string;
   readonly output?: 'text' | 'json';
   readonly internal?: boolean;
 }
@@ -27,7 +28,7 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
     import('./overview.ts'),
     import('./print.ts'),
   ]);
-  const topics = await withOwnAdmin('ottla topics', options.bootstrapServer, io, (admin) =>
+  const topics = await withOwnAdmin('ottla topics', options, io, (admin) =>
     topicOverviews(admin, names, options.internal === true),
   );
   if (options.output === 'json') printJson(io, topics);
@@ -41,7 +42,7 @@ async function empty(names: readonly string[], options: Options, io: ToolIo): Pr
     import('../shared/admin/own-admin.ts'),
     import('./empty.ts'),
   ]);
-  const emptied = await withOwnAdmin('ottla topics', options.bootstrapServer, io, (admin) => emptyTopics(admin, names));
+  const emptied = await withOwnAdmin('ottla topics', options, io, (admin) => emptyTopics(admin, names));
   if (options.output === 'json') printJson(io, emptied);
   else for (const { topic, deleted } of emptied) io.stdout.write(`${topic}: ${deleted} records deleted\n`);
 }
@@ -53,6 +54,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const withOptions = (command: typeof program) =>
     command
       .option('--bootstrap-server <host:port,...>', 'brokers to ask (default: those that run here)', notEmpty)
+      .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
       .option('--output <format>', 'text or json (default: text)', outputFormat);
   withOptions(program)
     .argument('[topic...]', 'show only these topics')

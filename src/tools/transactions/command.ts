@@ -1,9 +1,10 @@
 import type { KafkaClient } from '../../client/index.ts';
-import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
+import type { Properties } from '../../configs/properties.ts';
 import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { KAFKA_COMMIT, KAFKA_VERSION } from '../shared/java/kafka-version.ts';
 import type { ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, parseArgparse } from '../shared/options/argparse-command.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { failure } from './failure.ts';
 import { TRANSACTIONS_PARSER } from './options.ts';
@@ -37,9 +38,9 @@ export interface TransactionsRun {
   readonly io: ToolIo;
 }
 
-function adminProperties(path: string | undefined, io: ToolIo): Properties | undefined {
+function adminProperties(path: string | undefined, io: ToolIo): Properties {
   try {
-    return path === undefined ? undefined : readPropertiesFile(path, io.cwd);
+    return readCommandConfig(path, io);
   } catch (error) {
     throw failure('Failed to load admin client properties', error);
   }
@@ -57,6 +58,7 @@ export const tool: Tool = {
     const parsed = parseArgparse(SPEC, argv, io);
     const address = {
       bootstrapServer: parsed.valueOf('bootstrap-server'),
+      commandConfig: parsed.valueOf('command-config'),
       properties: adminProperties(parsed.valueOf('command-config'), io),
     };
     const [{ SUBCOMMANDS }, { checkNames }] = await Promise.all([import('./subcommands.ts'), import('./checks.ts')]);

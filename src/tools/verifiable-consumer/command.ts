@@ -1,6 +1,5 @@
 import { GroupConsumer } from '../../client/group-consumer.ts';
 import type { TopicPartition } from '../../client/types.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
 import { clientLogger } from '../shared/admin/client-logger.ts';
 import { EndRequest } from '../shared/end-request.ts';
 import { javaTrace } from '../shared/java/errors.ts';
@@ -8,6 +7,7 @@ import { logLine } from '../shared/java/log-line.ts';
 import { printEvent } from '../shared/json-output.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../shared/options/argparse-command.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { VERIFIABLE_CONSUMER_PARSER } from './options.ts';
 
@@ -39,7 +39,7 @@ function propertiesOf(args: ParsedArguments, io: ToolIo): Map<string, string> {
     );
   }
   const path = args.valueOf(args.has('consumer.config') ? 'consumer.config' : 'command-config');
-  const properties = path === undefined ? new Map<string, string>() : readPropertiesFile(path, io.cwd);
+  const properties = readCommandConfig(path, io);
   const set = (name: string, value: string | undefined) => {
     if (value !== undefined) properties.set(name, value);
   };

@@ -1,12 +1,12 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../client/producer.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
 import { exceptionName } from '../../network/errors.ts';
 import { clientLogger } from '../shared/admin/client-logger.ts';
 import { Throttle } from '../shared/admin/throttle.ts';
 import { EndRequest } from '../shared/end-request.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../shared/options/argparse-command.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { VERIFIABLE_PRODUCER_PARSER } from './options.ts';
 
@@ -44,7 +44,7 @@ function propertiesOf(args: ParsedArguments, io: ToolIo): Map<string, string> {
     );
   }
   const path = args.valueOf(args.has('producer.config') ? 'producer.config' : 'command-config');
-  if (path !== undefined) for (const [name, value] of readPropertiesFile(path, io.cwd)) properties.set(name, value);
+  for (const [name, value] of readCommandConfig(path, io)) properties.set(name, value);
   return properties;
 }
 

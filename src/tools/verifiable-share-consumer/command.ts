@@ -2,8 +2,8 @@ import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '
 import type { KafkaClient } from '../../client/index.ts';
 import { shareConfig } from '../../client/share/share-config.ts';
 import { ShareConsumer } from '../../client/share/share-consumer.ts';
-import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
-import { openAdmin } from '../shared/admin/admin-session.ts';
+import type { Properties } from '../../configs/properties.ts';
+import { openAdminWith } from '../shared/admin/admin-session.ts';
 import { clientLogger } from '../shared/admin/client-logger.ts';
 import { EndRequest } from '../shared/end-request.ts';
 import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../shared/java/errors.ts';
@@ -11,6 +11,7 @@ import { logLine } from '../shared/java/log-line.ts';
 import { printEvent } from '../shared/json-output.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../shared/options/argparse-command.ts';
+import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { VERIFIABLE_SHARE_CONSUMER_PARSER } from './options.ts';
 import { Reporter, type ReportSettings } from './reporter.ts';
@@ -61,7 +62,7 @@ function settingsOf(args: ParsedArguments): ReportSettings {
 function propertiesOf(args: ParsedArguments, io: ToolIo): Properties {
   const path = args.valueOf('command-config');
   try {
-    const properties: Properties = path === undefined ? new Map() : readPropertiesFile(path, io.cwd);
+    const properties = readCommandConfig(path, io);
     properties.set('bootstrap.servers', args.valueOf('bootstrap-server') ?? '');
     return properties.set('group.id', args.valueOf('group-id') ?? '');
   } catch (error) {
@@ -89,7 +90,7 @@ export const tool: Tool = {
     const properties = propertiesOf(args, io);
     // Wrong settings end the tool before its first event.
     shareConfig(properties);
-    const admin = await openAdmin(io, { properties });
+    const admin = await openAdminWith(io, properties);
     let consumer: ShareConsumer | undefined;
     const stop = (): void => {
       printEvent(io, 'shutdown_requested');

@@ -30,7 +30,6 @@ import { until } from '../../support/wait.ts';
 const RUN = `admin-${randomBytes(4).toString('hex')}`;
 const [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP] = [2, 4, 8, 16, 32];
 const [SET, DELETE, APPEND] = [0, 1, 2];
-const DELEGATION_TOKEN_KEYS = [38, 39, 40, 41];
 
 /** A change of a config that is only validated. */
 function change(
@@ -74,9 +73,7 @@ async function compareApiVersions({ ours, theirs }: BrokerPair): Promise<void> {
       response.finalizedFeatures.sort((a, b) => a.name.localeCompare(b.name));
       return { ...response, finalizedFeaturesEpoch: 0 };
     };
-    const kafka = await ask(theirs);
-    const apiKeys = kafka.apiKeys.filter(({ apiKey }) => !DELEGATION_TOKEN_KEYS.includes(apiKey));
-    expect(await ask(ours)).toEqual({ ...kafka, apiKeys });
+    expect(await ask(ours)).toEqual(await ask(theirs));
   }
 }
 
@@ -97,8 +94,8 @@ const LOGGER_CASES: readonly Case[] = [
 ];
 
 export function administrationAnswers(pair: BrokerPair): void {
-  test('ApiVersions of a broker differ only in delegation tokens', () => compareApiVersions(pair));
-  test('ApiVersions of a controller differ only in delegation tokens', () => onControllers(pair, compareApiVersions));
+  test('ApiVersions of a broker are equal', () => compareApiVersions(pair));
+  test('ApiVersions of a controller are equal', () => onControllers(pair, compareApiVersions));
 
   test('loggers', async () => {
     await expectSameAnswers(pair, LOGGER_CASES, ['value']);

@@ -1,7 +1,8 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
+import type { Properties } from '../../../configs/properties.ts';
 import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { readCommandConfig } from '../options/command-config.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientLogger } from './client-logger.ts';
 
@@ -20,8 +21,7 @@ export interface AdminAddress {
  * KafkaAdminClient` when a setting is wrong.
  */
 export async function openAdmin(io: ToolIo, address: AdminAddress): Promise<KafkaClient> {
-  const properties: Properties =
-    address.commandConfig === undefined ? new Map() : readPropertiesFile(address.commandConfig, io.cwd);
+  const properties = readCommandConfig(address.commandConfig, io);
   for (const [name, value] of address.properties ?? []) properties.set(name, value);
   if (address.bootstrapServer !== undefined) {
     properties.set('bootstrap.servers', address.bootstrapServer);
@@ -30,6 +30,11 @@ export async function openAdmin(io: ToolIo, address: AdminAddress): Promise<Kafk
     properties.set('bootstrap.controllers', address.bootstrapController);
     properties.delete('bootstrap.servers');
   }
+  return openAdminWith(io, properties);
+}
+
+/** Does the same as {@link openAdmin} with settings that are complete. */
+export async function openAdminWith(io: ToolIo, properties: Properties): Promise<KafkaClient> {
   try {
     return await KafkaClient.create('admin', properties, {
       clock: io.clock,

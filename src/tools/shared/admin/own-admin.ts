@@ -2,6 +2,8 @@ import { silentLogger } from '../../../base/logger.ts';
 import { parseHostPort } from '../../../client/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { javaMessageOf } from '../java/errors.ts';
+import { readCommandConfig } from '../options/command-config.ts';
+import { systemFailureOf } from '../system-failure.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { chooseAddress } from './default-address.ts';
 import { isListening, serveCommand } from './local-broker.ts';
@@ -30,23 +32,25 @@ export async function checkReachable(command: string, addresses: string): Promis
 
 /**
  * Runs `use` with an admin client for one of ottla's own commands. A failure is one sentence and exit code 1. Without
- * `bootstrapServers` the default address is used.
+ * an address in the options or in the file of settings, the default address is used.
  */
 export async function withOwnAdmin<T>(
   command: string,
-  bootstrapServers: string | undefined,
+  options: { readonly bootstrapServer?: string; readonly commandConfig?: string },
   io: ToolIo,
   use: (admin: KafkaClient) => Promise<T>,
 ): Promise<T> {
-  const addresses = bootstrapServers ?? (await chooseAddress(io));
-  await checkReachable(command, addresses);
-  const properties = new Map([
-    ['bootstrap.servers', addresses],
-    ['default.api.timeout.ms', TIMEOUT_MS],
-    ['request.timeout.ms', TIMEOUT_MS],
-  ]);
   let admin: KafkaClient | undefined;
   try {
+    const fromFile = readCommandConfig(options.commandConfig, io);
+    const addresses = options.bootstrapServer ?? fromFile.get('bootstrap.servers') ?? (await chooseAddress(io));
+    await checkReachable(command, addresses);
+    const properties = new Map([
+      ['default.api.timeout.ms', TIMEOUT_MS],
+      ['request.timeout.ms', TIMEOUT_MS],
+      ...fromFile,
+      ['bootstrap.servers', addresses],
+    ]);
     admin = await KafkaClient.create('admin', properties, {
       clock: io.clock,
       random: io.random,
@@ -55,7 +59,7 @@ export async function withOwnAdmin<T>(
     return await use(admin);
   } catch (error) {
     if (error instanceof ToolExit) throw error;
-    throw new ToolExit(1, { stderr: `${command}: ${javaMessageOf(error)}\n` });
+    throw new ToolExit(1, { stderr: `${command}: ${systemFailureOf(error) ?? javaMessageOf(error)}\n` });
   } finally {
     admin?.close();
   }

@@ -1,7 +1,7 @@
 import type { Tool, ToolIo } from '../tool.ts';
 
-/** Kafka tools that connect to no broker, or that do nothing in ottla yet. */
-const WITHOUT_BROKER = /^kafka-(?:dump-log|server-start|server-stop|storage|delegation-tokens)$/;
+/** Kafka tools that connect to no broker. */
+const WITHOUT_BROKER = /^kafka-(?:dump-log|server-start|server-stop|storage)$/;
 /** Arguments that a tool answers without a broker. */
 const WITHOUT_BROKER_WORDS = new Set([
   '--help',

@@ -28,8 +28,6 @@ export interface ArgparseSpec {
   /** Explains a refused command line to a person; undefined leaves that to the usual text. */
   readonly reasonFor?: (error: ArgumentError) => string | undefined;
   readonly examples: readonly Example[];
-  /** A remark that the help at a terminal starts with. */
-  readonly remark?: string;
 }
 
 function withOutputOption(parser: ArgumentParser, output: ArgumentDeclaration): ArgumentParser {
@@ -45,8 +43,7 @@ function help(spec: ArgparseSpec, subcommandName: string | undefined, exitCode: 
   const text = argparseHelp(parser, subcommand);
   if (!isForPerson) return new ToolExit(exitCode, { stdout: text });
   const examples = spec.examples.map(({ does, line }) => `  # ${does}\n  ${spec.parser.prog} ${line}\n`).join('\n');
-  const remark = spec.remark === undefined ? '' : `${spec.remark}\n\n`;
-  return new ToolExit(0, { stdout: `${remark}${examples === '' ? '' : `Examples:\n${examples}\n`}${text}` });
+  return new ToolExit(0, { stdout: `${examples === '' ? '' : `Examples:\n${examples}\n`}${text}` });
 }
 
 /** The option of the tool itself that was refused because it follows the subcommand. */

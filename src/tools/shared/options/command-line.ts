@@ -42,8 +42,6 @@ export interface CommandLineSpec<D extends OptionDeclarations> {
   readonly examples: readonly Example[];
   /** The text after the name in the usage line at a terminal; by default `[options]`. */
   readonly usage?: string;
-  /** A remark that the help at a terminal starts with. */
-  readonly remark?: string;
 }
 
 const OUR_OPTIONS = {

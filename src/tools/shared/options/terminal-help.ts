@@ -20,8 +20,7 @@ function formatItem(term: string, termWidth: number, description: string, helper
 /** The purpose of the tool with examples; this is the answer to a command without arguments. */
 export function shortHelp<D extends OptionDeclarations>(spec: CommandLineSpec<D>, calledAs: string): string {
   const examples = spec.examples.map(({ does, line }) => `  # ${does}\n  ${calledAs} ${line}\n`).join('\n');
-  const remark = spec.remark === undefined ? '' : `${spec.remark}\n\n`;
-  return `${remark}${spec.helpSentence}\n\n${examples === '' ? '' : `Examples:\n${examples}\n`}`;
+  return `${spec.helpSentence}\n\n${examples === '' ? '' : `Examples:\n${examples}\n`}`;
 }
 
 /** The help for people: the purpose of the tool, examples, then every option with its default. */

@@ -1,10 +1,11 @@
 import { closest } from '../../../base/closest.ts';
 import { createTopics, listTopics } from '../../../client/admin/topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
-import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
+import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable } from '../../../network/errors.ts';
 import { chooseAddress } from '../admin/default-address.ts';
 import { checkReachable } from '../admin/own-admin.ts';
+import { readCommandConfig } from '../options/command-config.ts';
 import { systemFailureOf } from '../options/own-command.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
@@ -32,9 +33,9 @@ export function failureOf(command: string, error: unknown): ToolExit {
   return refusal(command, systemFailureOf(error) ?? (error instanceof Error ? error.message : String(error)));
 }
 
-function settingsFile(command: string, path: string, io: ToolIo): Properties {
+function settingsFile(command: string, path: string | undefined, io: ToolIo): Properties {
   try {
-    return readPropertiesFile(path, io.cwd);
+    return readCommandConfig(path, io);
   } catch (error) {
     throw failureOf(command, error);
   }
@@ -46,7 +47,7 @@ function settingsFile(command: string, path: string, io: ToolIo): Properties {
  */
 export async function clientProperties(command: string, options: ClusterOptions, io: ToolIo): Promise<Properties> {
   const { commandConfig, commandProperty } = options;
-  const properties = commandConfig === undefined ? new Map<string, string>() : settingsFile(command, commandConfig, io);
+  const properties = settingsFile(command, commandConfig, io);
   for (const [name, value] of Object.entries(commandProperty)) properties.set(name, value);
   if (!properties.has('client.id')) properties.set('client.id', command.replace(' ', '-'));
   const address = options.bootstrapServer ?? properties.get('bootstrap.servers');

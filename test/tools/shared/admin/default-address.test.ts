@@ -149,7 +149,6 @@ describe('a command line without an address', () => {
     ['kafka-features', ['version-mapping']],
     ['kafka-producer-perf-test', ['--producer-props', 'bootstrap.servers=b:1']],
     ['kafka-dump-log', ['--files', 'x']],
-    ['kafka-delegation-tokens', ['--describe']],
   ])('%s %j is left unchanged', async (name, argv) => {
     expect(await complete(name, argv, TERMINAL)).toEqual({ argv, said: '' });
   });

@@ -52,11 +52,11 @@ describe('help at a terminal', () => {
   });
 
   const names = toolNames().filter((name) => /^kafka-/.test(name));
-  test.each(names)('%s has examples, or says that it is not available', async (name) => {
+  test.each(names)('%s has examples', async (name) => {
     const tool = (await loadTool(name))?.tool;
     if (tool === undefined) throw new Error(`there is no ${name}`);
     const { stdout, stderr, code } = await runCaptured(tool, ['--help'], { terminal: true });
     expect([stderr.replace(/^.* WARN .*\n/, ''), code]).toEqual(['', 0]);
-    expect(stdout).toMatch(tool.summary.includes('not available') ? /^Not available in ottla yet/ : /^Examples:\n/m);
+    expect(stdout).toMatch(/^Examples:\n/m);
   });
 });

@@ -3,7 +3,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vit
 import { tool as configs } from '../../../../src/tools/configs/command.ts';
 import { tool as consoleConsumer } from '../../../../src/tools/console-consumer/command.ts';
 import { tool as consumerGroups } from '../../../../src/tools/consumer-groups/command.ts';
-import { tool as delegationTokens } from '../../../../src/tools/delegation-tokens/command.ts';
 import { tool as deleteRecords } from '../../../../src/tools/delete-records/command.ts';
 import { tool as getOffsets } from '../../../../src/tools/get-offsets/command.ts';
 import { tool as leaderElection } from '../../../../src/tools/leader-election/command.ts';
@@ -220,11 +219,6 @@ describe('at a terminal', () => {
     expect(person.asked).toEqual([]);
     expect((await bench.run(topics, ['--list'])).stdout).toBe('__consumer_offsets\norders\npay\n');
     expect((await bench.run(consumerGroups, ['--list'])).stdout).not.toContain('billing');
-  });
-
-  test('an unavailable tool asks nothing', async () => {
-    const { code } = await runCaptured(delegationTokens, ['--describe'], atTerminal);
-    expect([code, person.asked]).toEqual([1, []]);
   });
 });
 

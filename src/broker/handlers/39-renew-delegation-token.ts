@@ -1,0 +1,35 @@
+/** RenewDelegationToken, key 39, versions 1-2 (KIP-48): gives a token a new expiry time, within its maximum lifetime. */
+import type { TokenExpiry } from '../../metadata/controller/delegation-tokens.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import {
+  renewDelegationTokenRequest,
+  renewDelegationTokenResponse,
+} from '../../protocol/messages/39-renew-delegation-token.ts';
+import { defineHandler } from '../requests/handler.ts';
+import { askController, isTokenRequestAllowed } from './token-requests.ts';
+
+export const renewDelegationToken = defineHandler({
+  request: renewDelegationTokenRequest,
+  response: renewDelegationTokenResponse,
+  listeners: ['broker', 'controller'],
+  // ACLs do not count here: only the owner and the renewers of the token may do it.
+  needs: [],
+  forwarded: true,
+  forwardsItself: true,
+  handle(services, request, context, reply) {
+    if (!isTokenRequestAllowed(context)) {
+      reply({ errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, expiryTimestampMs: -1 });
+      return;
+    }
+    askController(services, {
+      request: renewDelegationTokenRequest,
+      response: renewDelegationTokenResponse,
+      body: request,
+      context,
+      local: (controller, done) => controller.renewToken(request, context.principal, done),
+      remote: (response): TokenExpiry => response,
+      reply,
+    });
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

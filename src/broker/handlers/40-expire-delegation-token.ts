@@ -1,0 +1,35 @@
+/** ExpireDelegationToken, key 40, versions 1-2 (KIP-48): ends a token now, or sets its expiry time. */
+import type { TokenExpiry } from '../../metadata/controller/delegation-tokens.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import {
+  expireDelegationTokenRequest,
+  expireDelegationTokenResponse,
+} from '../../protocol/messages/40-expire-delegation-token.ts';
+import { defineHandler } from '../requests/handler.ts';
+import { askController, isTokenRequestAllowed } from './token-requests.ts';
+
+export const expireDelegationToken = defineHandler({
+  request: expireDelegationTokenRequest,
+  response: expireDelegationTokenResponse,
+  listeners: ['broker', 'controller'],
+  // ACLs do not count here: only the owner and the renewers of the token may do it.
+  needs: [],
+  forwarded: true,
+  forwardsItself: true,
+  handle(services, request, context, reply) {
+    if (!isTokenRequestAllowed(context)) {
+      reply({ errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, expiryTimestampMs: -1 });
+      return;
+    }
+    askController(services, {
+      request: expireDelegationTokenRequest,
+      response: expireDelegationTokenResponse,
+      body: request,
+      context,
+      local: (controller, done) => controller.expireToken(request, context.principal, done),
+      remote: (response): TokenExpiry => response,
+      reply,
+    });
+  },
+  errorResponse: (error) => ({ errorCode: error.code }),
+});

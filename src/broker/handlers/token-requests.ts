@@ -1,0 +1,22 @@
+/** The common steps of the requests about delegation tokens. */
+import type { Fields } from '../../protocol/schema.ts';
+import { mayManageTokens } from '../../security/delegation-tokens.ts';
+import type { PassedOn } from '../requests/forwarder.ts';
+import type { RequestContext } from '../requests/handler.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+export function isTokenRequestAllowed({ principal, listener, isForwarded }: RequestContext): boolean {
+  return mayManageTokens(principal, isForwarded ? undefined : listener.securityProtocol);
+}
+
+/**
+ * Has the active controller execute a request. A broker must check the request first, because the Envelope does not say on which
+ * kind of listener the client is.
+ */
+export function askController<Q extends Fields, P extends Fields, R extends object>(
+  services: BrokerServices,
+  call: PassedOn<Q, P, R>,
+): void {
+  if (call.context.listener.type === 'controller') call.local(services.controller, call.reply);
+  else services.forwarder.passOn(call);
+}
