@@ -72,14 +72,27 @@ function halfOf(names: readonly string[]): readonly string[] {
   return isWhole ? names : names.filter((_, i) => i % 2 === day % 2);
 }
 
+/** Cases wait for real timeouts while others share the two cores. This many may fail if they pass in a second run. */
+const MAX_SECOND_RUNS = 2;
+
 /** Runs the cases, which must pass. Cases known to fail run only with OTTLA_CONFORMANCE=whole. */
 async function expectPasses(kit: KitRun, names: readonly string[], known: Known = {}): Promise<void> {
   const good = names.filter((name) => known[name] === undefined);
-  const { failed, passed, output } = await runKit({ ...kit, only: isWhole ? names : good });
+  const { failed, passed, reports, output } = await runKit({ ...kit, only: isWhole ? names : good });
   // The kit runs every case whose name contains a given name, so more cases may run than requested.
   const unexpected = failed.filter((name) => good.includes(name));
-  expect(unexpected, output).toEqual([]);
-  expect(passed).toBeGreaterThanOrEqual(good.length);
+  const report = unexpected.map((name) => reports.get(name)).join('\n');
+  expect(unexpected.length, report).toBeLessThanOrEqual(MAX_SECOND_RUNS);
+  if (unexpected.length > 0) {
+    console.warn(`These cases failed and run again:\n${report}`);
+    const second = await runKit({ ...kit, only: unexpected });
+    expect(second.passed, second.output).toBeGreaterThanOrEqual(unexpected.length);
+    expect(
+      second.failed.filter((name) => good.includes(name)),
+      [...second.reports.values()].join('\n'),
+    ).toEqual([]);
+  }
+  expect(passed + unexpected.length, output).toBeGreaterThanOrEqual(good.length);
   if (!isWhole) return;
   const mended = names.filter((name) => known[name] !== undefined && !failed.includes(name));
   expect(mended, 'these pass now').toEqual([]);

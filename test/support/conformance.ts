@@ -7,6 +7,8 @@ import { startStreamsFixtures } from './streams-fixtures.ts';
 export interface KitResult {
   readonly failed: readonly string[];
   readonly passed: number;
+  /** The output of each failed case. */
+  readonly reports: ReadonlyMap<string, string>;
   /** The end of the output. */
   readonly output: string;
 }
@@ -54,7 +56,13 @@ export async function runKit({
   return {
     failed: [...stdout.matchAll(/^FAIL\s+(\S+)/gm)].flatMap((match) => match[1] ?? []),
     passed: Number(/(\d+) passed/.exec(stdout)?.[1] ?? 0),
-    output: stdout.slice(-20_000),
+    reports: new Map(
+      stdout.split(/^(?=PASS |FAIL |SKIP )/m).flatMap((report) => {
+        const name = /^FAIL\s+(\S+)/.exec(report)?.[1];
+        return name === undefined ? [] : [[name, report] as const];
+      }),
+    ),
+    output: stdout.slice(-2000),
   };
 }
 

@@ -66,6 +66,12 @@ class Talk {
   async beat(thread: StreamThread, fields: Heartbeat = {}, version = 1): Promise<void> {
     const request = thread.request(fields);
     const response = (await answer(this.bootstrap, [88, version, request])) as StreamsGroupHeartbeatResponse;
+    // Kafka lists the subtopologies of an endpoint in an order that changes from one start of its JVM to the next.
+    for (const { activePartitions, standbyPartitions } of response.partitionsByUserEndpoint ?? []) {
+      for (const list of [activePartitions, standbyPartitions]) {
+        list.sort((a, b) => `${a.topic} ${a.partitions}`.localeCompare(`${b.topic} ${b.partitions}`));
+      }
+    }
     this.note(JSON.stringify(request), thread.accept(response));
   }
 

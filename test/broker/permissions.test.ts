@@ -1,0 +1,110 @@
+/**
+ * Goal: every API declares the permissions that it needs, and a user without permissions can neither change nor learn anything
+ * with any request. test/interop/permissions.test.ts compares the answers with those of Apache Kafka.
+ */
+import { expect, test } from 'vitest';
+import { seededRandom } from '../../src/base/random.ts';
+import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
+import { Access } from '../../src/broker/requests/needs.ts';
+import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../../src/protocol/acls.ts';
+import { apis } from '../../src/protocol/messages/all.ts';
+import { ALL_PERMISSIONS } from '../../src/security/acls/authorizer.ts';
+import { RequestGenerator } from '../behaviour/requests/generator.ts';
+import { KnownValues, TOPICS } from '../behaviour/requests/known-values.ts';
+import { Requester } from '../behaviour/requests/requester.ts';
+import { produceBatch } from '../support/raw-client.ts';
+import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { until } from '../support/wait.ts';
+import { clusters } from './cluster-harness.ts';
+
+const harness = clusters();
+const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+/** Nobody names things with this word in a request, so it can only come from the broker. */
+const SECRET = 'confidential';
+
+test('only the APIs that Kafka serves to everybody declare no permission', () => {
+  const open = ALL_HANDLERS.filter(({ declaredOperations }) => Object.keys(declaredOperations).length === 0);
+  // Only its owner and renewers can renew or expire a token, whatever the ACLs say.
+  expect(open.map(({ name }) => name).filter((name) => !/^(?:Renew|Expire)DelegationToken$/.test(name))).toEqual([
+    'SaslHandshake',
+    'ApiVersions',
+    'SaslAuthenticate',
+    'GetTelemetrySubscriptions',
+    'PushTelemetry',
+  ]);
+});
+
+test('a handler cannot check a permission that it has not declared', () => {
+  expect(() => new Access(ALL_PERMISSIONS, {}).may('READ', 'TOPIC', 'orders')).toThrow('does not list READ on TOPIC');
+});
+
+/** Starts a broker with topics, a record, a group and a transaction, and then denies everything to everybody. */
+async function lockedBroker() {
+  const config = { 'authorizer.class.name': AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' };
+  const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties: config }]);
+  const broker = await start(1);
+  const address = broker.bootstrapServers;
+  const topics = [SECRET, ...TOPICS].map((name) => ({ name, numPartitions: 2, replicationFactor: 1 }));
+  await answer(address, [19, 7, { topics, timeoutMs: 30_000 }]);
+  await untilAnswered(address, [
+    2,
+    7,
+    { replicaId: -1, topics: [{ name: 'orders', partitions: [{ timestamp: -1 }] }] },
+  ]);
+  await produceBatch(await harness.connect(broker), 'orders', 0, [SECRET]);
+  for (const keyType of [0, 1]) await untilAnswered(address, [10, 4, { keyType, coordinatorKeys: [SECRET] }]);
+  const offsets = [{ name: SECRET, partitions: [{ committedOffset: 1 }] }];
+  await untilAnswered(address, [8, 8, { groupId: SECRET, generationIdOrMemberEpoch: -1, topics: offsets }]);
+  await untilAnswered(address, [22, 4, { transactionalId: SECRET, transactionTimeoutMs: 60_000 }]);
+  const creations = (['TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID'] as const).map((type) => ({
+    resourceType: AclResource[type],
+    resourceName: type === 'CLUSTER' ? CLUSTER_NAME : '*',
+    resourcePatternType: AclPattern.LITERAL,
+    principal: 'User:*',
+    host: '*',
+    operation: AclOperation.ALL,
+    permissionType: AclPermission.DENY,
+  }));
+  await answer(address, [30, 3, { creations }]);
+  await until('the ACLs are in use', () => broker.internals.loader.image.security.acls.size === creations.length);
+  return broker;
+}
+
+test('a user without permissions changes nothing and learns nothing, with any request on any listener', async () => {
+  const broker = await lockedBroker();
+  const { loader, logManager, groups } = broker.internals;
+  const state = () => ({
+    metadata: Buffer.concat(loader.snapshotValues()).toString('base64'),
+    logs: [...logManager.logs()].map((log) => `${log.topicPartition} ${log.logStartOffset} ${log.logEndOffset}`),
+    groups: groups.runtime.activeStates.flatMap((shard) => [...shard.groups.keys()]),
+  });
+  const before = state();
+  const topicIds = TOPICS.map((name) => loader.image.topic(name)?.id);
+  const generator = new RequestGenerator(seededRandom(1), new KnownValues(), [[/topicId$/, topicIds]]);
+  const requesters = {
+    broker: new Requester(broker.bootstrapServers),
+    controller: new Requester(`127.0.0.1:${broker.port('CONTROLLER')}`),
+  };
+  const leaks = new Set<string>();
+  for (const { apiKey, name, versions, listeners } of ALL_HANDLERS) {
+    const schema = apis.get(apiKey)?.request;
+    for (let i = 0; schema !== undefined && i < 40; i++) {
+      const { frame } = generator.make(schema, versions.max - (i % (versions.max - versions.min + 1)));
+      for (const listener of listeners) {
+        const response = await requesters[listener].send(frame, 500);
+        if (typeof response !== 'string' && response.includes(SECRET)) leaks.add(`${name} on a ${listener}`);
+      }
+    }
+    expect(state(), `after ${name}`).toEqual(before);
+  }
+  for (const requester of Object.values(requesters)) requester.close();
+  expect([...leaks]).toEqual([]);
+});
+
+test.each([
+  [{ 'authorizer.class.name': 'com.example.Authorizer' }, 'Java classes cannot be loaded'],
+  [{ 'authorizer.class.name': AUTHORIZER, 'super.users': 'admin' }, 'super.users must look like User:alice;User:bob'],
+])('a broker does not start with %j', async (properties, message) => {
+  const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties }]);
+  await expect(start(1)).rejects.toThrow(message);
+});
