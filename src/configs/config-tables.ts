@@ -55,6 +55,14 @@ export function withoutListenerPrefix(name: string): string | undefined {
   return MECHANISM_CONFIGS.find((config) => base.endsWith(config)) ?? base;
 }
 
+/** Kafka's authorizer reads these properties by itself, so they are not in the table of the broker's configs. */
+const AUTHORIZER_PROPERTIES: readonly string[] = ['super.users', 'allow.everyone.if.no.acl.found'];
+
+/** True when a property means something to a broker of Kafka 4.4. */
+export function isBrokerProperty(name: string): boolean {
+  return BROKER_TABLE.has(withoutListenerPrefix(name) ?? name) || AUTHORIZER_PROPERTIES.includes(name);
+}
+
 /** The names that set a broker config, by priority. A config of a listener falls back to the common one. */
 export function brokerConfigNames(name: string): readonly string[] {
   const definition = BROKER_TABLE.get(name);

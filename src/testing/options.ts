@@ -1,6 +1,6 @@
 import { closest } from '../base/closest.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { BROKER_TABLE, withoutListenerPrefix } from '../configs/config-tables.ts';
+import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 
 /** Names of options in other programs, in lower case. */
 const OTHER_WORDS: Readonly<Record<string, string>> = {
@@ -29,8 +29,7 @@ export function unknownOption(what: string, options: object, known: readonly str
 
 /** An error text for the first property that Kafka's brokers do not have; undefined when all exist. */
 function unknownProperty(config: Readonly<Record<string, unknown>>): string | undefined {
-  const isKnown = (name: string): boolean => BROKER_TABLE.has(withoutListenerPrefix(name) ?? name);
-  const wrong = Object.keys(config).find((name) => !isKnown(name));
+  const wrong = Object.keys(config).find((name) => !isBrokerProperty(name));
   if (wrong === undefined) return undefined;
   const [similar] = closest(wrong, [...BROKER_TABLE.keys()]);
   const hint = similar === undefined ? '' : `; did you mean ${similar}?`;

@@ -7,7 +7,7 @@ import type { Logger } from '../../base/logger.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../base/own-files.ts';
 import { makeBrokerFolder } from '../../base/temporary-folder.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
-import { BROKER_TABLE, withoutListenerPrefix } from '../../configs/config-tables.ts';
+import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { systemFailure } from '../shared/options/own-command.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { announce } from './announcement.ts';
@@ -82,8 +82,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
   const properties = brokerProperties(options, temporaryDir, io);
   const logger = brokerLogger(options, io);
   for (const name of properties.keys()) {
-    if (!BROKER_TABLE.has(withoutListenerPrefix(name) ?? name))
-      logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
+    if (!isBrokerProperty(name)) logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
   }
   const environment = {
     logger: withAllLevels(logger, io),
