@@ -15,6 +15,7 @@ import { allDataDirs, type NodeConfig, nodeConfig } from './node-config.ts';
 import { clientAddress, firstListener } from './node-identity.ts';
 import { NodeLife } from './node-life.ts';
 import { type NodeContext, NodeParts } from './node-parts.ts';
+import { tlsListenersOf } from './node-routes.ts';
 import { newQuorum } from './open-metadata-log.ts';
 import { createInitialTopics } from './partitions/topic-creation.ts';
 import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
@@ -45,14 +46,18 @@ export class BrokerServer {
     const environment = { ...given, loggers, logger: loggers.of('node') };
     const config = new BrokerConfig(options.properties);
     const node = nodeConfig(options.properties, config);
-    const listeners = new Listeners({ ...node, ...environment, config, logger: loggers.of('listeners') });
+    const listening = { ...node, ...environment, config, logger: loggers.of('listeners') };
+    const tlsListeners = tlsListenersOf(node, config);
+    const tls =
+      tlsListeners.size === 0 ? undefined : new (await import('./node-tls.ts')).NodeTls(tlsListeners, listening);
+    const listeners = new Listeners({ ...listening, tlsDoors: tls?.doors });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();
     let server: BrokerServer;
     try {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
       const absolute = { ...node, logDirs, metadataLogDir: resolve(node.metadataLogDir) };
-      server = new BrokerServer(options, { ...environment, config, node: absolute }, listeners);
+      server = new BrokerServer(options, { ...environment, config, node: absolute, tls }, listeners);
     } catch (error) {
       await listeners.close(0);
       throw error;

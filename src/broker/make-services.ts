@@ -26,6 +26,7 @@ export function makeServices(
     nodeId: node.nodeId,
     clusterId,
     config,
+    checkKeyStores: (changed, names) => context.tls?.checkChange(changed, names),
     logDirs: node.logDirs,
     image,
     metadataOffset: () => loader.lastAppliedOffset,

@@ -116,7 +116,7 @@ function interBrokerListener(listeners: readonly ListenerConfig[], config: Broke
   const listenerName = configured ?? config.string('security.inter.broker.protocol');
   const namedListener = brokerListeners.find(({ name }) => name === listenerName.toUpperCase());
   const listener = namedListener ?? (configured === null ? brokerListeners[0] : undefined);
-  if (listener !== undefined && listener.securityProtocol !== 'PLAINTEXT') {
+  if (listener?.securityProtocol.startsWith('SASL')) {
     const why = `${listener.name} uses ${listener.securityProtocol}, and brokers cannot log in to each other`;
     throw new KafkaError('INVALID_CONFIG', `inter.broker.listener.name must be a PLAINTEXT listener; ${why}`);
   }

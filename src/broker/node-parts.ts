@@ -28,6 +28,7 @@ import { type NodeConfig, updateDynamicConfigs } from './node-config.ts';
 import { brokerRegistration, controllerRegistration } from './node-identity.ts';
 import { followQuotas } from './node-quotas.ts';
 import { nodeRoutes } from './node-routes.ts';
+import type { NodeTls } from './node-tls.ts';
 import { openLogs } from './open-logs.ts';
 import { addressesOf, openMetadataLog } from './open-metadata-log.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
@@ -47,6 +48,8 @@ export interface NodeContext extends BrokerEnvironment {
   readonly config: BrokerConfig;
   readonly loggers: Loggers;
   readonly node: NodeConfig;
+  /** Undefined when the node does not use TLS. */
+  readonly tls: NodeTls | undefined;
   readonly nodeId: number;
   readonly clusterId: string;
   /** A random id for each start of the process. */
@@ -100,7 +103,7 @@ export class NodeParts {
     );
     this.network = new NodeNetwork({
       ...context,
-      routes: nodeRoutes(node, config),
+      routes: nodeRoutes(node, config, context.tls),
       addressesOf: (nodeId) => addressesOf(nodeId, this.raft, image),
     });
     try {
@@ -252,6 +255,7 @@ export class NodeParts {
     if (changes.configs.has(RESOURCE_BROKER)) {
       updateDynamicConfigs(config, image, nodeId);
       this.listeners.updateLimits();
+      if (changes.configs.get(RESOURCE_BROKER)?.has(String(nodeId))) this.context.tls?.reload(this.raft.hasCaughtUp);
       this.lifecycle.configsChanged();
     }
   }

@@ -56,7 +56,10 @@ export async function openConnection(
     }
   } catch (error) {
     if (attempt.signal.aborted) connection.close(closedError());
-    const failure = error instanceof KafkaError ? error : disconnectError(String(error), error);
+    let failure = error instanceof KafkaError ? error : disconnectError(String(error), error);
+    if (config.securityProtocol.endsWith('SSL')) {
+      failure = (await import('../network/tls.ts')).lateHandshakeError(failure) ?? failure;
+    }
     if (attempt.signal.aborted) throw failure;
     if (isAuthenticationFailure(failure)) logFailedAuthentication(node, opened.address, failure, config, environment);
     else if (config.securityProtocol !== 'PLAINTEXT') warnOfTermination(node, opened.address, config, environment);

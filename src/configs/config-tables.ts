@@ -97,7 +97,8 @@ export function isPerBrokerOnly(name: string): boolean {
   return PER_BROKER_ONLY.has(name) || (isDynamic(name) && (name.startsWith('ssl.') || name.startsWith('sasl.')));
 }
 
-const KEY_STORE_CONFIGS = new Set([
+/** The configs that name the key store and the trust store of a listener. */
+export const KEY_STORE_CONFIGS: ReadonlySet<string> = new Set([
   'ssl.keystore.type',
   'ssl.keystore.location',
   'ssl.keystore.password',

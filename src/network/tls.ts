@@ -1,12 +1,15 @@
-import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
-import { type ConnectionOptions, connect, type SecureVersion } from 'node:tls';
+import type { Duplex } from 'node:stream';
+import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Clock } from '../base/clock.ts';
-import type { Connector } from './connector.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import { readStores } from '../security/key-stores/stores.ts';
 import { ClientError, configError, disconnectError } from './errors.ts';
 import type { Settings } from './settings.ts';
+import { tlsContext, tlsReason } from './tls-context.ts';
 
-const UNTRUSTED = new Set([
+/** The codes of a certificate that no trusted authority has signed. */
+export const UNTRUSTED: ReadonlySet<string> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -19,7 +22,7 @@ const NO_PATH =
 
 /** The error when the TLS handshake fails because of the certificate, host name or protocol. A retry does not help. */
 function handshakeError(error: NodeJS.ErrnoException): ClientError {
-  const why = UNTRUSTED.has(error.code ?? '') ? NO_PATH : error.message;
+  const why = UNTRUSTED.has(error.code ?? '') ? NO_PATH : tlsReason(error);
   const failure = (exception: string, message: string, cause: Error) =>
     new ClientError(exception, 'SASL_AUTHENTICATION_FAILED', message, false, { cause });
   const cause = failure('javax.net.ssl.SSLHandshakeException', why, error);
@@ -39,7 +42,7 @@ export function startTls(
 ): Promise<Socket> {
   const options = tlsOptions(settings);
   return new Promise((resolve, reject) => {
-    const secure = connect({ ...options, socket, ...(isIP(host) === 0 ? { servername: host } : {}), host });
+    const secure = connectOver(socket, host, options);
     const fail = (error: Error): void => {
       timer.cancel();
       secure.destroy();
@@ -67,62 +70,46 @@ export function startTls(
   });
 }
 
-/** The options for Node's TLS client. */
+/**
+ * The failed handshake behind the end of a new connection, if there is one. With TLS 1.3 a client finishes its handshake
+ * before the broker has checked its certificate.
+ */
+export function lateHandshakeError({ cause }: Error): ClientError | undefined {
+  const isAlert = cause instanceof Error && / alert /.test(tlsReason(cause));
+  return isAlert ? handshakeError(cause) : undefined;
+}
+
+/** A client reads its stores once, because checking their passwords is slow on purpose. */
+const contexts = new WeakMap<Settings, SecureContext>();
+
+/** The options for Node's TLS client. Throws ClientError (ConfigException). */
 export function tlsOptions(settings: Settings): ConnectionOptions {
-  const protocols = settings.list('ssl.enabled.protocols');
-  const versions = (['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as SecureVersion[]).filter((v) => protocols.includes(v));
-  const options: ConnectionOptions = { ...trustedCertificates(settings), ...ownCertificate(settings) };
-  const [min, max] = [versions.at(0), versions.at(-1)];
-  if (min !== undefined) options.minVersion = min;
-  if (max !== undefined) options.maxVersion = max;
-  // Java and OpenSSL have the same cipher names only for TLS 1.3. All names are passed on unchanged.
-  const ciphers = settings.list('ssl.cipher.suites');
-  if (ciphers.length > 0) options.ciphers = ciphers.join(':');
-  if (settings.string('ssl.endpoint.identification.algorithm') === '') options.checkServerIdentity = () => undefined;
-  return options;
-}
-
-function trustedCertificates(settings: Settings): ConnectionOptions {
-  const inline = settings.string('ssl.truststore.certificates');
-  if (inline !== '') return { ca: inline };
-  const location = settings.string('ssl.truststore.location');
-  if (location === '') return {};
-  const file = readStore('ssl.truststore.location', location);
-  if (isPem(file)) return { ca: file };
-  throw configError(
-    `ssl.truststore.location names ${location}, which is not a PEM file: set ssl.truststore.type=PEM and give certificates in PEM`,
-  );
-}
-
-function ownCertificate(settings: Settings): ConnectionOptions {
-  const passphrase = settings.string('ssl.key.password') || settings.string('ssl.keystore.password');
-  const secret = passphrase === '' ? {} : { passphrase };
-  const key = settings.string('ssl.keystore.key');
-  if (key !== '') return { key, cert: settings.string('ssl.keystore.certificate.chain'), ...secret };
-  const location = settings.string('ssl.keystore.location');
-  if (location === '') return {};
-  const file = readStore('ssl.keystore.location', location);
-  if (isPem(file)) return { key: file, cert: file, ...secret };
-  if (settings.string('ssl.keystore.type').toUpperCase() === 'PKCS12') return { pfx: file, ...secret };
-  throw configError(
-    `ssl.keystore.location names ${location}, which is not a PEM file: use ssl.keystore.type=PEM or PKCS12`,
-  );
-}
-
-function readStore(setting: string, location: string): Buffer {
   try {
-    return readFileSync(location);
+    const context =
+      contexts.get(settings) ??
+      tlsContext(
+        readStores((name) => settings.string(name)),
+        settings,
+        'client',
+      );
+    contexts.set(settings, context);
+    return clientOptions(context, settings);
   } catch (error) {
-    throw configError(`Failed to load the file ${location} of ${setting}: ${String(error)}`);
+    throw error instanceof KafkaError ? configError(error.message) : error;
   }
 }
 
-function isPem(file: Buffer): boolean {
-  return file.includes('-----BEGIN ');
+export function clientOptions(secureContext: SecureContext, settings: Settings): ConnectionOptions {
+  const checksHostName = settings.string('ssl.endpoint.identification.algorithm') !== '';
+  // Kafka's configs decide, not NODE_TLS_REJECT_UNAUTHORIZED.
+  return {
+    secureContext,
+    rejectUnauthorized: true,
+    ...(checksHostName ? {} : { checkServerIdentity: () => undefined }),
+  };
 }
 
-/** Connects to nodes by TLS. Data that is written during the handshake is sent after it. */
-export function tlsConnector(settings: Settings): Connector {
-  const options = tlsOptions(settings);
-  return (host, port) => connect({ ...options, ...(isIP(host) === 0 ? { servername: host } : {}), host, port });
+/** Starts TLS on a stream to `host`. Data that is written during the handshake is sent after it. */
+export function connectOver(socket: Duplex, host: string, options: ConnectionOptions): TLSSocket {
+  return connect({ ...options, socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) });
 }

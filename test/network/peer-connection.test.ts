@@ -6,7 +6,8 @@ import { systemClock } from '../../src/base/clock.ts';
 import { ClientConfig } from '../../src/client/client-config.ts';
 import { type Connector, tcpConnector } from '../../src/network/connector.ts';
 import { PeerConnection, type PeerConnectionOptions, type PeerResult } from '../../src/network/peer-connection.ts';
-import { tlsConnector } from '../../src/network/tls.ts';
+import { tlsOptions } from '../../src/network/tls.ts';
+import { TlsConnector } from '../../src/network/tls-connector.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
 import {
@@ -73,6 +74,11 @@ function heartbeat(
   });
 }
 
+const tlsConnector = (given: Settings) =>
+  new TlsConnector(
+    () => tlsOptions(given),
+    () => {},
+  ).over(tcpConnector);
 const trusting = settings({ 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': testCertificate });
 
 test('requests go over TLS to a node whose certificate is trusted', async () => {

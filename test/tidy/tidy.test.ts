@@ -123,6 +123,7 @@ const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
   records: ['@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
   groups: ['re2js', '@node-rs/xxhash'],
   registry: ['re2js'],
+  security: ['re2js'],
   page: ['preact', '@preact/signals', 're2js'],
   cluster: ['yaml'],
   tools: ['commander', 'inquirer', 'chalk', 'cli-table3', 'cli-progress', 're2js'],

@@ -24,14 +24,14 @@ import type { BrokerServices } from '../requests/services.ts';
  * @param alter sends the resources that passed to the controller
  */
 export function alterConfigs<R extends AlteredResource>(
-  services: Pick<BrokerServices, 'image' | 'config' | 'nodeId' | 'loggers'>,
+  services: Pick<BrokerServices, 'image' | 'config' | 'nodeId' | 'loggers' | 'checkKeyStores'>,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   context: Pick<RequestContext, 'listener' | 'isForwarded' | 'access'>,
   isLegacy: boolean,
   alter: (passed: R[], reply: Callback<readonly AlterResult[]>) => void,
   reply: Callback<{ responses: readonly AlterResult[] }>,
 ): void {
-  const { image, config } = services;
+  const { image, config, checkKeyStores } = services;
   // The broker that forwarded the request has already checked the broker id.
   const isForThisNode = context.listener.type === 'broker' && !context.isForwarded;
   const counts = new Map<string, number>();
@@ -41,6 +41,7 @@ export function alterConfigs<R extends AlteredResource>(
     const { resourceType, resourceName, configs } = resource;
     const isLogger = resourceType === RESOURCE_BROKER_LOGGER;
     const nodeId = isForThisNode || isLogger ? services.nodeId : undefined;
+    const isOwn = resourceName === String(services.nodeId);
     try {
       if (counts.get(keyOf(resource)) !== 1) {
         throw new KafkaError('INVALID_REQUEST', 'Each resource must appear at most once.');
@@ -49,7 +50,7 @@ export function alterConfigs<R extends AlteredResource>(
       const operation = isLogger && !isLegacy && !isForThisNode ? 'CLUSTER_ACTION' : 'ALTER_CONFIGS';
       const denial = configDenial(context.access, operation, resource);
       if (denial !== undefined) throw denial;
-      checkAlteredResource(resource, { image, config, nodeId, isLegacy });
+      checkAlteredResource(resource, { image, config, nodeId, isLegacy, ...(isOwn ? { checkKeyStores } : {}) });
       if (!isLogger) continue;
       for (const { name, configOperation, value } of validateOnly ? [] : configs) {
         services.loggers.setLevel(name, configOperation === OP_DELETE ? null : value);

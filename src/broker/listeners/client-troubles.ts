@@ -24,6 +24,8 @@ export interface TroubleSubject {
   readonly instance?: string;
   /** The quota that holds the client back. */
   readonly quota?: Quota;
+  /** The reason for which a TLS handshake failed. */
+  readonly tlsFailure?: string;
   /** The permission that the client lacks. */
   readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
 }
@@ -117,7 +119,7 @@ export class ClientTroubles {
 function keyOf(kind: ClientTroubleKind, address: string, clientId: string, subject: TroubleSubject): string {
   const { topic, group, instance, denied = {} } = subject;
   const names = [clientId, topic, group, instance, ...Object.values<string>(denied)];
-  return JSON.stringify([kind, address, subject.quota, ...names.map(cut)]);
+  return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(cut)]);
 }
 
 function cut(name = ''): string {

@@ -153,7 +153,16 @@ export function isBorrowed(frame: Buffer): boolean {
 /** The first bytes of a TLS connection: a handshake record of TLS 1.0 to 1.3. */
 const TLS_HANDSHAKE = 0x1603;
 /** The first four bytes of HTTP requests. As the size of a frame, each of them is larger than a gigabyte. */
-const HTTP_METHODS: ReadonlySet<string> = new Set(['GET ', 'POST', 'PUT ', 'HEAD', 'DELE', 'OPTI', 'PATC', 'CONN']);
+export const HTTP_METHODS: ReadonlySet<string> = new Set([
+  'GET ',
+  'POST',
+  'PUT ',
+  'HEAD',
+  'DELE',
+  'OPTI',
+  'PATC',
+  'CONN',
+]);
 
 /** Thrown when a client begins a TLS handshake. */
 export class TlsClientError extends KafkaError {

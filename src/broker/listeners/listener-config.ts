@@ -55,10 +55,6 @@ function protocolOf(name: string, map: ReadonlyMap<string, string>): ListenerInf
   if (protocol === undefined) {
     throw new KafkaError('INVALID_CONFIG', `no security protocol is defined for listener ${name}`);
   }
-  if (protocol !== 'PLAINTEXT' && protocol !== 'SASL_PLAINTEXT') {
-    const served = 'only PLAINTEXT and SASL_PLAINTEXT listeners can be served';
-    throw new KafkaError('INVALID_CONFIG', `listener ${name} uses ${protocol}; ${served}`);
-  }
   return protocol;
 }
 
@@ -106,7 +102,7 @@ export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
       name: endpoint.name,
       type,
       securityProtocol,
-      ...(securityProtocol === 'PLAINTEXT' ? {} : { plainUsers: usersOf(endpoint.name, type, texts) }),
+      ...(!securityProtocol.startsWith('SASL') ? {} : { plainUsers: usersOf(endpoint.name, type, texts) }),
       // Kafka's examples write 0.0.0.0 for all addresses; an empty host means the same.
       boundHost: endpoint.host === '0.0.0.0' || endpoint.host === '::' ? '' : endpoint.host,
       port: endpoint.port,

@@ -10,6 +10,7 @@ import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import type { HttpDoor } from './http-stream.ts';
 import type { NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
+import type { TlsDoor } from './tls-door.ts';
 import type { Turns } from './turns.ts';
 
 /** The limits that all listeners of one type share. */
@@ -109,6 +110,8 @@ export interface ListenerOptions {
   readonly handleFrame: FrameHandler;
   readonly httpDoor: () => HttpDoor | undefined;
   readonly troubles: ClientTroubles;
+  /** Set when the listener speaks TLS. */
+  readonly tlsDoor?: TlsDoor | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -243,9 +246,17 @@ export class Listener {
       socket.destroy();
       return;
     }
+    const info = this.#connectionInfo(socket, address);
+    const { tlsDoor, troubles } = this.#options;
+    const afterHandshake = (secure?: AcceptedStream) => (secure ? this.#serve(secure, info) : quotas.leave(address));
+    if (tlsDoor === undefined) this.#serve(socket, info);
+    else tlsDoor.shakeHands(socket, info, troubles, afterHandshake);
+  }
+
+  #serve(socket: AcceptedStream, info: ConnectionInfo): void {
     const connection = new Connection({
       socket,
-      info: this.#connectionInfo(socket, address),
+      info,
       maxRequestBytes: this.#options.quotas.limits.maxRequestBytes,
       memory: this.#options.memory,
       turns: this.#options.turns,
@@ -257,7 +268,7 @@ export class Listener {
       onClosed: (closed: Connection) => {
         this.#connections.delete(closed);
         if (closed.info.hasWorked) this.#options.troubles.worked(closed.info);
-        this.#options.quotas.leave(address);
+        this.#options.quotas.leave(info.remoteAddress);
       },
     });
     this.#connections.add(connection);
@@ -323,6 +334,7 @@ export class Listener {
     for (const socket of this.#held ?? []) socket.destroy();
     this.#held = undefined;
     this.#options.throttle?.close();
+    this.#options.tlsDoor?.dropHandshakes();
     this.#options.quotas.wakeAll();
   }
 

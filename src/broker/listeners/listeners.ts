@@ -13,6 +13,7 @@ import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts
 import type { ListenerConfig } from './listener-config.ts';
 import { NetworkMemory } from './network-memory.ts';
 import type { ListenFunction } from './tcp-server.ts';
+import type { TlsDoor } from './tls-door.ts';
 import { Turns } from './turns.ts';
 
 // Kafka has no limit for queued.max.request.bytes by default; the size of its heap is the limit. Node.js needs one.
@@ -59,6 +60,8 @@ export interface ListenersOptions {
   readonly listeners: readonly ListenerConfig[];
   readonly interBrokerListenerName: string;
   readonly listen: ListenFunction;
+  /** The handshakes of the listeners that speak TLS, by their names. */
+  readonly tlsDoors?: ReadonlyMap<string, TlsDoor> | undefined;
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -116,10 +119,11 @@ export class Listeners {
       const isForBrokersAlone = hasClientListener && info.name === options.interBrokerListenerName;
       const shared = { listen, quotas: this.#quotas[info.type], memory, turns, troubles, handleFrame, clock, logger };
       const httpDoor = () => (info.type === 'broker' ? this.httpDoor : undefined);
+      const tlsDoor = options.tlsDoors?.get(info.name);
       const nodeRate = isForBrokersAlone ? undefined : rates[info.type];
       const throttle = new AcceptThrottle({ ...options, listenerName: info.name, nodeRate, clientQuotas, troubles });
       this.acceptThrottles.set(info.name, throttle);
-      return new Listener({ info, port: info.port, throttle, isForBrokersAlone, httpDoor, ...shared });
+      return new Listener({ info, port: info.port, throttle, isForBrokersAlone, httpDoor, tlsDoor, ...shared });
     });
   }
 

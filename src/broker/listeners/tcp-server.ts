@@ -1,14 +1,9 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';
 
-/** Receives the bytes of a stream. */
-export interface ByteReader {
-  /** The buffer for the next bytes, never empty. Called once before each read. */
-  target(): Buffer;
-  /** Handles `count` new bytes at the start of the last target. Must not throw. */
-  received(count: number): void;
-}
+export type { ByteReader };
 
 /** An accepted connection: a socket, or a simulated one. */
 export interface AcceptedStream extends Duplex {

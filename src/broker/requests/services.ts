@@ -39,6 +39,8 @@ export interface BrokerServices {
   readonly nodeId: number;
   readonly clusterId: string;
   readonly config: BrokerConfig;
+  /** Throws KafkaError when a TLS listener could not work with these configs. `names` are the altered ones. */
+  checkKeyStores(changed: BrokerConfig, names: readonly string[]): void;
   /** The absolute paths of `log.dirs`. */
   readonly logDirs: readonly string[];
   /** The committed metadata; always the same object. */

@@ -1,6 +1,10 @@
 /** The configs of brokers, topics and groups that ottla accepts and does not use. `*` in a name stands for any text. */
 export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])[] = [
-  ['ssl.*', 'TLS is not there yet'],
+  [
+    'ssl.provider ssl.engine.factory.class ssl.*manager.algorithm ssl.secure.random.implementation',
+    'they choose parts of Java, and ottla uses the OpenSSL of Node.js',
+  ],
+  ['ssl.protocol', 'ssl.enabled.protocols alone chooses the versions of TLS'],
 
   ['sasl.* connections.max.reauth.ms connection.failed.authentication.delay.ms', 'only PLAIN is there yet'],
 

@@ -35,6 +35,8 @@ export interface AlterCheckContext {
   /** The id of this node, the only one that the request may name; undefined when another node has to check that. */
   readonly nodeId: number | undefined;
   readonly isLegacy: boolean;
+  /** Checks the key stores of a change; set when the resource is this node, which alone can read its files. */
+  readonly checkKeyStores?: (changed: BrokerConfig, names: readonly string[]) => void;
 }
 
 function invalidRequest(message: string): KafkaError {
@@ -44,15 +46,14 @@ function invalidRequest(message: string): KafkaError {
 /** Throws KafkaError INVALID_REQUEST or INVALID_CONFIG when the change is not valid. */
 export function checkAlteredResource(resource: AlteredResource, context: AlterCheckContext): void {
   checkConfigNames(resource);
-  const { resourceType, resourceName } = resource;
+  const { resourceType } = resource;
   switch (resourceType) {
     case RESOURCE_TOPIC:
     case RESOURCE_CLIENT_METRICS:
     case RESOURCE_GROUP:
       return;
     case RESOURCE_BROKER:
-      if (resourceName !== '') checkNodeId(resourceName, context.nodeId);
-      checkDynamicBrokerConfigs(configsAfter(resource, context), resourceName !== '', context.config);
+      checkBrokerResource(resource, context);
       return;
     case RESOURCE_BROKER_LOGGER:
       if (context.isLegacy) break;
@@ -61,6 +62,16 @@ export function checkAlteredResource(resource: AlteredResource, context: AlterCh
     default:
   }
   throw invalidRequest(`Unknown resource type ${resourceType}`);
+}
+
+function checkBrokerResource(resource: AlteredResource, context: AlterCheckContext): void {
+  const { config, checkKeyStores } = context;
+  const isPerBroker = resource.resourceName !== '';
+  if (isPerBroker) checkNodeId(resource.resourceName, context.nodeId);
+  const configs = configsAfter(resource, context);
+  checkDynamicBrokerConfigs(configs, isPerBroker, config);
+  const names = resource.configs.map(({ name }) => name);
+  checkKeyStores?.(config.withDynamic(config.dynamicDefaultProperties, configs), names);
 }
 
 function checkNodeId(name: string, nodeId: number | undefined): void {

@@ -1,0 +1,88 @@
+import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import type { Connector } from './connector.ts';
+import { readDirectly } from './direct-reading.ts';
+import { connectOver, UNTRUSTED } from './tls.ts';
+import { tlsReason } from './tls-context.ts';
+
+/** The largest content of a TLS record. */
+const RECORD_BYTES = 16 * 1024;
+/** A node that stops also closes connections without a word. One that does it this often in a row has another reason. */
+const SUSPICIOUS_COUNT = 3;
+const NEVER_CONNECTED = new Set(['connect', 'getaddrinfo']);
+
+interface Failure {
+  readonly why: string;
+  readonly count: number;
+}
+
+/** Puts TLS on the connections from this node to one listener of the others, and tells why it fails. */
+export class TlsConnector {
+  readonly #options: () => ConnectionOptions;
+  readonly #report: (address: string, why: string) => void;
+  /** The last failure by address, until a connection to it works. */
+  readonly #failures = new Map<string, Failure>();
+
+  /**
+   * @param options asked for each connection, because key stores can be replaced
+   * @param report called once for an address and a reason, however often the connection is tried
+   */
+  constructor(options: () => ConnectionOptions, report: (address: string, why: string) => void) {
+    this.#options = options;
+    this.#report = report;
+  }
+
+  readonly over =
+    (connector: Connector): Connector =>
+    (host, port, receive) => {
+      const secure = connectOver(connector(host, port), host, this.#options());
+      const answered = this.#watch(secure, `${host}:${port}`);
+      if (receive === undefined) return secure.once('data', answered);
+      const buffer = Buffer.allocUnsafeSlow(RECORD_BYTES);
+      const received = (count: number): void => {
+        answered();
+        receive(buffer.subarray(0, count));
+      };
+      return readDirectly(secure, { target: () => buffer, received }) ? secure : secure.once('data', answered);
+    };
+
+  /** Notes a failure before the first answer. Returns the function to call when bytes arrive. */
+  #watch(secure: TLSSocket, address: string): () => void {
+    let isSettled = false;
+    let isSecure = false;
+    const fail = (why: string, neededCount: number): void => {
+      if (isSettled) return;
+      isSettled = true;
+      const last = this.#failures.get(address);
+      const count = last?.why === why ? last.count + 1 : 1;
+      this.#failures.set(address, { why, count });
+      if (count === neededCount) this.#report(address, why);
+    };
+    const closed = (): void => {
+      const why = isSecure
+        ? "it closes the connection after the handshake; its log says why it refuses this node's certificate"
+        : 'it closes the connection during the handshake; its listener may not speak TLS';
+      fail(why, SUSPICIOUS_COUNT);
+    };
+    secure.once('secureConnect', () => {
+      isSecure = true;
+    });
+    secure.once('end', closed);
+    secure.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.code === 'ECONNRESET' || error.code === 'EPIPE') closed();
+      else if (error.code !== undefined && !NEVER_CONNECTED.has(error.syscall ?? '') && !('errors' in error))
+        fail(explain(error), 1);
+    });
+    return () => {
+      if (!isSettled) this.#failures.delete(address);
+      isSettled = true;
+    };
+  }
+}
+
+function explain(error: NodeJS.ErrnoException): string {
+  if (UNTRUSTED.has(error.code ?? ''))
+    return "its certificate is not signed by an authority in this node's trust store";
+  if (error.code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return tlsReason(error);
+  const advice = 'add the name to the certificate, or set ssl.endpoint.identification.algorithm to an empty value';
+  return `its certificate is for another host (${error.message.replace(/^[^:]*: /, '').trim()}); ${advice}`;
+}

@@ -1,0 +1,101 @@
+import { constants } from 'node:crypto';
+import { createSecureContext, getCiphers, type SecureContext, type SecureVersion } from 'node:tls';
+import { KafkaError } from '../base/kafka-error.ts';
+import type { Stores } from '../security/key-stores/stores.ts';
+import type { Settings } from './settings.ts';
+
+const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
+/** Old configs still list these. Java knows the names, and does not use the protocols either. */
+const RETIRED_VERSIONS = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1'];
+
+/** The fastest first: AES-128 has ten rounds, and AES-256 has fourteen. All have forward secrecy. */
+const DEFAULT_CIPHERS = [
+  'TLS_AES_128_GCM_SHA256',
+  'TLS_AES_256_GCM_SHA384',
+  'TLS_CHACHA20_POLY1305_SHA256',
+  'ECDHE-ECDSA-AES128-GCM-SHA256',
+  'ECDHE-RSA-AES128-GCM-SHA256',
+  'ECDHE-ECDSA-AES256-GCM-SHA384',
+  'ECDHE-RSA-AES256-GCM-SHA384',
+  'ECDHE-ECDSA-CHACHA20-POLY1305',
+  'ECDHE-RSA-CHACHA20-POLY1305',
+];
+
+// Without tickets no session is resumed. So every connection shows its certificate to the present trust store.
+const SERVER_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET;
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_CONFIG', message);
+}
+
+/** Creates what OpenSSL needs for one side of connections. Throws KafkaError INVALID_CONFIG. */
+export function tlsContext(
+  { identity, trusted }: Stores,
+  settings: Settings,
+  side: 'server' | 'client',
+): SecureContext {
+  const ciphers = cipherSuites(settings);
+  const options = {
+    ...versionRange(settings, ciphers),
+    // A client offers all that Node.js has, because the broker may be an old one.
+    ...(ciphers.length > 0 || side === 'server'
+      ? { ciphers: (ciphers.length > 0 ? ciphers : DEFAULT_CIPHERS).join(':') }
+      : {}),
+    ...(identity && { key: identity.key.export({ type: 'pkcs8', format: 'pem' }), cert: identity.chain.join('') }),
+    // Java trusts every certificate of a trust store, also one that is no root.
+    ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
+    ...(side === 'server'
+      ? { honorCipherOrder: true, secureOptions: SERVER_OPTIONS, sessionIdContext: 'ottla', dhparam: 'auto' }
+      : { secureOptions: constants.SSL_OP_NO_RENEGOTIATION }),
+  };
+  try {
+    return createSecureContext(options);
+  } catch (error) {
+    throw invalid(`the key store cannot be used for TLS: ${tlsReason(error)}`);
+  }
+}
+
+function versionRange(
+  settings: Settings,
+  ciphers: readonly string[],
+): Record<'minVersion' | 'maxVersion', SecureVersion> {
+  const names = settings.list('ssl.enabled.protocols');
+  const enabled = VERSIONS.filter((version) => names.length === 0 || names.includes(version));
+  if (enabled.length === 0 || names.some((name) => ![...VERSIONS, ...RETIRED_VERSIONS].includes(name))) {
+    throw invalid(`ssl.enabled.protocols can have TLSv1.2 and TLSv1.3, received "${names.join(',')}"`);
+  }
+  const versionOf = (cipher: string): SecureVersion => (cipher.startsWith('TLS_') ? 'TLSv1.3' : 'TLSv1.2');
+  const usable = enabled.filter((version) => ciphers.length === 0 || ciphers.map(versionOf).includes(version));
+  const [minVersion, maxVersion] = [usable.at(0), usable.at(-1)];
+  if (minVersion !== undefined && maxVersion !== undefined) return { minVersion, maxVersion };
+  throw invalid(`ssl.cipher.suites has no suite for ${enabled.join(' or ')}, which ssl.enabled.protocols asks for`);
+}
+
+/** `ssl.cipher.suites` with OpenSSL's names. */
+function cipherSuites(settings: Settings): string[] {
+  const names = settings.list('ssl.cipher.suites').filter((name) => name !== 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV');
+  return names.map((name) => {
+    const cipher = openSslName(name);
+    if (name.startsWith('TLS_') && getCiphers().includes(cipher.toLowerCase())) return cipher;
+    const example = 'TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
+    throw invalid(`ssl.cipher.suites has the unknown suite "${name}"; names are Java's, such as ${example}`);
+  });
+}
+
+/** `TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256` is `ECDHE-RSA-AES128-SHA256`. The suites of TLS 1.3 have the same names. */
+function openSslName(javaName: string): string {
+  if (!javaName.includes('_WITH_')) return javaName;
+  return javaName
+    .replace(/^TLS_(?:RSA_WITH_)?/, '')
+    .replace('_WITH_', '_')
+    .replace('AES_', 'AES')
+    .replace('_CBC', '')
+    .replace('POLY1305_SHA256', 'POLY1305')
+    .replaceAll('_', '-');
+}
+
+/** The few words of an error of OpenSSL that tell the reason. */
+export function tlsReason(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error);
+  return /error:[0-9A-F]{8}:[^:]*:[^:]*:([^:\n]+)/.exec(message)?.[1] ?? message;
+}

@@ -1,0 +1,45 @@
+import type { X509Certificate } from 'node:crypto';
+import type { Identity } from '../key-stores/stores.ts';
+import { subjectName } from './x500-name.ts';
+
+const USAGE_IDS = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' };
+
+/**
+ * Foresees why a peer with these trusted certificates would refuse a key store; undefined when it would not. Kafka tries a
+ * handshake for this, which Node.js cannot do within one turn. Only configs are checked here: OpenSSL checks connections.
+ */
+export function whyDistrusted(
+  { certificate, chain }: Identity,
+  trusted: readonly X509Certificate[] | undefined,
+  side: 'server' | 'client',
+  nowMs: number,
+): string | undefined {
+  const subject = `the certificate ${subjectName(certificate)}`;
+  // Java accepts a certificate that is itself in the trust store without further checks, but OpenSSL does not.
+  if (Date.parse(certificate.validTo) < nowMs) return `${subject} expired on ${certificate.validTo}`;
+  const usages: readonly string[] | undefined = certificate.keyUsage;
+  if (usages !== undefined && !usages.includes(USAGE_IDS[side])) {
+    return `${subject} lacks the extended key usage ${side}Auth`;
+  }
+  if (trusted === undefined || leadsTo(trusted, certificate, chain.slice(1))) return undefined;
+  return `${subject} is not signed by an authority in the trust store`;
+}
+
+function leadsTo(
+  trusted: readonly X509Certificate[],
+  certificate: X509Certificate,
+  issuers: readonly X509Certificate[],
+): boolean {
+  const hasSigned = (other: X509Certificate): boolean =>
+    certificate.checkIssued(other) && certificate.verify(other.publicKey);
+  if (trusted.some((other) => other.raw.equals(certificate.raw) || hasSigned(other))) return true;
+  const issuer = issuers.find(hasSigned);
+  const others = issuers.filter((other) => other !== issuer);
+  return issuer !== undefined && leadsTo(trusted, issuer, others);
+}
+
+/** The alternative names of a certificate: `DNS:localhost`, `IP Address:127.0.0.1`. */
+export function alternativeNames({ subjectAltName }: X509Certificate): string[] {
+  // Node.js escapes commas inside a name.
+  return subjectAltName?.split(', ') ?? [];
+}

@@ -1,0 +1,137 @@
+import { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
+import { type Der, damaged, SEQUENCE, storeError } from './der.ts';
+import { decryptRc2 } from './rc2.ts';
+
+/** The rounds of hashing that one store may ask for. A store can arrive in a request, and the broker has one thread. */
+const MAX_ITERATIONS = 1_500_000;
+const MAX_SALT_BYTES = 1024;
+
+const PBES2 = '1.2.840.113549.1.5.13';
+const PBKDF2 = '1.2.840.113549.1.5.12';
+
+/** The hash functions by the ids of digests and of HMACs. */
+const HASHES: ReadonlyMap<string, string> = new Map([
+  ['1.3.14.3.2.26', 'sha1'],
+  ['2.16.840.1.101.3.4.2.4', 'sha224'],
+  ['2.16.840.1.101.3.4.2.1', 'sha256'],
+  ['2.16.840.1.101.3.4.2.2', 'sha384'],
+  ['2.16.840.1.101.3.4.2.3', 'sha512'],
+  ['1.2.840.113549.2.7', 'sha1'],
+  ['1.2.840.113549.2.8', 'sha224'],
+  ['1.2.840.113549.2.9', 'sha256'],
+  ['1.2.840.113549.2.10', 'sha384'],
+  ['1.2.840.113549.2.11', 'sha512'],
+]);
+
+type Cipher = readonly [name: string, keyBytes: number];
+
+const PBES2_CIPHERS: ReadonlyMap<string, Cipher> = new Map([
+  ['2.16.840.1.101.3.4.1.2', ['aes-128-cbc', 16]],
+  ['2.16.840.1.101.3.4.1.22', ['aes-192-cbc', 24]],
+  ['2.16.840.1.101.3.4.1.42', ['aes-256-cbc', 32]],
+  ['1.2.840.113549.3.7', ['des-ede3-cbc', 24]],
+]);
+
+/** The schemes of RFC 7292, appendix C. */
+const LEGACY_CIPHERS: ReadonlyMap<string, Cipher> = new Map([
+  ['1.2.840.113549.1.12.1.3', ['des-ede3-cbc', 24]],
+  ['1.2.840.113549.1.12.1.4', ['des-ede-cbc', 16]],
+  ['1.2.840.113549.1.12.1.5', ['rc2', 16]],
+  ['1.2.840.113549.1.12.1.6', ['rc2', 5]],
+]);
+
+const FOR_KEY = 1;
+const FOR_IV = 2;
+const FOR_MAC = 3;
+
+function lookUp<T>(table: ReadonlyMap<string, T>, id: Der): T {
+  const found = table.get(id.objectId());
+  if (found === undefined) throw unknownAlgorithm(id);
+  return found;
+}
+
+function unknownAlgorithm(id: Der): Error {
+  const advice = 'write it again with a current keytool or openssl';
+  return storeError(`is protected with the algorithm ${id.objectId()}, which ottla cannot read; ${advice}`);
+}
+
+/** A password as Java's `char[]`. */
+export function utf16(password: string): Buffer {
+  return Buffer.from(password, 'utf16le').swap16();
+}
+
+/** Decrypts and checks the parts of one store. */
+export class PasswordCiphers {
+  #iterations = 0;
+
+  /** Decrypts by an AlgorithmIdentifier. A wrong password gives undefined or, rarely, garbage. */
+  decrypt(algorithm: Der, encrypted: Buffer, password: string): Buffer | undefined {
+    const parameters = algorithm.child(1);
+    if (algorithm.child(0).objectId() === PBES2) return this.#decryptPbes2(parameters, encrypted, password);
+    const [cipher, keyBytes] = lookUp(LEGACY_CIPHERS, algorithm.child(0));
+    const derive = (purpose: number, sizeBytes: number): Buffer =>
+      this.#derive('sha1', password, parameters.child(0).octets(), parameters.child(1).integer(), purpose, sizeBytes);
+    return decipher(cipher, derive(FOR_KEY, keyBytes), derive(FOR_IV, 8), encrypted);
+  }
+
+  #decryptPbes2(parameters: Der, encrypted: Buffer, password: string): Buffer | undefined {
+    const [derivation, scheme] = [parameters.child(0), parameters.child(1)];
+    if (derivation.child(0).objectId() !== PBKDF2) throw unknownAlgorithm(derivation.child(0));
+    const options = derivation.child(1);
+    const hmac = options.children.slice(2).find(({ tag }) => tag === SEQUENCE);
+    const hash = hmac === undefined ? 'sha1' : lookUp(HASHES, hmac.child(0));
+    const [cipher, keyBytes] = lookUp(PBES2_CIPHERS, scheme.child(0));
+    const iterations = this.#spend(options.child(1).integer());
+    const key = pbkdf2Sync(password, options.child(0).octets(), iterations, keyBytes, hash);
+    return decipher(cipher, key, scheme.child(1).octets(), encrypted);
+  }
+
+  /** Checks the MacData of a PKCS12 file. */
+  hasValidMac(macData: Der, content: Buffer, password: string): boolean {
+    const hash = lookUp(HASHES, macData.child(0).child(0).child(0));
+    const expected = macData.child(0).child(1).octets();
+    if (expected.length !== createHash(hash).digest().length) throw damaged();
+    const iterations = macData.children[2]?.integer() ?? 1;
+    const key = this.#derive(hash, password, macData.child(1).octets(), iterations, FOR_MAC, expected.length);
+    return timingSafeEqual(createHmac(hash, key).update(content).digest(), expected);
+  }
+
+  #spend(iterations: number): number {
+    if (iterations === 0) throw damaged();
+    this.#iterations += iterations;
+    if (this.#iterations <= MAX_ITERATIONS) return iterations;
+    throw storeError(`asks for more than ${MAX_ITERATIONS} rounds of hashing to check its password`);
+  }
+
+  // RFC 7292, appendix B.2.
+  #derive(hash: string, password: string, salt: Buffer, iterations: number, purpose: number, sizeBytes: number) {
+    if (salt.length > MAX_SALT_BYTES) throw damaged();
+    const blockBytes = hash === 'sha384' || hash === 'sha512' ? 128 : 64;
+    const repeated = (bytes: Buffer): Buffer =>
+      bytes.length === 0 ? bytes : Buffer.alloc(Math.ceil(bytes.length / blockBytes) * blockBytes, bytes);
+    const input = Buffer.concat([repeated(salt), repeated(utf16(`${password}\0`))]);
+    let derived = Buffer.alloc(0);
+    while (derived.length < sizeBytes) {
+      let digest = Buffer.concat([Buffer.alloc(blockBytes, purpose), input]);
+      for (let i = this.#spend(iterations); i > 0; i--) digest = createHash(hash).update(digest).digest();
+      derived = Buffer.concat([derived, digest]);
+      for (let start = 0; start < input.length; start += blockBytes) {
+        for (let i = blockBytes - 1, carry = 1; i >= 0; i--, carry >>= 8) {
+          carry += input.readUInt8(start + i) + digest.readUInt8(i % digest.length);
+          input[start + i] = carry;
+        }
+      }
+    }
+    return derived.subarray(0, sizeBytes);
+  }
+}
+
+function decipher(cipher: string, key: Buffer, iv: Buffer, encrypted: Buffer): Buffer | undefined {
+  if (cipher === 'rc2') return decryptRc2(key, iv, encrypted);
+  try {
+    const stream = createDecipheriv(cipher, key, iv);
+    return Buffer.concat([stream.update(encrypted), stream.final()]);
+  } catch {
+    return undefined;
+  }
+}

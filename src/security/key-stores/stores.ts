@@ -1,0 +1,150 @@
+/** Key stores and trust stores by Kafka's `ssl.*` configs, with the rules of its DefaultSslEngineFactory. */
+
+import type { KeyObject, X509Certificate } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { SEQUENCE, storeError } from './der.ts';
+import { readJks } from './jks.ts';
+import { readPemKeyStore, readPemTrustStore } from './pem.ts';
+import { readPkcs12 } from './pkcs12.ts';
+import { type StoreContent, wrongPassword } from './store-content.ts';
+
+/** The key of one side of a connection. */
+export interface Identity {
+  readonly key: KeyObject;
+  readonly certificate: X509Certificate;
+  /** `certificate`, and then those of its issuers. */
+  readonly chain: readonly X509Certificate[];
+}
+
+export interface Stores {
+  readonly identity: Identity | undefined;
+  /** Undefined without a trust store: the public authorities are trusted then. */
+  readonly trusted: readonly X509Certificate[] | undefined;
+}
+
+/** Returns the value of a config; an empty string when it has none. */
+type Configs = (name: string) => string;
+type StoreKind = 'ssl.keystore' | 'ssl.truststore';
+
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const JKS_MAGIC = 'feedfeed';
+const JCEKS_MAGIC = 'cececece';
+
+/** Reads both stores. Throws KafkaError INVALID_CONFIG with one sentence that says what is wrong. */
+export function readStores(configs: Configs): Stores {
+  return { identity: readKeyStore(configs), trusted: readTrustStore(configs) };
+}
+
+function readKeyStore(configs: Configs): Identity | undefined {
+  const [key, chain] = [configs('ssl.keystore.key'), configs('ssl.keystore.certificate.chain')];
+  if (key === '' && chain !== '')
+    throw storeError('ssl.keystore.certificate.chain is set, but ssl.keystore.key is not');
+  if (key !== '' && chain === '')
+    throw storeError('ssl.keystore.key is set, but ssl.keystore.certificate.chain is not');
+  const location = checkedLocation('ssl.keystore', 'ssl.keystore.key', configs);
+  if (key !== '')
+    return about('the key store in ssl.keystore.key', () => identityOf(readPemKeyStore(key, chain), configs));
+  if (location === '') return undefined;
+  return about(`the key store ${location}`, () => {
+    const content = readStoreFile('ssl.keystore', configs, (text) => readPemKeyStore(text, text));
+    return identityOf(content, configs);
+  });
+}
+
+function readTrustStore(configs: Configs): X509Certificate[] | undefined {
+  const inline = configs('ssl.truststore.certificates');
+  const location = checkedLocation('ssl.truststore', 'ssl.truststore.certificates', configs);
+  if (inline === '' && location === '') return undefined;
+  return about(`the trust store ${inline === '' ? location : 'in ssl.truststore.certificates'}`, () => {
+    const { keys, trusted } =
+      inline === '' ? readStoreFile('ssl.truststore', configs, readPemTrustStore) : readPemTrustStore(inline);
+    // Java also trusts the certificates of the keys in the store, but not their issuers.
+    const certificates = [...trusted, ...keys.flatMap(({ chain }) => chain.slice(0, 1))];
+    if (certificates.length === 0) throw storeError('has no certificate');
+    return certificates;
+  });
+}
+
+/** Returns the location of a store, after checking that its configs do not contradict each other. */
+function checkedLocation(kind: StoreKind, inlineConfig: string, configs: Configs): string {
+  const [type, location] = [configs(`${kind}.type`), configs(`${kind}.location`)];
+  const isInline = configs(inlineConfig) !== '';
+  if (isInline && type !== 'PEM') throw storeError(`${inlineConfig} needs ${kind}.type=PEM, received "${type}"`);
+  if (isInline && location !== '') throw storeError(`${inlineConfig} and ${kind}.location are both set; keep one`);
+  if (configs(`${kind}.password`) === '') return location;
+  if (!isInline && location === '') throw storeError(`${kind}.password is set, but ${kind}.location is not`);
+  if (type !== 'PEM') return location;
+  const advice = kind === 'ssl.keystore' ? '; the password of an encrypted key is ssl.key.password' : '';
+  throw storeError(`${kind}.password cannot be used with ${kind}.type=PEM${advice}`);
+}
+
+/** Puts the name of the store in front of the errors of `read`. */
+function about<T>(store: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    // OpenSSL finds some damage only when a part of a certificate is used.
+    const why = error instanceof KafkaError ? error.message : 'is damaged';
+    throw new KafkaError('INVALID_CONFIG', `${store} ${why}`, error instanceof KafkaError ? {} : { cause: error });
+  }
+}
+
+function readStoreFile(kind: StoreKind, configs: Configs, readPem: (text: string) => StoreContent): StoreContent {
+  const type = configs(`${kind}.type`);
+  if (type !== 'PEM' && !/^(?:JKS|PKCS12)$/i.test(type)) {
+    throw storeError(`cannot be read: ${kind}.type can be JKS, PKCS12 or PEM, received "${type}"`);
+  }
+  const file = readFile(configs(`${kind}.location`));
+  const format = formatOf(file);
+  if (format === undefined) throw storeError(file.length === 0 ? 'is empty' : 'is not a JKS, PKCS12 or PEM file');
+  // Java reads JKS and PKCS12 under either name.
+  if ((format === 'PEM') !== (type === 'PEM')) {
+    throw storeError(`is a ${format} file, but ${kind}.type is ${type}; set ${kind}.type=${format}`);
+  }
+  if (format === 'PEM') return readPem(file.toString('latin1'));
+  const password = { config: `${kind}.password`, value: configs(`${kind}.password`) };
+  if (kind === 'ssl.keystore' && password.value === '') throw wrongPassword(password);
+  return format === 'JKS' ? readJks(file, password) : readPkcs12(file, password);
+}
+
+function formatOf(file: Buffer): 'JKS' | 'PKCS12' | 'PEM' | undefined {
+  const magic = file.toString('hex', 0, 4);
+  if (magic === JKS_MAGIC) return 'JKS';
+  if (magic === JCEKS_MAGIC) {
+    const command = 'keytool -importkeystore -srcstoretype JCEKS -srckeystore OLD -destkeystore NEW.p12';
+    throw storeError(`is a JCEKS file; convert it with: ${command}`);
+  }
+  if (file.includes('-----BEGIN')) return 'PEM';
+  return file[0] === SEQUENCE && (file[1] ?? 0) >= 0x80 ? 'PKCS12' : undefined;
+}
+
+// A request can name the file. A pipe or a device would stop the broker's only thread.
+function readFile(location: string): Buffer {
+  try {
+    const stats = statSync(location);
+    if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return readFileSync(location);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') throw storeError('does not exist');
+    throw storeError(code === 'EACCES' ? 'may not be read by this user' : `cannot be read (${code})`);
+  }
+  throw storeError(`is not a file of at most ${MAX_FILE_BYTES} bytes`);
+}
+
+function identityOf({ keys: [entry] }: StoreContent, configs: Configs): Identity {
+  if (entry === undefined) throw storeError('has no private key');
+  const { chain } = entry;
+  const [certificate] = chain;
+  if (certificate === undefined) throw storeError('has no certificate for its key');
+  const keyPassword = configs('ssl.key.password');
+  const key = entry.open(keyPassword || configs('ssl.keystore.password'));
+  if (key === undefined) {
+    throw storeError(`has a key that ${wrongPassword({ config: 'ssl.key.password', value: keyPassword }).message}`);
+  }
+  if (key.asymmetricKeyType === 'dsa') {
+    throw storeError('has a DSA key, which TLS 1.3 cannot use; make the key with keytool -keyalg RSA or EC');
+  }
+  if (!certificate.checkPrivateKey(key)) throw storeError('has a key that does not belong to its first certificate');
+  return { key, certificate, chain };
+}
