@@ -255,7 +255,7 @@ export class NodeParts {
     if (changes.configs.has(RESOURCE_BROKER)) {
       updateDynamicConfigs(config, image, nodeId);
       this.listeners.updateLimits();
-      if (changes.configs.get(RESOURCE_BROKER)?.has(String(nodeId))) this.context.tls?.reload(this.raft.hasCaughtUp);
+      if (changes.configs.get(RESOURCE_BROKER)?.has(String(nodeId))) this.context.tls?.reload();
       this.lifecycle.configsChanged();
     }
   }
@@ -270,6 +270,7 @@ export class NodeParts {
         this.channel.leaderChanged();
       },
       onAdvanced: () => {
+        if (this.raft.hasCaughtUp) this.context.tls?.caughtUp();
         this.controllerHost.committed();
         this.registrar?.metadataAdvanced();
         this.lifecycle.metadataAdvanced();

@@ -29,6 +29,7 @@ export class NodeTls {
   readonly doors = new Map<string, TlsDoor>();
   readonly #listeners = new Map<string, ListenerTls>();
   readonly #options: NodeTlsOptions;
+  #hasCaughtUp = false;
 
   /** Reads all stores. Throws KafkaError INVALID_CONFIG. */
   constructor(listenerNames: Iterable<string>, options: NodeTlsOptions) {
@@ -67,16 +68,21 @@ export class NodeTls {
     }
   }
 
+  /** Ends the replay of old changes. Those are not compared with the stores of the start: they may be many steps later. */
+  caughtUp(): void {
+    this.#hasCaughtUp = true;
+  }
+
   /**
    * Reads the stores again, as Kafka does after every change of this node's configs. A listener keeps its stores when the new
    * ones are bad. Open connections are not affected.
-   * @param isNews false while old changes are replayed: they were checked against the stores of their own time
    */
-  reload(isNews: boolean): void {
+  reload(): void {
     const { config, logger } = this.#options;
     for (const [name, listener] of this.#listeners) {
       try {
-        if (listener.reload(config, isNews)) logger.info(`listener ${name} uses its new key store and trust store`);
+        if (listener.reload(config, this.#hasCaughtUp))
+          logger.info(`listener ${name} uses its new key store and trust store`);
       } catch (error) {
         logger.warn(`listener ${name} keeps its key store and trust store: ${reasonOf(error)}`);
       }

@@ -17,6 +17,7 @@ const services = {
   config: new BrokerConfig(new Map()),
   nodeId: 1,
   loggers: new Loggers(silentLogger),
+  checkKeyStores: () => {},
 };
 const listener: ListenerInfo = { name: 'PLAINTEXT', type: 'broker', securityProtocol: 'PLAINTEXT', boundHost: '' };
 
