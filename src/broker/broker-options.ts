@@ -69,6 +69,8 @@ export interface BrokerServerOptions {
   readonly initialControllers?: readonly InitialController[] | undefined;
   /** Topics that are created before the broker is ready. Existing topics are not changed. */
   readonly topics?: readonly TopicDefinition[];
+  /** The value of KAFKA_OPTS, which may name a JAAS file. */
+  readonly javaOptions?: string | undefined;
   readonly environment?: Partial<BrokerEnvironment>;
   /** The request handlers. Default: all. */
   readonly handlers?: readonly RegisteredHandler[];

@@ -14,6 +14,7 @@ import { makeServices } from './make-services.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './node-config.ts';
 import { clientAddress, firstListener } from './node-identity.ts';
 import { NodeLife } from './node-life.ts';
+import { openLogins } from './node-logins.ts';
 import { type NodeContext, NodeParts } from './node-parts.ts';
 import { tlsListenersOf } from './node-routes.ts';
 import { newQuorum } from './open-metadata-log.ts';
@@ -47,17 +48,20 @@ export class BrokerServer {
     const config = new BrokerConfig(options.properties);
     const node = nodeConfig(options.properties, config);
     const listening = { ...node, ...environment, config, logger: loggers.of('listeners') };
-    const tlsListeners = tlsListenersOf(node, config);
+    const tlsListeners = tlsListenersOf(node);
     const tls =
       tlsListeners.size === 0 ? undefined : new (await import('./node-tls.ts')).NodeTls(tlsListeners, listening);
-    const listeners = new Listeners({ ...listening, tlsDoors: tls?.doors });
+    const loader = new MetadataLoader();
+    const users = () => loader.image.security;
+    const logins = await openLogins({ ...environment, node, config, javaOptions: options.javaOptions, users });
+    const listeners = new Listeners({ ...listening, logins: logins.ofListeners, tlsDoors: tls?.doors });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();
     let server: BrokerServer;
     try {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
       const absolute = { ...node, logDirs, metadataLogDir: resolve(node.metadataLogDir) };
-      server = new BrokerServer(options, { ...environment, config, node: absolute, tls }, listeners);
+      server = new BrokerServer(options, { ...environment, config, node: absolute, loader, tls, logins }, listeners);
     } catch (error) {
       await listeners.close(0);
       throw error;
@@ -74,10 +78,10 @@ export class BrokerServer {
 
   private constructor(
     options: BrokerServerOptions,
-    environment: Omit<NodeContext, 'nodeId' | 'clusterId' | 'incarnationId' | 'loader' | 'image'>,
+    environment: Omit<NodeContext, 'nodeId' | 'clusterId' | 'incarnationId' | 'image'>,
     listeners: Listeners,
   ) {
-    const { node, logger, random } = environment;
+    const { node, logger, random, loader } = environment;
     const { nodeId } = node;
     const dataDirs = openDataDirs({
       ...environment,
@@ -93,10 +97,9 @@ export class BrokerServer {
       stopServing: () => void listeners.close(0),
       onFatal: options.onFatal,
     });
-    const loader = new MetadataLoader();
     const { clusterId } = dataDirs;
     const incarnationId = randomUuid(random);
-    this.#context = { ...environment, nodeId, clusterId, incarnationId, loader, image: loader.image };
+    this.#context = { ...environment, nodeId, clusterId, incarnationId, image: loader.image };
     this.#parts = new NodeParts(this.#context, listeners, dataDirs, {
       onFatal: this.#life.fail,
       onUnfenced: () => this.#createInitialTopics(),

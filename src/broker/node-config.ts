@@ -2,7 +2,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { checkBrokerConstraints } from '../metadata/configs/broker-constraints.ts';
 import { type MetadataImage, RESOURCE_BROKER } from '../metadata/metadata-image.ts';
-import { type ListenerConfig, parseListeners } from './listeners/listener-config.ts';
+import { controllerProtocol, type ListenerConfig, parseListeners } from './listeners/listener-config.ts';
 import { type AuthorizerConfig, authorizerConfig } from './node-authorizer.ts';
 
 /** A role of a node in `process.roles`. */
@@ -18,6 +18,7 @@ export interface NodeConfig {
   readonly listeners: readonly ListenerConfig[];
   /** The first name in `controller.listener.names`; `CONTROLLER` when the option is empty. */
   readonly controllerListenerName: string;
+  readonly controllerProtocol: ListenerConfig['securityProtocol'];
   /** The listener that brokers use to reach each other (`inter.broker.listener.name`); empty on a mere controller. */
   readonly interBrokerListenerName: string;
   /** `controller.quorum.bootstrap.servers`. */
@@ -52,7 +53,6 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     advertisedListeners: properties.get('advertised.listeners'),
     controllerListenerNames,
     securityProtocolMap: config.string('listener.security.protocol.map'),
-    plainJaasConfig: (name) => config.stringOrNull(`listener.name.${name}.plain.sasl.jaas.config`),
   });
   const quorumBootstrapServers = listOf(properties.get('controller.quorum.bootstrap.servers') ?? '').map((text) =>
     hostAndPort('controller.quorum.bootstrap.servers', text),
@@ -62,13 +62,15 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     const needed = 'controller.quorum.bootstrap.servers (or controller.quorum.voters) must name the controllers';
     throw new KafkaError('INVALID_CONFIG', `${needed} when process.roles is only broker`);
   }
+  const controllerListenerName = controllerListenerNames[0]?.toUpperCase() ?? DEFAULT_CONTROLLER_LISTENER;
   return {
     nodeId,
     roles,
     logDirs,
     metadataLogDir: config.stringOrNull('metadata.log.dir') || (logDirs[0] ?? ''),
     listeners,
-    controllerListenerName: controllerListenerNames[0]?.toUpperCase() ?? DEFAULT_CONTROLLER_LISTENER,
+    controllerListenerName,
+    controllerProtocol: controllerProtocol(controllerListenerName, config.string('listener.security.protocol.map')),
     interBrokerListenerName: roles.has('broker') ? interBrokerListener(listeners, config) : '',
     quorumBootstrapServers,
     quorumVoters,
@@ -116,10 +118,6 @@ function interBrokerListener(listeners: readonly ListenerConfig[], config: Broke
   const listenerName = configured ?? config.string('security.inter.broker.protocol');
   const namedListener = brokerListeners.find(({ name }) => name === listenerName.toUpperCase());
   const listener = namedListener ?? (configured === null ? brokerListeners[0] : undefined);
-  if (listener?.securityProtocol.startsWith('SASL')) {
-    const why = `${listener.name} uses ${listener.securityProtocol}, and brokers cannot log in to each other`;
-    throw new KafkaError('INVALID_CONFIG', `inter.broker.listener.name must be a PLAINTEXT listener; ${why}`);
-  }
   if (listener !== undefined) return listener.name;
   throw new KafkaError(
     'INVALID_CONFIG',

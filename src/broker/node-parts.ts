@@ -26,6 +26,7 @@ import { MetadataPublisher } from './metadata-publisher.ts';
 import { nodeAuthorizer } from './node-authorizer.ts';
 import { type NodeConfig, updateDynamicConfigs } from './node-config.ts';
 import { brokerRegistration, controllerRegistration } from './node-identity.ts';
+import type { NodeLogins } from './node-logins.ts';
 import { followQuotas } from './node-quotas.ts';
 import { nodeRoutes } from './node-routes.ts';
 import type { NodeTls } from './node-tls.ts';
@@ -50,6 +51,7 @@ export interface NodeContext extends BrokerEnvironment {
   readonly node: NodeConfig;
   /** Undefined when the node does not use TLS. */
   readonly tls: NodeTls | undefined;
+  readonly logins: NodeLogins;
   readonly nodeId: number;
   readonly clusterId: string;
   /** A random id for each start of the process. */
@@ -103,7 +105,7 @@ export class NodeParts {
     );
     this.network = new NodeNetwork({
       ...context,
-      routes: nodeRoutes(node, config, context.tls),
+      routes: nodeRoutes(node, context.tls, context.logins),
       addressesOf: (nodeId) => addressesOf(nodeId, this.raft, image),
     });
     try {

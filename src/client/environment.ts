@@ -30,6 +30,8 @@ export interface ClientEnvironment {
   readonly random: Random;
   /** Receives the log lines of Kafka's clients, without time and level. */
   readonly logger: ClientLogger;
+  /** The value of KAFKA_OPTS. Its JAAS file counts when a login has no `sasl.jaas.config`. */
+  readonly javaOptions?: string | undefined;
   /** Returns another address for a node, when this process knows a better one than the node advertises. */
   readonly addressOf?: (node: NodeAddress) => NodeAddress;
 }
@@ -43,4 +45,5 @@ export const defaultEnvironment: ClientEnvironment = {
   clock: systemClock,
   random: systemRandom,
   logger: silentLogger,
+  javaOptions: process.env['KAFKA_OPTS'],
 };

@@ -52,7 +52,7 @@ export async function openConnection(
     });
     if (config.securityProtocol.startsWith('SASL')) {
       const { authenticate } = await import('../network/sasl.ts');
-      await authenticate(connection, config.values, config.requestTimeoutMs, environment.random);
+      await authenticate(connection, config.values, config.requestTimeoutMs, environment);
     }
   } catch (error) {
     if (attempt.signal.aborted) connection.close(closedError());

@@ -175,8 +175,15 @@ export class ProducerSender {
     const { transactionalId = null, acks, requestTimeoutMs: timeoutMs } = this.#config;
     const body = { transactionalId, acks, timeoutMs, topicData: this.#topicData(batches) };
     if (acks === 0) {
-      connection.sendOneWay(produceRequest, version, body);
-      for (const batch of batches) this.#complete(batch, -1, -1);
+      let isLater = false;
+      connection.sendOneWay(produceRequest, version, body, (error) => {
+        for (const batch of batches) {
+          if (error === undefined) this.#complete(batch, -1, -1);
+          else this.#handleFailure(batch, error);
+        }
+        if (isLater) this.pump();
+      });
+      isLater = true;
       return;
     }
     connection.request(produceRequest, produceResponse, version, body, timeoutMs, (error, response) => {

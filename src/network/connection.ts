@@ -37,6 +37,15 @@ interface InFlight {
   timer: Timer | undefined;
 }
 
+/** An encoded request that waits for the end of a login. */
+interface HeldRequest {
+  send(): void;
+  readonly fail: (error: KafkaError) => void;
+}
+
+/** SaslHandshake and SaslAuthenticate. */
+const LOGIN_KEYS: readonly number[] = [17, 36];
+
 export interface ConnectionOptions {
   readonly node: Node;
   readonly clientId: string;
@@ -75,6 +84,11 @@ export class Connection {
   #firstInFlight = 0;
   #nextCorrelationId = 0;
   #closedBy: KafkaError | undefined;
+  #closeController: AbortController | undefined;
+  /** Set when the session of the login has an end. */
+  #renewal: { readonly fromMs: number; readonly logIn: () => Promise<void> } | undefined;
+  /** Set while the connection logs in again. */
+  #held: HeldRequest[] | undefined;
   /** The monotonic time at which the last pause for a quota ends. */
   #throttledUntilMs = Number.NEGATIVE_INFINITY;
   /** Set while the stream holds new requests back. */
@@ -97,7 +111,19 @@ export class Connection {
 
   /** The number of requests without a response yet. */
   get inFlightCount(): number {
-    return this.#inFlight.length - this.#firstInFlight;
+    return this.#inFlight.length - this.#firstInFlight + (this.#held?.length ?? 0);
+  }
+
+  /** Aborts when the connection closes. */
+  get closeSignal(): AbortSignal {
+    this.#closeController ??= new AbortController();
+    if (!this.isOpen) this.#closeController.abort();
+    return this.#closeController.signal;
+  }
+
+  /** Makes the first request after a monotonic time wait for a new login (KIP-368). An idle connection does nothing. */
+  renewSessionFrom(fromMs: number, logIn: () => Promise<void>): void {
+    this.#renewal = { fromMs, logIn };
   }
 
   /** The rest of the pause that the node has asked for because of a quota; 0 when there is none. */
@@ -194,7 +220,8 @@ export class Connection {
       done(this.#closedBy, undefined);
       return;
     }
-    const correlationId = this.#write(request, version, body);
+    const correlationId = this.#nextCorrelationId;
+    const chunks = this.#encode(request, version, body);
     const inFlight: InFlight = {
       correlationId,
       complete: (frame) => done(undefined, frame),
@@ -202,30 +229,77 @@ export class Connection {
       timer: undefined,
     };
     inFlight.timer = this.#environment.clock.schedule(timeoutMs, () => this.#timeOut(inFlight, timeoutMs));
-    this.#inFlight.push(inFlight);
+    const held = this.#heldRequests(request.apiKey);
+    if (held === undefined) {
+      this.#write(chunks, inFlight);
+      return;
+    }
+    const fail = (error: KafkaError): void => {
+      inFlight.timer?.cancel();
+      inFlight.fail(error);
+    };
+    held.push({ send: () => this.#write(chunks, inFlight), fail });
   }
 
-  /** Sends a request without a response (Produce with acks=0). */
-  sendOneWay<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): void {
-    // The caller takes the request as sent, and may close the connection.
-    this.#releaseRequests();
-    if (this.#closedBy === undefined) this.#write(request, version, body);
+  /** Sends a request without a response (Produce with acks=0). `done` is called when it is written, mostly at once. */
+  sendOneWay<Q extends Fields>(
+    request: MessageSchema<Q>,
+    version: number,
+    body: Body<Q>,
+    done: (error: KafkaError | undefined) => void,
+  ): void {
+    if (this.#closedBy !== undefined) {
+      done(this.#closedBy);
+      return;
+    }
+    const chunks = this.#encode(request, version, body);
+    const send = (): void => {
+      // The caller takes the request as sent, and may close the connection.
+      this.#releaseRequests();
+      this.#write(chunks, undefined);
+      done(undefined);
+    };
+    const held = this.#heldRequests(request.apiKey);
+    if (held === undefined) send();
+    else held.push({ send, fail: done });
   }
 
-  #write<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): number {
-    const correlationId = this.#nextCorrelationId;
+  /** The list in which a request must wait for a login; undefined when it can be sent. Begins a login that is due. */
+  #heldRequests(apiKey: number): HeldRequest[] | undefined {
+    const renewal = this.#renewal;
+    if (this.#held !== undefined) return LOGIN_KEYS.includes(apiKey) ? undefined : this.#held;
+    if (renewal === undefined || this.#environment.clock.monotonicMs() < renewal.fromMs) return undefined;
+    const held: HeldRequest[] = [];
+    this.#renewal = undefined;
+    this.#held = held;
+    renewal.logIn().then(
+      () => {
+        // A callback may add a request, which must stay behind the others.
+        for (let next = held.shift(); next !== undefined; next = held.shift()) next.send();
+        this.#held = undefined;
+      },
+      (error: unknown) => this.close(error instanceof KafkaError ? error : disconnectError(String(error), error)),
+    );
+    return held;
+  }
+
+  #encode<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): Uint8Array[] {
     const value = typeof body === 'function' ? body(version) : body;
-    const chunks = encodeRequest(request, version, correlationId, this.clientId, value);
-    this.#nextCorrelationId = (correlationId + 1) & 0x7fffffff;
+    const chunks = encodeRequest(request, version, this.#nextCorrelationId, this.clientId, value);
+    this.#nextCorrelationId = (this.#nextCorrelationId + 1) & 0x7fffffff;
+    return chunks;
+  }
+
+  #write(chunks: readonly Uint8Array[], inFlight: InFlight | undefined): void {
+    if (inFlight !== undefined) this.#inFlight.push(inFlight);
     const singleChunk = chunks.length === 1 ? chunks[0] : undefined;
     if (singleChunk !== undefined) {
       this.#stream.write(singleChunk);
-      return correlationId;
+      return;
     }
     this.#stream.cork();
     for (const chunk of chunks) this.#stream.write(chunk);
     this.#stream.uncork();
-    return correlationId;
   }
 
   #push(chunk: Buffer): void {
@@ -293,8 +367,10 @@ export class Connection {
     this.#inFlight.length = 0;
     this.#firstInFlight = 0;
     for (const { timer } of inFlight) timer?.cancel();
+    const held = this.#held?.splice(0) ?? [];
+    this.#closeController?.abort();
     this.onClose(error);
-    for (const { fail } of inFlight) fail(error);
+    for (const { fail } of [...inFlight, ...held]) fail(error);
   }
 }
 

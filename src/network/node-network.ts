@@ -1,6 +1,7 @@
 import { Duplex } from 'node:stream';
 import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import type { Logger } from '../base/logger.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import type { Connector } from './connector.ts';
 import { PeerConnection, type PeerResult } from './peer-connection.ts';
@@ -18,7 +19,7 @@ export interface NodeRoute {
   /** Adds TLS to the streams of a connector. */
   readonly withTls?: (connector: Connector) => Connector;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the listener requires a login. */
-  readonly login?: Settings;
+  readonly login?: Settings | undefined;
 }
 
 /** The routes to the inter-broker listener and to the controller listener. */
@@ -28,6 +29,7 @@ export interface NodeNetworkOptions {
   readonly clock: Clock;
   /** Connects to a node: by plain TCP or a simulated network. */
   readonly connector: Connector;
+  readonly logger?: Pick<Logger, 'info' | 'error'>;
   /** Default: neither TLS nor logins. */
   readonly routes?: NodeRoutes;
   /** The known addresses of a node on all listeners, for {@link NodeNetwork.cutOffFrom}. */
@@ -47,6 +49,8 @@ export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
   readonly #streams = new Set<OpenStream>();
   readonly #links = new Set<NodeLink>();
+  /** The reason of the last login at each address, while it fails. */
+  readonly #failedLogins = new Map<string, string>();
   #cutOff: ReadonlySet<number> = new Set();
   #isClosed = false;
 
@@ -86,10 +90,26 @@ export class NodeNetwork {
       clock: this.#options.clock,
       connector: route.withTls?.(this.connector) ?? this.connector,
       login: route.login,
+      onLogin: (address, error) => this.#reportLogin(address, route, error),
       onClosed: () => this.#links.delete(link),
     });
     this.#links.add(link);
     return link;
+  }
+
+  // All links to a node try again and again, so only a change is logged.
+  #reportLogin({ host, port }: NodeAddress, { login }: NodeRoute, error: KafkaError | undefined): void {
+    const address = `${host}:${port}`;
+    const { logger } = this.#options;
+    if (this.#isClosed || this.#failedLogins.get(address) === error?.message) return;
+    if (error === undefined) {
+      this.#failedLogins.delete(address);
+      logger?.info(`this node has now logged in at ${address}`);
+      return;
+    }
+    this.#failedLogins.set(address, error.message);
+    const how = login === undefined ? '' : ` with ${login.string('sasl.mechanism')}`;
+    logger?.error(`this node cannot log in at ${address}${how}, and keeps trying: ${error.message}`);
   }
 
   /**
@@ -133,6 +153,7 @@ interface NodeLinkOptions {
   readonly clock: Clock;
   readonly connector: Connector;
   readonly login: Settings | undefined;
+  readonly onLogin: (address: NodeAddress, error: KafkaError | undefined) => void;
   readonly onClosed: () => void;
 }
 
@@ -185,6 +206,7 @@ export class NodeLink {
       clock,
       reusesMemory,
       login,
+      onLogin: (error) => this.#options.onLogin(address, error),
     });
     return this.#connection;
   }

@@ -30,6 +30,8 @@ export interface PeerConnectionOptions {
   readonly reusesMemory?: boolean;
   /** The settings `sasl.mechanism` and `sasl.jaas.config`, if the node requires a login. */
   readonly login?: Settings | undefined;
+  /** Called after each login, with its error if it has failed. */
+  readonly onLogin?: (error: KafkaError | undefined) => void;
   readonly random?: Random;
 }
 
@@ -60,7 +62,10 @@ export class PeerConnection {
       ...(maxResponseBytes === undefined ? {} : { maxResponseBytes }),
       ...(reusesMemory ? { allocate: reusingAllocator() } : {}),
     });
-    this.#connection.onClose = (error) => this.#finishHandshake(error);
+    this.#connection.onClose = (error) => {
+      if (isLoginFailure(error)) options.onLogin?.(error);
+      this.#finishHandshake(error);
+    };
     negotiateVersions(this.#connection, HANDSHAKE_TIMEOUT_MS, (error) => {
       if (error !== undefined) this.#connection.close(error);
       else if (options.login === undefined) this.#finishHandshake(undefined);
@@ -69,8 +74,11 @@ export class PeerConnection {
   }
 
   #logIn(login: Settings, random: Random): void {
-    authenticate(this.#connection, login, HANDSHAKE_TIMEOUT_MS, random).then(
-      () => this.#finishHandshake(undefined),
+    authenticate(this.#connection, login, HANDSHAKE_TIMEOUT_MS, { clock: this.#options.clock, random }).then(
+      () => {
+        this.#options.onLogin?.(undefined);
+        this.#finishHandshake(undefined);
+      },
       (error) => this.#connection.close(error instanceof KafkaError ? error : undefined),
     );
   }
@@ -149,9 +157,13 @@ export class PeerConnection {
   }
 }
 
-/** Replaces the client error NETWORK_EXCEPTION by the errors that nodes use. */
+function isLoginFailure({ errorName }: KafkaError): boolean {
+  return errorName.includes('SASL') || errorName === 'INVALID_CONFIG';
+}
+
+/** Replaces the errors of clients by those that nodes use. A node whose login has failed tries again, as after a lost connection. */
 function nodeError(error: KafkaError): KafkaError {
-  if (error.errorName !== 'NETWORK_EXCEPTION') return error;
+  if (error.errorName !== 'NETWORK_EXCEPTION' && !isLoginFailure(error)) return error;
   const isSilent = error instanceof PeerError && error.kind === 'silent';
   return new KafkaError(isSilent ? 'REQUEST_TIMED_OUT' : 'BROKER_NOT_AVAILABLE', error.message, { cause: error });
 }

@@ -1,38 +1,64 @@
-import { createHash, createHmac, pbkdf2, timingSafeEqual } from 'node:crypto';
-import { promisify } from 'node:util';
+import type { Clock } from '../base/clock.ts';
+import { KafkaError } from '../base/kafka-error.ts';
 import type { Random } from '../base/random.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../protocol/messages/36-sasl-authenticate.ts';
+import { clientModule, missingSectionText, parseJaasConfig } from '../security/sasl/jaas.ts';
+import { isSameSecret, MECHANISMS } from '../security/sasl/mechanism.ts';
+import {
+  MIN_ITERATIONS,
+  masked,
+  SCRAM_HASHES,
+  type ScramHash,
+  type ScramKeys,
+  scramKeys,
+  signature,
+} from '../security/sasl/scram-keys.ts';
 import type { Connection } from './connection.ts';
-import { configError, errorOf, namedError } from './errors.ts';
+import { configError, disconnectError, errorOf, namedError } from './errors.ts';
+import { readJaasFile } from './jaas-file.ts';
 import type { Settings } from './settings.ts';
 
 const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
+/** Kafka stores at most 16,384. A false broker must not keep a thread busy for hours. */
+const MAX_ITERATIONS = 1_000_000;
+const CLIENT_SECTION = 'KafkaClient';
 
-/** Sends a token and returns the token of the response. */
-type Exchange = (token: Buffer) => Promise<Buffer>;
+export interface LoginEnvironment {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The options of Java, which may name a JAAS file. It counts when the settings have no `sasl.jaas.config`. */
+  readonly javaOptions?: string | undefined;
+}
+
+/** One login on a connection. */
+interface Attempt extends LoginEnvironment {
+  readonly connection: Connection;
+  readonly settings: Settings;
+  /** The options of the login module. */
+  readonly options: ReadonlyMap<string, string>;
+  /** Sends a token and returns the token of the response. */
+  exchange(token: Uint8Array): Promise<Buffer>;
+}
 
 /**
- * Authenticates a new connection with the mechanism and the login module of the settings. Rejects with
- * SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, or ClientError when a setting is missing.
+ * Logs in on a connection with the mechanism and the login module of the settings, and has the connection log in again before
+ * its session ends (KIP-368). Rejects with SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE when the
+ * listener has no logins, or INVALID_CONFIG.
  */
 export async function authenticate(
   connection: Connection,
   settings: Settings,
   timeoutMs: number,
-  random: Random,
+  environment: LoginEnvironment,
 ): Promise<void> {
+  const { clock, random } = environment;
   const mechanism = settings.string('sasl.mechanism');
-  const login = parseJaasConfig(settings.string('sasl.jaas.config'));
-  const bounds = { timeoutMs, minVersion: FIRST_VERSION_WITH_SASL_AUTHENTICATE };
-  const handshake = await connection.send(saslHandshakeRequest, saslHandshakeResponse, { mechanism }, bounds);
-  if (errorOf(handshake.errorCode) !== undefined) {
-    throw namedError(
-      'UNSUPPORTED_SASL_MECHANISM',
-      `Client SASL mechanism '${mechanism}' not enabled in the server, enabled mechanisms are [${handshake.mechanisms.join(', ')}]`,
-    );
-  }
-  const exchange: Exchange = async (authBytes) => {
+  const options = loginOptions(settings, mechanism, environment.javaOptions);
+  await shakeHands(connection, mechanism, timeoutMs);
+  let renewAtMs: number | undefined;
+  const exchange = async (authBytes: Uint8Array): Promise<Buffer> => {
+    const sentAtMs = clock.monotonicMs();
     const answer = await connection.send(
       saslAuthenticateRequest,
       saslAuthenticateResponse,
@@ -41,80 +67,91 @@ export async function authenticate(
     );
     const error = errorOf(answer.errorCode, answer.errorMessage);
     if (error !== undefined) throw error;
+    // Kafka's clients use 85 to 95 percent of a session.
+    if (answer.sessionLifetimeMs > 0) renewAtMs = sentAtMs + answer.sessionLifetimeMs * (0.85 + random.float() / 10);
     return answer.authBytes;
   };
-  switch (mechanism) {
-    case 'PLAIN':
-      await exchange(Buffer.from(`\0${required(login, 'username')}\0${required(login, 'password')}`));
-      return;
-    case 'SCRAM-SHA-256':
-      return scram('sha256', login, exchange, random);
-    case 'SCRAM-SHA-512':
-      return scram('sha512', login, exchange, random);
-    case 'OAUTHBEARER':
-      return unsecuredBearer(login, exchange);
-    default:
-      throw configError(
-        `sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER, received ${mechanism}`,
+  const attempt = { clock, random, connection, settings, options, exchange };
+  if (mechanism === 'PLAIN')
+    await exchange(Buffer.from(`\0${required(attempt, 'username')}\0${required(attempt, 'password')}`));
+  else if (mechanism === 'SCRAM-SHA-256' || mechanism === 'SCRAM-SHA-512')
+    await scram(SCRAM_HASHES[mechanism], attempt);
+  else if (mechanism === 'OAUTHBEARER') await oauthBearer(attempt);
+  else throw configError(`sasl.mechanism must be one of ${MECHANISMS.join(', ')}, received ${mechanism}`);
+  if (renewAtMs === undefined) return;
+  connection.renewSessionFrom(renewAtMs, () =>
+    authenticate(connection, settings, timeoutMs, environment).catch((error: unknown) => {
+      // A broker renews a session only once a second. A new connection can log in at once.
+      const isTooSoon = error instanceof KafkaError && error.errorName === 'ILLEGAL_SASL_STATE';
+      throw isTooSoon ? disconnectError('The session has ended before it could be renewed.', error) : error;
+    }),
+  );
+}
+
+function loginOptions(settings: Settings, mechanism: string, javaOptions: string | undefined) {
+  const text = settings.string('sasl.jaas.config');
+  if (text !== '') return parseJaasConfig(text).options;
+  const file = readJaasFile(javaOptions);
+  const module = clientModule(file?.sections.get(CLIENT_SECTION) ?? [], mechanism);
+  if (module === undefined) throw configError(missingSectionText([CLIENT_SECTION], file));
+  return module.options;
+}
+
+async function shakeHands(connection: Connection, mechanism: string, timeoutMs: number): Promise<void> {
+  const bounds = { timeoutMs, minVersion: FIRST_VERSION_WITH_SASL_AUTHENTICATE };
+  const handshake = await connection.send(saslHandshakeRequest, saslHandshakeResponse, { mechanism }, bounds);
+  const error = errorOf(handshake.errorCode);
+  if (error === undefined) return;
+  const enabled = `enabled mechanisms are [${handshake.mechanisms.join(', ')}]`;
+  throw error.errorName === 'ILLEGAL_SASL_STATE'
+    ? namedError('ILLEGAL_SASL_STATE', `Unexpected handshake request with client mechanism ${mechanism}, ${enabled}`)
+    : namedError(
+        'UNSUPPORTED_SASL_MECHANISM',
+        `Client SASL mechanism '${mechanism}' not enabled in the server, ${enabled}`,
       );
-  }
 }
 
-/** Reads the options of the login module: `module required name="value" ...;`. */
-export function parseJaasConfig(text: string): ReadonlyMap<string, string> {
-  if (text.trim() === '') {
-    throw configError(
-      "Could not find a 'KafkaClient' entry in the JAAS configuration. System property 'java.security.auth.login.config' is not set",
-    );
-  }
-  const options = new Map<string, string>();
-  for (const match of text.matchAll(/([\w.]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;]+))/g)) {
-    const quoted = match[2] ?? match[3];
-    options.set(match[1] ?? '', quoted === undefined ? (match[4] ?? '') : quoted.replace(/\\(.)/g, '$1'));
-  }
-  return options;
-}
-
-function required(login: ReadonlyMap<string, string>, option: string): string {
-  const value = login.get(option);
+function required({ options }: Attempt, option: string): string {
+  const value = options.get(option);
   if (value === undefined) throw configError(`sasl.jaas.config has no option ${option}`);
   return value;
 }
 
-const pbkdf2Async = promisify(pbkdf2);
+/** The last keys of each client or node. They take milliseconds, and all brokers have the same salt for a user. */
+const derivedKeys = new WeakMap<Settings, { readonly input: string; readonly keys: Promise<ScramKeys> }>();
+
+function keysOf(hash: ScramHash, attempt: Attempt, salt: string, iterations: number): Promise<ScramKeys> {
+  const password = required(attempt, 'password');
+  const input = `${hash.id},${salt},${iterations},${password}`;
+  const known = derivedKeys.get(attempt.settings);
+  if (known?.input === input) return known.keys;
+  const keys = scramKeys(hash, password, Buffer.from(salt, 'base64'), iterations);
+  derivedKeys.set(attempt.settings, { input, keys });
+  return keys;
+}
 
 /** SCRAM login (RFC 5802, 7677) without channel binding; `tokenauth` is for delegation tokens (KIP-48). */
-async function scram(
-  hash: 'sha256' | 'sha512',
-  login: ReadonlyMap<string, string>,
-  exchange: Exchange,
-  random: Random,
-): Promise<void> {
-  const name = required(login, 'username').replaceAll('=', '=3D').replaceAll(',', '=2C');
+async function scram(hash: ScramHash, attempt: Attempt): Promise<void> {
+  const { options, random, exchange } = attempt;
+  const name = required(attempt, 'username').replaceAll('=', '=3D').replaceAll(',', '=2C');
   const nonce = random.bytes(24).toString('base64url');
-  const extension = login.get('tokenauth') === 'true' ? ',tokenauth=true' : '';
+  const extension = options.get('tokenauth')?.toLowerCase() === 'true' ? ',tokenauth=true' : '';
   const firstBare = `n=${name},r=${nonce}${extension}`;
   const serverFirst = (await exchange(Buffer.from(`n,,${firstBare}`))).toString();
   const attributes = scramAttributes(serverFirst);
   const serverNonce = attributes.get('r') ?? '';
   const iterations = Number(attributes.get('i'));
-  if (!serverNonce.startsWith(nonce) || !Number.isInteger(iterations) || iterations < 1) {
+  const isUsable = Number.isInteger(iterations) && iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS;
+  if (!serverNonce.startsWith(nonce) || !isUsable) {
     throw namedError('SASL_AUTHENTICATION_FAILED', `Invalid SCRAM server first message: ${serverFirst}`);
   }
-  const salt = Buffer.from(attributes.get('s') ?? '', 'base64');
-  const length = hash === 'sha256' ? 32 : 64;
-  const salted = await pbkdf2Async(required(login, 'password'), salt, iterations, length, hash);
-  const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
-  const clientKey = hmac(salted, 'Client Key');
-  const storedKey = createHash(hash).update(clientKey).digest();
+  const { clientKey, storedKey, serverKey } = await keysOf(hash, attempt, attributes.get('s') ?? '', iterations);
   const withoutProof = `c=biws,r=${serverNonce}`;
-  const message = `${firstBare},${serverFirst},${withoutProof}`;
-  const signature = hmac(storedKey, message);
-  const proof = clientKey.map((byte, i) => byte ^ (signature[i] ?? 0));
-  const last = await exchange(Buffer.from(`${withoutProof},p=${Buffer.from(proof).toString('base64')}`));
+  const conversation = `${firstBare},${serverFirst},${withoutProof}`;
+  const proof = masked(hash, clientKey, storedKey, conversation).toString('base64');
+  const last = await exchange(Buffer.from(`${withoutProof},p=${proof}`));
   const verifier = Buffer.from(scramAttributes(last.toString()).get('v') ?? '', 'base64');
-  const expected = hmac(hmac(salted, 'Server Key'), message);
-  if (verifier.length !== expected.length || !timingSafeEqual(verifier, expected)) {
+  if (!isSameSecret(verifier, signature(hash, serverKey, conversation))) {
     throw namedError('SASL_AUTHENTICATION_FAILED', 'Invalid server signature in server final message');
   }
 }
@@ -123,11 +160,12 @@ function scramAttributes(message: string): Map<string, string> {
   return new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]));
 }
 
-// Kafka's OAuthBearerLoginModule creates such unsecured tokens for development (KIP-255).
-async function unsecuredBearer(login: ReadonlyMap<string, string>, exchange: Exchange): Promise<void> {
-  const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
-  const claims = { sub: required(login, 'unsecuredLoginStringClaim_sub'), iat: 0, exp: 4102444800 };
-  const token = `${encode({ alg: 'none' })}.${encode(claims)}.`;
-  const answer = await exchange(Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`));
-  if (answer.length > 0) throw namedError('SASL_AUTHENTICATION_FAILED', answer.toString());
+async function oauthBearer({ connection, settings, options, clock, exchange }: Attempt): Promise<void> {
+  const { bearerMessage, forgetToken } = await import('./bearer-token.ts');
+  const error = (await exchange(await bearerMessage(settings, options, clock, connection.closeSignal))).toString();
+  if (error === '') return;
+  forgetToken(settings);
+  // RFC 7628: the client confirms the error, and the server then fails the login.
+  await exchange(Uint8Array.of(1));
+  throw namedError('SASL_AUTHENTICATION_FAILED', error);
 }

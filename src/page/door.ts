@@ -29,15 +29,19 @@ export class PageDoor {
    */
   readonly accept = (connection: Duplex, { listener, remoteAddress }: ConnectionInfo): void => {
     if (this.serves(listener)) this.serve(connection);
-    else if (listener.plainUsers !== undefined) {
+    else if (listener.securityProtocol.startsWith('SASL')) {
       refuse(connection, 'There is no page on a listener that asks for a login.');
     } else if (isLoopback(remoteAddress)) this.serve(connection, true);
     else refuse(connection, PAGE_IS_OFF);
   };
 
   /** True when HTTP clients of a listener get the page. */
-  serves({ type, plainUsers, boundHost }: ListenerInfo): boolean {
-    return type === 'broker' && plainUsers === undefined && (this.#options.isForEverybody || isLoopback(boundHost));
+  serves({ type, securityProtocol, boundHost }: ListenerInfo): boolean {
+    return (
+      type === 'broker' &&
+      !securityProtocol.startsWith('SASL') &&
+      (this.#options.isForEverybody || isLoopback(boundHost))
+    );
   }
 
   /** Serves an HTTP connection; `isStatusOnly` = only health and metrics. */

@@ -19,7 +19,7 @@ afterEach(async () => {
 
 async function clientOf(bootstrap: string, settings: Record<string, string>) {
   const logger = new LogLines();
-  const more = { 'default.api.timeout.ms': '600', 'request.timeout.ms': '500', ...settings };
+  const more = { 'default.api.timeout.ms': '20000', 'request.timeout.ms': '20000', ...settings };
   const client = await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger });
   opened.push(client);
   return { client, logger };
@@ -177,7 +177,11 @@ describe('TLS', () => {
   test('a plaintext listener gives another warning than a broker that is down', async () => {
     const cluster = await FakeCluster.start(1);
     opened.push(cluster);
-    const { client, logger } = await clientOf(cluster.bootstrap, trusting);
+    const { client, logger } = await clientOf(cluster.bootstrap, {
+      ...trusting,
+      'default.api.timeout.ms': '600',
+      'request.timeout.ms': '500',
+    });
     await expect(listTopics(client)).rejects.toThrow('Timed out waiting for a node assignment. Call: listTopics');
     expect(logger.warnings[0]).toMatch(/terminated during authentication/);
   });

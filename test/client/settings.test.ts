@@ -15,7 +15,6 @@ import {
 } from '../../src/network/errors.ts';
 import { SOFTWARE } from '../../src/network/negotiation.ts';
 import { apiConstantName, NodeVersions } from '../../src/network/node-versions.ts';
-import { parseJaasConfig } from '../../src/network/sasl.ts';
 import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
 import { LogLines } from './fake-cluster.ts';
 
@@ -121,20 +120,6 @@ describe('bootstrap addresses', () => {
     expect(addressText('localhost', '127.0.0.1', 9092)).toBe('localhost/127.0.0.1:9092');
     expect(addressText('127.0.0.1', '127.0.0.1', 9092)).toBe('/127.0.0.1:9092');
     expect(await resolveHost('127.0.0.1')).toEqual(['127.0.0.1']);
-  });
-});
-
-describe('login modules', () => {
-  test.each([
-    ['x.PlainLoginModule required username="a" password="b";', { username: 'a', password: 'b' }],
-    [`x required username='a b' password="q\\"uote;";`, { username: 'a b', password: 'q"uote;' }],
-    ['x required\n  username=plain tokenauth=true ;', { username: 'plain', tokenauth: 'true' }],
-  ])('%s', (text, options) => {
-    expect(Object.fromEntries(parseJaasConfig(text))).toEqual(options);
-  });
-
-  test('a missing login module is refused', () => {
-    expect(() => parseJaasConfig('')).toThrow(/^Could not find a 'KafkaClient' entry in the JAAS configuration/);
   });
 });
 

@@ -106,7 +106,7 @@ test('a request waits for the SASL login, and fails when the login is refused', 
   expect(tokens).toEqual(['\0node\0pw']);
   const refused = await heartbeat(fake.port, tcpConnector, { login });
   expect(refused.error).toMatchObject({
-    errorName: 'SASL_AUTHENTICATION_FAILED',
+    errorName: 'BROKER_NOT_AVAILABLE',
     message: 'Authentication failed: no',
   });
 });

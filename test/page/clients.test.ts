@@ -17,7 +17,6 @@ import { incrementalAlterConfigsRequest } from '../../src/protocol/messages/44-i
 import { alterUserScramCredentialsRequest } from '../../src/protocol/messages/51-alter-user-scram-credentials.ts';
 import type { Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
 import { ANONYMOUS } from '../../src/security/principal.ts';
-import { PlainLogin } from '../../src/security/sasl-plain.ts';
 import { brokers } from '../broker/harness.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { EventReader } from './event-reader.ts';
@@ -221,19 +220,11 @@ describe('an exchange', () => {
     ];
     const answer = encodeResponse(saslAuthenticateResponse, 2, 1, { errorMessage: null, authBytes: secret });
     for (const frame of frames) {
-      const { request, response } = new Exchange(frame, connection, noNames).answered(answer, undefined);
+      const { request, response } = new Exchange(frame, noNames).answered(answer, undefined);
       const text = JSON.stringify([request, frame === frames[0] ? response : null]);
       expect(text).not.toContain('swordfish');
       expect(text).not.toContain('cannot be decoded');
     }
-    // Before Kafka 1.0, clients sent the password in a frame of its own.
-    const login = new PlainLogin(new Map());
-    login.takesBareToken = true;
-    const token = new Exchange(Buffer.from('\0\0\0\0swordfish'), { ...connection, login }, noNames).answered(
-      [],
-      undefined,
-    );
-    expect(JSON.stringify(token)).not.toContain('swordfish');
   });
 
   test('reads a response with records in several places without a copy of them', () => {
@@ -252,7 +243,7 @@ describe('an exchange', () => {
     const failed = { partitionIndex: 4, errorCode: 6, highWatermark: -1, records: null };
     const body = { responses: [{ topicId, partitions: [...partitions, failed] }] };
     const response = encodeResponse(fetchResponse, 17, 1, body);
-    const exchange = new Exchange(frameOf(fetchRequest, {}), connection, () => 'orders');
+    const exchange = new Exchange(frameOf(fetchRequest, {}), () => 'orders');
     const answer = exchange.answered(response, undefined);
     expect(answer.errors).toEqual(['NOT_LEADER_OR_FOLLOWER (orders-4)']);
     expect(answer.response).toMatchObject({
@@ -273,17 +264,13 @@ describe('an exchange', () => {
 
   test('stays short whatever a client sends', () => {
     const topics = Array.from({ length: 5000 }, (_, i) => ({ name: `${i}${'x'.repeat(2000)}` }));
-    const { request } = new Exchange(
-      frameOf(metadataRequest, { topics: topics.slice(0, 100) }),
-      connection,
-      noNames,
-    ).answered([], undefined);
-    expect(JSON.stringify(request).length).toBeLessThan(20_000);
-    expect(JSON.stringify(request)).toContain('… 80 more');
-    const { request: large } = new Exchange(frameOf(metadataRequest, { topics }), connection, noNames).answered(
+    const { request } = new Exchange(frameOf(metadataRequest, { topics: topics.slice(0, 100) }), noNames).answered(
       [],
       undefined,
     );
+    expect(JSON.stringify(request).length).toBeLessThan(20_000);
+    expect(JSON.stringify(request)).toContain('… 80 more');
+    const { request: large } = new Exchange(frameOf(metadataRequest, { topics }), noNames).answered([], undefined);
     expect(large).toBe('too large to show');
   });
 });

@@ -47,7 +47,7 @@ function isReadForTopics(name: string): boolean {
 function isReadForBrokers(name: string): boolean {
   const { synonyms = [] } = BROKER_TABLE.get(name) ?? {};
   const ofTopics = TOPIC_CONFIGS.find(({ brokerName = '' }) => synonyms.includes(brokerName));
-  return names.has(name) || name === 'sasl.jaas.config' || (ofTopics !== undefined && isReadForTopics(ofTopics.name));
+  return names.has(name) || (ofTopics !== undefined && isReadForTopics(ofTopics.name));
 }
 
 const KINDS = [

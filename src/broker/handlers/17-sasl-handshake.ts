@@ -1,10 +1,9 @@
 /**
- * SaslHandshake, key 17, versions 0-1: starts the login on a listener with SASL/PLAIN. Other listeners respond
- * ILLEGAL_SASL_STATE, as Kafka does, and so does a connection that has logged in.
+ * SaslHandshake, key 17, versions 0-1: begins a login, or renews a session that has an end (KIP-368). After version 0 the tokens
+ * come without a request header. Listeners without logins respond ILLEGAL_SASL_STATE, as Kafka does.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
-import { PLAIN } from '../../security/sasl-plain.ts';
 import { defineHandler } from '../requests/handler.ts';
 
 const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
@@ -22,12 +21,11 @@ export const saslHandshake = defineHandler({
       troubles.note('needless-login', connection, clientId, describe);
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
-    login.choose(mechanism);
-    login.takesBareToken = apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE;
-    reply({ errorCode: 0, mechanisms: [PLAIN] });
+    login.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);
+    reply({ errorCode: 0, mechanisms: login.mechanismNames });
   },
-  errorResponse: (error) => ({
+  errorResponse: (error, _, { connection }) => ({
     errorCode: error.code,
-    mechanisms: error.name === 'UNSUPPORTED_SASL_MECHANISM' ? [PLAIN] : [],
+    mechanisms: error.name === 'UNSUPPORTED_SASL_MECHANISM' ? (connection.login?.mechanismNames ?? []) : [],
   }),
 });

@@ -29,6 +29,7 @@ export const apiVersions = defineHandler({
   handle(services, request, context, reply) {
     validate(services, request, context);
     const { apiVersion, connection, listener } = context;
+    connection.login?.versionsSent();
     if (apiVersion >= FIRST_VERSION_WITH_CLIENT_SOFTWARE) {
       connection.clientSoftwareName = request.clientSoftwareName;
       connection.clientSoftwareVersion = request.clientSoftwareVersion;
@@ -60,7 +61,8 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
     }
   }
   const { clusterId, nodeId } = request;
-  if (clusterId === null && nodeId === -1) return;
+  // Before a login, Kafka does not tell whether the ids are right.
+  if (context.connection.login?.state === 'versions' || (clusterId === null && nodeId === -1)) return;
   if (clusterId === null || nodeId === -1) throw new KafkaError('INVALID_REQUEST');
   if (clusterId === services.clusterId && nodeId === services.nodeId) return;
   const isSameCluster = clusterId === services.clusterId;

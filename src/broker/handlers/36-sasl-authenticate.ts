@@ -1,4 +1,4 @@
-/** SaslAuthenticate, key 36, versions 0-2: checks the client's token; ILLEGAL_SASL_STATE as in SaslHandshake. */
+/** SaslAuthenticate, key 36, versions 0-2: answers one token of a login. v1: the answer says when the session ends (KIP-368). */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,19 +8,11 @@ export const saslAuthenticate = defineHandler({
   response: saslAuthenticateResponse,
   listeners: ['broker', 'controller'],
   needs: [],
-  handle({ troubles }, { authBytes }, { connection, clientId }, reply) {
-    const { login } = connection;
-    if (login === undefined || login.user !== undefined) {
+  handle(_, { authBytes }, { connection: { login } }, reply) {
+    if (login?.state !== 'token') {
       throw new KafkaError('ILLEGAL_SASL_STATE', 'SaslAuthenticate request received after successful authentication');
     }
-    try {
-      login.authenticate(authBytes);
-      connection.principal = { type: 'User', name: login.user ?? '' };
-    } catch (error) {
-      troubles.note('wrong-password', connection, clientId, () => 'logs in with a wrong user name or password');
-      throw error;
-    }
-    reply({ errorCode: 0, errorMessage: null, authBytes: new Uint8Array(0), sessionLifetimeMs: 0 });
+    login.authenticate(authBytes, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
 });

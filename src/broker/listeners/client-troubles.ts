@@ -8,6 +8,7 @@ export type ClientTroubleKind =
   | 'old-client'
   | 'missing-login'
   | 'needless-login'
+  | 'wrong-mechanism'
   | 'wrong-password'
   | 'unknown-topic'
   | 'not-allowed'
@@ -26,6 +27,8 @@ export interface TroubleSubject {
   readonly quota?: Quota;
   /** The reason for which a TLS handshake failed. */
   readonly tlsFailure?: string;
+  /** The reason why a login has failed. */
+  readonly refusal?: string;
   /** The permission that the client lacks. */
   readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
 }
@@ -117,8 +120,8 @@ export class ClientTroubles {
 }
 
 function keyOf(kind: ClientTroubleKind, address: string, clientId: string, subject: TroubleSubject): string {
-  const { topic, group, instance, denied = {} } = subject;
-  const names = [clientId, topic, group, instance, ...Object.values<string>(denied)];
+  const { topic, group, instance, refusal, denied = {} } = subject;
+  const names = [clientId, topic, group, instance, refusal, ...Object.values<string>(denied)];
   return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(cut)]);
 }
 

@@ -1,5 +1,5 @@
 import type { KafkaPrincipal } from '../../security/principal.ts';
-import type { PlainLogin } from '../../security/sasl-plain.ts';
+import type { Login } from '../../security/sasl/login.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
 export type ListenerType = 'broker' | 'controller';
@@ -12,8 +12,6 @@ export interface ListenerInfo {
   readonly securityProtocol: 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
   /** The configured host to bind to; empty = all addresses. */
   readonly boundHost: string;
-  /** Passwords by user; set when clients have to log in with SASL/PLAIN. */
-  readonly plainUsers?: ReadonlyMap<string, string>;
 }
 
 /** A partition that a client fetches. */
@@ -51,7 +49,7 @@ export interface ConnectionInfo {
   /** The user: ANONYMOUS until a certificate or a login names another one. */
   principal: KafkaPrincipal;
   /** The login of this connection; set when the listener requires one. */
-  readonly login?: PlainLogin;
+  readonly login?: Login;
 }
 
 /** The connection of the client that waits for a response. */

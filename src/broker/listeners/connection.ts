@@ -61,6 +61,8 @@ export interface ConnectionOptions {
  */
 export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly info: ConnectionInfo;
+  /** True when an HTTP server has taken the connection over. */
+  isHttp = false;
   readonly #options: ConnectionOptions;
   readonly #socket: AcceptedStream;
   readonly #reader: FrameReader;
@@ -137,6 +139,11 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     this.#next();
   };
 
+  /** Lowers the size limit of the next requests; undefined = the ordinary limit. */
+  limitRequests(maxBytes: number | undefined): void {
+    this.#reader.maxFrameBytes = maxBytes ?? this.#options.maxRequestBytes;
+  }
+
   get lastActiveMs(): number {
     return this.#lastActiveMs;
   }
@@ -206,6 +213,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
 
   // From now on, the connection belongs to an HTTP server. Its limits, its idle time and its memory are still counted here.
   #serveHttp(httpDoor: HttpDoor, received: Buffer): void {
+    this.isHttp = true;
     const socket = this.#socket;
     socket.off('data', this.#onData);
     const stream = new HttpStream(socket, (bytes) => {

@@ -22,7 +22,8 @@ export const receiveBuffer: Buffer = Buffer.allocUnsafeSlow(RECEIVE_BYTES);
  * {@link receiveBuffer}. A large one is read into its own buffer, so most of it is never copied.
  */
 export class FrameReader implements ByteReader {
-  readonly #maxFrameBytes: number;
+  /** Larger frames are refused before any allocation. */
+  maxFrameBytes: number;
   readonly #pool: BufferPool;
   readonly #onFrame: (frame: Buffer) => void;
   readonly #sizeBytes = Buffer.alloc(4);
@@ -35,11 +36,10 @@ export class FrameReader implements ByteReader {
   #isDirect = false;
 
   /**
-   * @param maxFrameBytes larger frames are refused before any allocation (`socket.request.max.bytes`)
    * @param onFrame gets each frame without its size field; {@link isBorrowed} tells whether it may be kept
    */
   constructor(maxFrameBytes: number, pool: BufferPool, onFrame: (frame: Buffer) => void) {
-    this.#maxFrameBytes = maxFrameBytes;
+    this.maxFrameBytes = maxFrameBytes;
     this.#pool = pool;
     this.#onFrame = onFrame;
   }
@@ -132,14 +132,14 @@ export class FrameReader implements ByteReader {
 
   /** Checks the size of a frame. The bytes after it are in the receive buffer, from `at` to `end`. */
   #checkSize(size: number, at: number, end: number): number {
-    if (size >= 0 && size <= this.#maxFrameBytes) return size;
+    if (size >= 0 && size <= this.maxFrameBytes) return size;
     const start = Buffer.alloc(4);
     start.writeInt32BE(size);
     if (HTTP_METHODS.has(start.toString('latin1'))) {
       throw new HttpClientError(Buffer.concat([start, receiveBuffer.subarray(at, end)]));
     }
     if (size >>> 16 === TLS_HANDSHAKE) throw new TlsClientError();
-    throw new KafkaError('INVALID_REQUEST', `a frame has at most ${this.#maxFrameBytes} bytes, received size ${size}`);
+    throw new KafkaError('INVALID_REQUEST', `a frame has at most ${this.maxFrameBytes} bytes, received size ${size}`);
   }
 }
 

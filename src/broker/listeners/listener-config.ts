@@ -1,5 +1,4 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { plainUsers } from '../../security/sasl-plain.ts';
 import type { ListenerInfo, ListenerType } from './connection-info.ts';
 
 /** One entry of `listeners`. */
@@ -67,6 +66,14 @@ function parseProtocolMap(text: string): Map<string, string> {
   return map;
 }
 
+/** The security protocol of the controllers' listener, which a node that is only a broker does not have itself. */
+export function controllerProtocol(
+  listenerName: string,
+  securityProtocolMap: string,
+): ListenerInfo['securityProtocol'] {
+  return protocolOf(listenerName, new Map([[listenerName, 'PLAINTEXT'], ...parseProtocolMap(securityProtocolMap)]));
+}
+
 /** The texts of Kafka's options that define a node's listeners. */
 export interface ListenerOptionTexts {
   /** `process.roles`. */
@@ -75,8 +82,6 @@ export interface ListenerOptionTexts {
   readonly advertisedListeners: string | undefined;
   readonly controllerListenerNames: readonly string[];
   readonly securityProtocolMap: string;
-  /** Looks up `listener.name.<name>.plain.sasl.jaas.config` by the listener's name in lower case. */
-  readonly plainJaasConfig: (listenerName: string) => string | null;
 }
 
 /** Parses `listeners` and its related options. Throws KafkaError INVALID_CONFIG. */
@@ -102,7 +107,6 @@ export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
       name: endpoint.name,
       type,
       securityProtocol,
-      ...(!securityProtocol.startsWith('SASL') ? {} : { plainUsers: usersOf(endpoint.name, type, texts) }),
       // Kafka's examples write 0.0.0.0 for all addresses; an empty host means the same.
       boundHost: endpoint.host === '0.0.0.0' || endpoint.host === '::' ? '' : endpoint.host,
       port: endpoint.port,
@@ -122,16 +126,6 @@ export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
   }
   checkRoles(texts, listeners);
   return listeners;
-}
-
-/** The users of a SASL listener. Only client listeners can have one, because controllers do not support it. */
-function usersOf(name: string, type: ListenerType, texts: ListenerOptionTexts): ReadonlyMap<string, string> {
-  const option = `listener.name.${name.toLowerCase()}.plain.sasl.jaas.config`;
-  const jaasConfig = texts.plainJaasConfig(name.toLowerCase());
-  if (type === 'broker' && jaasConfig !== null) return plainUsers(jaasConfig);
-  const why =
-    type === 'broker' ? `its only mechanism is PLAIN, with the users in ${option}` : 'controllers do not support it';
-  throw new KafkaError('INVALID_CONFIG', `listener ${name} uses SASL_PLAINTEXT; ${why}`);
 }
 
 function checkRoles({ roles, listeners: text }: ListenerOptionTexts, listeners: readonly ListenerConfig[]): void {

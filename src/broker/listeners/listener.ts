@@ -2,12 +2,14 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
-import { PlainLogin } from '../../security/sasl-plain.ts';
+import { Login } from '../../security/sasl/login.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientTroubles } from './client-troubles.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import type { HttpDoor } from './http-stream.ts';
+import type { ListenerLogins } from './listener-logins.ts';
+import { LoginGuard } from './login-guard.ts';
 import type { NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
 import type { TlsDoor } from './tls-door.ts';
@@ -101,6 +103,8 @@ export interface ListenerOptions {
   readonly port: number;
   readonly listen: ListenFunction;
   readonly quotas: ConnectionQuotas;
+  /** Set when clients have to log in. */
+  readonly logins?: ListenerLogins | undefined;
   /** Limits the rate of new connections; without it, there is no limit. */
   readonly throttle?: AcceptThrottle;
   /** True when only other brokers use this listener; its connections do not wait for room. */
@@ -254,13 +258,15 @@ export class Listener {
   }
 
   #serve(socket: AcceptedStream, info: ConnectionInfo): void {
+    const { logins } = this.#options;
+    const guard = logins && info.login && new LoginGuard(info.login, logins, this.#options);
     const connection = new Connection({
       socket,
       info,
       maxRequestBytes: this.#options.quotas.limits.maxRequestBytes,
       memory: this.#options.memory,
       turns: this.#options.turns,
-      handleFrame: this.#options.handleFrame,
+      handleFrame: guard?.handleFrame ?? this.#options.handleFrame,
       httpDoor: this.#options.httpDoor,
       troubles: this.#options.troubles,
       clock: this.#options.clock,
@@ -271,6 +277,7 @@ export class Listener {
         this.#options.quotas.leave(info.remoteAddress);
       },
     });
+    guard?.watch(connection);
     this.#connections.add(connection);
   }
 
@@ -286,6 +293,7 @@ export class Listener {
   }
 
   #connectionInfo(socket: AcceptedStream, remoteAddress: string): ConnectionInfo {
+    const { logins, clock } = this.#options;
     const localAddress = plainAddress(socket.localAddress);
     const localPort = socket.localPort ?? this.#port;
     const remotePort = socket.remotePort ?? 0;
@@ -303,9 +311,9 @@ export class Listener {
       hasWorked: false,
       lastFetchMs: -1,
       fetched: [],
-      connectedMs: this.#options.clock.nowMs(),
+      connectedMs: clock.nowMs(),
       principal: ANONYMOUS,
-      ...(this.info.plainUsers === undefined ? {} : { login: new PlainLogin(this.info.plainUsers) }),
+      ...(logins && { login: new Login(logins.mechanisms, clock) }),
     };
   }
 
@@ -330,6 +338,7 @@ export class Listener {
   stopAccepting(): void {
     this.#isClosed = true;
     this.#sweepTimer?.cancel();
+    this.#options.logins?.close();
     for (const server of this.#servers) server.close();
     for (const socket of this.#held ?? []) socket.destroy();
     this.#held = undefined;

@@ -1,9 +1,12 @@
+import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
 import { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import { type QuotaWindows, SampledRate } from '../../security/quotas/rates.ts';
+import type { Credentials } from '../../security/sasl/mechanism.ts';
 import { AcceptThrottle } from './accept-throttle.ts';
 import { ClientTroubles } from './client-troubles.ts';
 import type { Connection, FrameHandler } from './connection.ts';
@@ -11,6 +14,7 @@ import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-in
 import type { HttpDoor } from './http-stream.ts';
 import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts';
 import type { ListenerConfig } from './listener-config.ts';
+import { checkCredentials, type ListenerLogins } from './listener-logins.ts';
 import { NetworkMemory } from './network-memory.ts';
 import type { ListenFunction } from './tcp-server.ts';
 import type { TlsDoor } from './tls-door.ts';
@@ -59,6 +63,8 @@ function quotaWindows(config: BrokerConfig): [clients: QuotaWindows, controller:
 export interface ListenersOptions {
   readonly listeners: readonly ListenerConfig[];
   readonly interBrokerListenerName: string;
+  /** The rules of all SASL listeners, by their names. */
+  readonly logins: ReadonlyMap<string, ListenerLogins>;
   readonly listen: ListenFunction;
   /** The handshakes of the listeners that speak TLS, by their names. */
   readonly tlsDoors?: ReadonlyMap<string, TlsDoor> | undefined;
@@ -123,7 +129,8 @@ export class Listeners {
       const nodeRate = isForBrokersAlone ? undefined : rates[info.type];
       const throttle = new AcceptThrottle({ ...options, listenerName: info.name, nodeRate, clientQuotas, troubles });
       this.acceptThrottles.set(info.name, throttle);
-      return new Listener({ info, port: info.port, throttle, isForBrokersAlone, httpDoor, tlsDoor, ...shared });
+      const logins = options.logins.get(info.name);
+      return new Listener({ info, port: info.port, throttle, isForBrokersAlone, httpDoor, tlsDoor, logins, ...shared });
     });
   }
 
@@ -188,6 +195,14 @@ export class Listeners {
       },
     };
     return { observed, report };
+  }
+
+  /**
+   * Checks the credentials of an HTTP client with the mechanisms of a listener: a password with PLAIN and SCRAM, a token with
+   * OAUTHBEARER. `done` may be called at once. Error: SASL_AUTHENTICATION_FAILED, also on a listener without logins.
+   */
+  checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void {
+    checkCredentials(this.#options.logins.get(listenerName), credentials, this.#options.clock, done);
   }
 
   open(type: ListenerType): void {

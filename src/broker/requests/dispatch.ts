@@ -11,15 +11,11 @@ import type { RequestMeter } from '../../security/quotas/request-meter.ts';
 import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 import type { ForwardedClient, RegisteredHandler, RequestContext } from './handler.ts';
 import { Access } from './needs.ts';
-import { missingLoginText, reportDenial, unsupportedText } from './refused-clients.ts';
+import { reportDenial, unsupportedText } from './refused-clients.ts';
 import type { BrokerServices } from './services.ts';
 import { meterOf } from './throttling.ts';
 
 const API_VERSIONS_KEY = 18;
-/** SaslHandshake, ApiVersions and SaslAuthenticate: clients may send them before the login. */
-const LOGIN_KEYS: ReadonlySet<number> = new Set([17, API_VERSIONS_KEY, 36]);
-/** The response to a token without a request header: a size of 0. */
-const EMPTY_FRAME = new Uint8Array(4);
 
 /** An entry in the ApiVersions response. */
 export interface AdvertisedApi {
@@ -80,19 +76,8 @@ export class Dispatcher {
    * exception: its response contains the supported versions (KIP-511).
    */
   readonly handleFrame = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void => {
-    const { login } = connection;
-    if (login?.takesBareToken === true) {
-      login.takesBareToken = false;
-      login.authenticate(frame);
-      connection.principal = { type: 'User', name: login.user ?? '' };
-      sink.send([EMPTY_FRAME]);
-      return;
-    }
     const reader = new Reader(frame);
     const header = readRequestHeader(reader);
-    if (login !== undefined && login.user === undefined && (login.isRefused || !LOGIN_KEYS.has(header.apiKey))) {
-      throw new KafkaError('ILLEGAL_SASL_STATE', missingLoginText(this.#services.troubles, header, connection));
-    }
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
       const listener = connection.listener.name;
@@ -123,7 +108,9 @@ export class Dispatcher {
       this.#clock.monotonicMs(),
       link,
     );
-    if (handler.isPassedOn && connection.listener.type === 'broker') {
+    if (connection.login?.state === 'refused') {
+      handler.decode(reader, context).refuse(this.#services, duringLogin(handler), sink);
+    } else if (handler.isPassedOn && connection.listener.type === 'broker') {
       this.#services.forwarder.forward(handler, this.#services, frame, reader, context, sink);
     } else handler.serve(this.#services, reader, context, sink);
     context.meter?.pause();
@@ -158,6 +145,11 @@ export class Dispatcher {
     handler.serve(this.#services, reader, context, sink);
     context.meter?.pause();
   };
+}
+
+function duringLogin({ name }: RegisteredHandler): KafkaError {
+  const type = name.replaceAll(/(?<=.)[A-Z]/g, '_$&').toUpperCase();
+  return new KafkaError('ILLEGAL_SASL_STATE', `Unexpected Kafka request of type ${type} during SASL authentication.`);
 }
 
 // The response has version 0, because every client can read that version.

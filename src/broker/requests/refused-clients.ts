@@ -18,14 +18,6 @@ const LIBRARIES: readonly { readonly pattern: RegExp; readonly works: string }[]
   { pattern: /^kafkajs/, works: 'KafkaJS from 1.15 on' },
 ];
 
-/** Notes a client that sends requests before it has logged in. Returns the sentence for the log. */
-export function missingLoginText(troubles: ClientTroubles, header: RequestHeader, connection: ConnectionInfo): string {
-  const { securityProtocol } = connection.listener;
-  const describe = () =>
-    `does not log in, and this listener requires it; set security.protocol=${securityProtocol}, sasl.mechanism=PLAIN, user and password in the client`;
-  return troubles.note('missing-login', connection, header.clientId ?? '', describe).sentence;
-}
-
 /** Notes a client that is too old for Kafka 4. Returns the sentence for the log, also for versions from the future. */
 export function unsupportedText(
   troubles: ClientTroubles,

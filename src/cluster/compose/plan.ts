@@ -326,6 +326,7 @@ function loginProperties(listeners: readonly CommonListener[]): Record<string, s
   );
   return {
     'listener.security.protocol.map': ['CONTROLLER:PLAINTEXT', 'PLAINTEXT:PLAINTEXT', ...protocols].join(','),
+    'sasl.enabled.mechanisms': 'PLAIN',
     ...Object.fromEntries(logins),
   };
 }

@@ -6,7 +6,9 @@ export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])
   ],
   ['ssl.protocol', 'ssl.enabled.protocols alone chooses the versions of TLS'],
 
-  ['sasl.* connections.max.reauth.ms connection.failed.authentication.delay.ms', 'only PLAIN is there yet'],
+  ['sasl.kerberos.*', 'GSSAPI is not supported'],
+  ['sasl.oauthbearer.assertion.*', 'a node gets its bearer token from a file or with a client secret'],
+  ['sasl.login.refresh.*.seconds sasl.login.refresh.window.jitter', 'a login asks for a new token when it needs one'],
 
   ['authorizer.class.name early.start.listeners', 'ACLs are not there yet'],
 
@@ -40,7 +42,6 @@ export const WITHOUT_EFFECT: readonly (readonly [names: string, reason: string])
 
 /** The reason why a config has no effect; undefined when it has one. */
 export function reasonForNoEffect(name: string): string | undefined {
-  if (name === 'sasl.jaas.config') return undefined;
   const pattern = (names: string): string => names.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll(' ', '|');
   return WITHOUT_EFFECT.find(([names]) => new RegExp(`^(?:${pattern(names)})$`).test(name))?.[1];
 }

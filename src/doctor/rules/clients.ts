@@ -16,6 +16,7 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
   'old-client': 'no client is too old for Kafka 4',
   'missing-login': 'clients log in where they must',
   'needless-login': 'no client logs in where there are no logins',
+  'wrong-mechanism': 'clients log in with a mechanism that their listener has',
   'wrong-password': 'no client has a wrong password',
   'unknown-topic': 'no client looks for a topic that does not exist',
   'other-broker-expected': 'each address leads to the broker that clients expect',

@@ -1,4 +1,3 @@
-import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
 import { readRequestHeader, readResponseHeader, skipTags } from '../../protocol/header.ts';
 import { apis } from '../../protocol/messages/all.ts';
 import { Reader } from '../../protocol/reader.ts';
@@ -26,18 +25,16 @@ export class Exchange {
   readonly #topicNameOf: TopicNames;
 
   /** Decodes a request. The frame is not kept. Bytes that are no request are described in words. */
-  constructor(frame: Buffer, connection: ConnectionInfo, topicNameOf: TopicNames) {
+  constructor(frame: Buffer, topicNameOf: TopicNames) {
     this.#topicNameOf = topicNameOf;
     this.#sizeBytes = frame.length;
-    // Old clients send their password in such a frame.
-    const isToken = connection.login?.takesBareToken === true;
-    this.#apiKey = isToken || frame.length < 4 ? -1 : frame.readInt16BE(0);
+    this.#apiKey = frame.length < 4 ? -1 : frame.readInt16BE(0);
     this.#version = this.#apiKey < 0 ? -1 : frame.readInt16BE(2);
     const api = apis.get(this.#apiKey);
-    this.name = isToken ? 'Login' : (api?.request.name ?? 'Unknown');
+    this.name = api?.request.name ?? 'Unknown';
     this.groupId = null;
-    if (isToken || api === undefined) {
-      this.#request = isToken ? 'hidden' : `no request of Kafka: its key is ${this.#apiKey}`;
+    if (api === undefined) {
+      this.#request = `no request of Kafka: its key is ${this.#apiKey}`;
     } else if (!includesVersion(api.request.versions, this.#version)) {
       this.#request = `version ${this.#version} is unknown`;
     } else if (frame.length > MAX_DECODED_BYTES && this.#apiKey !== PRODUCE) {

@@ -100,7 +100,7 @@ export class Wiretap {
       };
     }
     const timeMs = this.#clock.nowMs();
-    const exchange = new Exchange(frame, connection, this.#topicNameOf);
+    const exchange = new Exchange(frame, this.#topicNameOf);
     const { groupId } = exchange;
     if (groupId !== null && traffic.groups.size < MAX_GROUPS) traffic.groups.add(groupId.slice(0, 300));
     time.use(this.#clock.monotonicMs() - startedMs);

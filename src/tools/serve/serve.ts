@@ -124,6 +124,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
       directoryId: options.directoryId,
       initialControllers: options.initialControllers,
       topics,
+      javaOptions: io.env['KAFKA_OPTS'],
       environment,
       onFatal: fatal,
       onOpened,

@@ -1,0 +1,38 @@
+import type { Callback } from '../../base/callback.ts';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
+import type { EnabledMechanism } from '../../security/sasl/login.ts';
+import type { Credentials } from '../../security/sasl/mechanism.ts';
+
+/** The rules for the logins on one SASL listener. */
+export interface ListenerLogins {
+  /** `sasl.enabled.mechanisms`, in the order in which clients are told. */
+  readonly mechanisms: ReadonlyMap<string, EnabledMechanism>;
+  /** `sasl.server.max.receive.size`. */
+  readonly maxRequestBytes: number;
+  /** `connection.failed.authentication.delay.ms`. */
+  readonly failureDelayMs: number;
+  /** Stops the requests to identity providers. */
+  close(): void;
+}
+
+/** Tries credentials with one mechanism after the other. A failure is delayed like that of a SASL login. */
+export function checkCredentials(
+  logins: ListenerLogins | undefined,
+  credentials: Credentials,
+  clock: Clock,
+  done: Callback<KafkaPrincipal>,
+): void {
+  const untried = [...(logins?.mechanisms.values() ?? [])];
+  const refuse = (): void => {
+    const what = 'token' in credentials ? 'token' : 'username or password';
+    done(new KafkaError('SASL_AUTHENTICATION_FAILED', `Authentication failed: Invalid ${what}`));
+  };
+  const tryNext = (): void => {
+    const next = untried.shift();
+    if (next === undefined) clock.schedule(logins?.failureDelayMs ?? 0, refuse);
+    else next.mechanism.check(credentials, (principal) => (principal === undefined ? tryNext() : done(principal)));
+  };
+  tryNext();
+}

@@ -1,0 +1,147 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { readRequestHeader } from '../../protocol/header.ts';
+import { Reader } from '../../protocol/reader.ts';
+import type { Login } from '../../security/sasl/login.ts';
+import type { ClientTroubles } from './client-troubles.ts';
+import type { Connection, FrameHandler } from './connection.ts';
+import type { ResponseSink } from './connection-info.ts';
+import type { ListenerLogins } from './listener-logins.ts';
+
+const SASL_HANDSHAKE = 17;
+const API_VERSIONS = 18;
+const SASL_AUTHENTICATE = 36;
+/** The time for a login. Kafka has no such limit; its clients give up after socket.connection.setup.timeout.max.ms. */
+export const LOGIN_TIMEOUT_MS = 30_000;
+/** Kafka answers a request in the middle of a login with an error. A stranger's larger requests are not decoded for that. */
+const MAX_REFUSED_REQUEST_BYTES = 4096;
+
+export interface LoginGuardOptions {
+  readonly handleFrame: FrameHandler;
+  readonly troubles: ClientTroubles;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * Stands between a connection of a SASL listener and the dispatcher. Without a valid session only the requests of a login pass,
+ * and those only for a limited time and with a limited size. A refusal is delayed, and then the connection is closed.
+ */
+export class LoginGuard {
+  readonly #login: Login;
+  readonly #logins: ListenerLogins;
+  readonly #options: LoginGuardOptions;
+  #connection: Connection | undefined;
+  /** Ends a login that takes too long, or sends a refusal. */
+  #timer: Timer | undefined;
+
+  constructor(login: Login, logins: ListenerLogins, options: LoginGuardOptions) {
+    this.#login = login;
+    this.#logins = logins;
+    this.#options = options;
+  }
+
+  /** Takes over a new connection, before it has received anything. */
+  watch(connection: Connection): void {
+    this.#connection = connection;
+    connection.limitRequests(this.#logins.maxRequestBytes);
+    this.#startTimeLimit(connection);
+    connection.onClose(() => this.#timer?.cancel());
+  }
+
+  readonly handleFrame: FrameHandler = (frame, info, sink, link) => {
+    const login = this.#login;
+    const apiKey = frame.length < 2 ? -1 : frame.readInt16BE(0);
+    if (login.state === 'complete') {
+      if (login.hasExpired && !(apiKey === SASL_HANDSHAKE && login.mayRenew)) return this.#expire();
+      if (apiKey !== SASL_HANDSHAKE) return this.#options.handleFrame(frame, info, sink, link);
+    }
+    if (this.#connection !== undefined && login.state !== 'refused')
+      this.#handleLogin(this.#connection, frame, apiKey, sink);
+  };
+
+  #expire(): void {
+    this.#options.logger.debug?.(`closing the connection ${this.#connection?.info.id}: its session has ended`);
+    this.#connection?.close();
+  }
+
+  #handleLogin(connection: Connection, frame: Buffer, apiKey: number, givenSink: ResponseSink): void {
+    const login = this.#login;
+    const { state } = login;
+    const sink = { ...givenSink, send: (chunks: Uint8Array[]) => this.#send(connection, chunks, givenSink) };
+    if (state === 'bare token') {
+      // Such a frame is the password itself. It never reaches the dispatcher, or those who observe the requests.
+      login.authenticate(frame, (answer) => sink.send(answer instanceof KafkaError ? [] : bareFrame(answer.authBytes)));
+      return;
+    }
+    if (state === 'complete') this.#startTimeLimit(connection);
+    const isExpected =
+      state === 'token'
+        ? apiKey === SASL_AUTHENTICATE
+        : apiKey === SASL_HANDSHAKE || (apiKey === API_VERSIONS && state === 'versions');
+    if (!isExpected) {
+      const { info } = connection;
+      info.clientId = readRequestHeader(new Reader(frame)).clientId ?? '';
+      const reason = `does not log in, and this listener requires it; set security.protocol=${info.listener.securityProtocol}, sasl.mechanism=${login.mechanismNames.join(' or ')} and sasl.jaas.config in the client`;
+      login.refuse({ kind: 'missing-login', reason });
+      if (state !== 'token' || frame.length > MAX_REFUSED_REQUEST_BYTES) {
+        this.#report(connection);
+        connection.close();
+        return;
+      }
+    }
+    // The dispatcher answers the request of a refused login with ILLEGAL_SASL_STATE.
+    this.#options.handleFrame(frame, connection.info, sink, connection);
+  }
+
+  #send(connection: Connection, chunks: Uint8Array[], sink: ResponseSink): void {
+    if (!connection.isConnected()) return;
+    const { state, principal } = this.#login;
+    if (state === 'refused') {
+      this.#report(connection);
+      this.#timer?.cancel();
+      this.#timer = this.#options.clock.schedule(this.#logins.failureDelayMs, () => {
+        this.#startTimeLimit(connection);
+        if (chunks.length > 0) sink.send(chunks);
+        connection.closeWhenSent();
+      });
+      return;
+    }
+    if (state === 'complete' && principal !== undefined) {
+      this.#timer?.cancel();
+      connection.info.principal = principal;
+      connection.limitRequests(undefined);
+    }
+    sink.send(chunks);
+  }
+
+  #startTimeLimit(connection: Connection): void {
+    const { clock, logger } = this.#options;
+    this.#timer = clock.schedule(LOGIN_TIMEOUT_MS, () => {
+      // The HTTP server asks for credentials by itself.
+      if (connection.isHttp) return;
+      logger.debug?.(`closing the connection ${connection.info.id}: no login within ${LOGIN_TIMEOUT_MS} ms`);
+      connection.close();
+    });
+  }
+
+  // Clients retry, so only the first of equal refusals is a warning.
+  #report({ info }: Connection): void {
+    const { trouble } = this.#login;
+    if (trouble === undefined) return;
+    const { troubles, logger } = this.#options;
+    const { kind, reason } = trouble;
+    const { sentence, count } = troubles.note(kind, info, info.clientId, () => reason, { refusal: reason });
+    if (count === 1) logger.warn(sentence);
+    else logger.debug?.(sentence);
+  }
+}
+
+/** A token with only its size in front, as after SaslHandshake version 0. */
+function bareFrame(token: Uint8Array): Uint8Array[] {
+  const frame = Buffer.alloc(4 + token.length);
+  frame.writeInt32BE(token.length);
+  frame.set(token, 4);
+  return [frame];
+}

@@ -1,0 +1,56 @@
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { askProvider, providerUrl } from '../../network/identity-provider.ts';
+import type { Settings } from '../../network/settings.ts';
+import { KeySet } from '../../security/sasl/key-set.ts';
+import type { TokenValidator } from '../../security/sasl/oauth-bearer.ts';
+import { signedValidator } from '../../security/sasl/signed-tokens.ts';
+
+const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url';
+const AUDIENCE = 'sasl.oauthbearer.expected.audience';
+const ISSUER = 'sasl.oauthbearer.expected.issuer';
+/** Logins wait for the provider, so its time is well below theirs. */
+const TIMEOUT_MS = 10_000;
+/** Anybody can send a token with an unknown key. That makes one request to the provider in this time, at most. */
+const PAUSE_MS = 10_000;
+
+/** Reads the configs for signed bearer tokens, and the keys of the provider. Rejects with KafkaError INVALID_CONFIG. */
+export async function openSignedTokens(
+  settings: Settings,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  signal: AbortSignal,
+): Promise<TokenValidator> {
+  const required = (name: string, purpose: string, waiver?: string): string => {
+    const value = settings.string(name);
+    if (value !== '' || (waiver !== undefined && settings.string(waiver) === 'true')) return value;
+    const orElse = waiver === undefined ? '' : `; set it, or set ${waiver} to true`;
+    throw new KafkaError('INVALID_CONFIG', `signed bearer tokens need ${name} to check their ${purpose}${orElse}`);
+  };
+  const url = providerUrl(JWKS_URL, required(JWKS_URL, 'signature'));
+  required(AUDIENCE, 'audience', 'sasl.oauthbearer.allow.unverified.audience');
+  const rules = {
+    audiences: settings.list(AUDIENCE),
+    issuer: required(ISSUER, 'issuer', 'sasl.oauthbearer.allow.unverified.issuer'),
+    clockSkewSeconds: Number(settings.string('sasl.oauthbearer.clock.skew.seconds')),
+    subjectClaim: required('sasl.oauthbearer.sub.claim.name', 'user'),
+    scopeClaim: required('sasl.oauthbearer.scope.claim.name', 'scope'),
+  };
+  const request = { url, clock, signal, timeoutMs: TIMEOUT_MS };
+  const backoffMs = Number(settings.string('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'));
+  let maxBackoffMs = Number(settings.string('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'));
+  // Kafka sees the change of a file with the next login.
+  const isFile = url.protocol === 'file:';
+  const keySet = await KeySet.open({
+    load: () => askProvider({ ...request, backoffMs, maxBackoffMs }),
+    refreshMs: isFile ? 0 : Number(settings.string('sasl.oauthbearer.jwks.endpoint.refresh.ms')),
+    pauseMs: isFile ? 0 : PAUSE_MS,
+    clock,
+    logger,
+  }).catch((error: Error) => {
+    throw new KafkaError('INVALID_CONFIG', `${JWKS_URL} cannot be read: ${error.message}`);
+  });
+  // Only the start waits for a provider that is not up yet. Later, a login would wait with it.
+  maxBackoffMs = 0;
+  return signedValidator(keySet, rules, clock);
+}

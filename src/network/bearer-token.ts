@@ -1,0 +1,91 @@
+/** The client's side of OAUTHBEARER: it makes an unsecured token, or gets one from an identity provider (KIP-768). */
+import type { Clock } from '../base/clock.ts';
+import { parseJsonObject, parseJwt } from '../security/sasl/jwt.ts';
+import { unsecuredToken } from '../security/sasl/unsecured-tokens.ts';
+import { configError, namedError } from './errors.ts';
+import { askProvider, providerUrl } from './identity-provider.ts';
+import type { Settings } from './settings.ts';
+
+type Options = ReadonlyMap<string, string>;
+
+const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
+const DEFAULT_TIMEOUT_MS = 10_000;
+
+/** The last token of each client or node, so that its connections do not ask the provider one by one. */
+const tokens = new WeakMap<Settings, { readonly token: string; readonly staleAtMs: number }>();
+
+/** The first message of a login, with the token and the SASL extensions (KIP-342). Rejects with KafkaError. */
+export async function bearerMessage(
+  settings: Settings,
+  options: Options,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<Buffer> {
+  const isUnsecured = settings.string(ENDPOINT) === '';
+  const prefix = isUnsecured ? 'unsecuredLoginExtension_' : 'extension_';
+  const extensions = [...options]
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, value]) => {
+      const name = key.slice(prefix.length);
+      if (name !== 'auth' && /^[A-Za-z]+$/.test(name) && /^[!-~ \t\r\n]+$/.test(value)) return `${name}=${value}\x01`;
+      throw configError(`Extension ${name} is invalid: its name must be letters and not auth, and its value ASCII`);
+    });
+  const token = isUnsecured
+    ? unsecuredToken(options, clock.nowMs())
+    : await providerToken(settings, options, clock, signal);
+  return Buffer.from(`n,,\x01auth=Bearer ${token}\x01${extensions.join('')}\x01`);
+}
+
+/** Makes the next login ask the provider again. */
+export function forgetToken(settings: Settings): void {
+  tokens.delete(settings);
+}
+
+async function providerToken(settings: Settings, options: Options, clock: Clock, signal: AbortSignal): Promise<string> {
+  const known = tokens.get(settings);
+  if (known !== undefined && clock.nowMs() < known.staleAtMs) return known.token;
+  const url = providerUrl(ENDPOINT, settings.string(ENDPOINT));
+  const isFile = url.protocol === 'file:';
+  const number = (name: string, byDefault: number): number => Number(settings.string(name) || byDefault);
+  const answer = await askProvider({
+    url,
+    ...(isFile ? {} : { post: clientCredentials(settings, options) }),
+    timeoutMs:
+      number('sasl.login.connect.timeout.ms', DEFAULT_TIMEOUT_MS) +
+      number('sasl.login.read.timeout.ms', DEFAULT_TIMEOUT_MS),
+    backoffMs: number('sasl.login.retry.backoff.ms', 100),
+    maxBackoffMs: number('sasl.login.retry.backoff.max.ms', 10_000),
+    clock,
+    signal,
+  }).catch((error: Error) => {
+    throw namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no token: ${error.message}`);
+  });
+  const token = isFile ? answer.trim() : parseJsonObject(answer)?.['access_token'];
+  const exp = typeof token === 'string' ? parseJwt(token)?.claims['exp'] : undefined;
+  if (typeof token !== 'string' || typeof exp !== 'number') {
+    throw namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no JWT with an expiration time`);
+  }
+  // A file is read for each login, because another program replaces the token in it.
+  if (!isFile) {
+    const usedMs = (exp * 1000 - clock.nowMs()) * number('sasl.login.refresh.window.factor', 0.8);
+    tokens.set(settings, { token, staleAtMs: clock.nowMs() + usedMs });
+  }
+  return token;
+}
+
+/** The request for a token by the grant `client_credentials` (RFC 6749, 4.4). The JAAS options are the older way to say it. */
+function clientCredentials(settings: Settings, options: Options): { form: string; authorization: string } {
+  const encode = settings.string('sasl.oauthbearer.header.urlencode') === 'true' ? encodeURIComponent : String;
+  const required = (name: string, option: string): string => {
+    const value = settings.string(name) || options.get(option)?.trim();
+    if (!value) throw configError(`The OAuth configuration option ${name} value is required`);
+    return encode(value);
+  };
+  const id = required('sasl.oauthbearer.client.credentials.client.id', 'clientId');
+  const secret = required('sasl.oauthbearer.client.credentials.client.secret', 'clientSecret');
+  const scope = settings.string('sasl.oauthbearer.scope') || options.get('scope')?.trim();
+  return {
+    form: new URLSearchParams({ grant_type: 'client_credentials', ...(scope ? { scope } : {}) }).toString(),
+    authorization: `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}`,
+  };
+}

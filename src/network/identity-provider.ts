@@ -1,0 +1,90 @@
+/** Requests to an identity provider, for its keys and for tokens. The address is an http, https or file URL. */
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { fileURLToPath } from 'node:url';
+import type { Clock } from '../base/clock.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+
+const MAX_ANSWER_BYTES = 1024 * 1024;
+
+export interface ProviderRequest {
+  readonly url: URL;
+  /** The form of a POST request, with its header Authorization. */
+  readonly post?: { readonly form: string; readonly authorization: string };
+  readonly timeoutMs: number;
+  /** The first pause after a failure. It doubles, and the attempts end before the pauses exceed `maxBackoffMs`. */
+  readonly backoffMs: number;
+  readonly maxBackoffMs: number;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** An answer that a retry would get again. */
+class RefusedError extends Error {}
+
+/** Reads the URL in a config. Throws KafkaError INVALID_CONFIG. */
+export function providerUrl(name: string, text: string): URL {
+  if (/^(?:https?|file):/i.test(text) && URL.canParse(text)) return new URL(text);
+  throw new KafkaError('INVALID_CONFIG', `${name} must be a URL that begins with https:, http: or file:`);
+}
+
+/** Returns the provider's answer. Rejects with an Error that names the address, without its password and its query. */
+export async function askProvider(request: ProviderRequest): Promise<string> {
+  const { url, clock, signal, maxBackoffMs } = request;
+  if (url.protocol === 'file:') return readFile(fileURLToPath(url), 'utf8');
+  for (let pauseMs = Math.max(1, request.backoffMs), pausedMs = 0; ; pauseMs *= 2) {
+    try {
+      return await askOnce(request);
+    } catch (error) {
+      pausedMs += pauseMs;
+      if (error instanceof RefusedError || signal.aborted || pausedMs > maxBackoffMs) {
+        const why = error instanceof Error ? error.message || ('code' in error && error.code) : error;
+        throw new Error(`${url.origin}${url.pathname}: ${why}`);
+      }
+    }
+    await pause(pauseMs, clock, signal);
+  }
+}
+
+function pause(delayMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      timer.cancel();
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = clock.schedule(delayMs, end);
+    signal.addEventListener('abort', end);
+  });
+}
+
+async function askOnce({ url, post, timeoutMs, clock, signal }: ProviderRequest): Promise<string> {
+  const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
+  const headers = post && { authorization: post.authorization, 'content-type': 'application/x-www-form-urlencoded' };
+  const sent = request(url, {
+    method: post === undefined ? 'GET' : 'POST',
+    headers: { accept: 'application/json', ...headers },
+    agent: false,
+    signal,
+  });
+  const timer = clock.schedule(timeoutMs, () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      sent.on('error', reject).on('response', resolve).end(post?.form);
+    });
+    const { statusCode = 0 } = response;
+    const mayPass = statusCode >= 500 || statusCode === 408 || statusCode === 429;
+    if (statusCode >= 300) throw new (mayPass ? Error : RefusedError)(`the answer has the status ${statusCode}`);
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    for await (const chunk of response) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > MAX_ANSWER_BYTES) throw new RefusedError(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks).toString();
+  } finally {
+    timer.cancel();
+    sent.destroy();
+  }
+}

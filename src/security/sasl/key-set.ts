@@ -1,0 +1,93 @@
+import { createPublicKey, type KeyObject } from 'node:crypto';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { isJsonObject, parseJsonObject } from './jwt.ts';
+
+/** A public key of an identity provider. */
+export interface SigningKey {
+  readonly id: unknown;
+  /** The only algorithm that the key is for, if it names one. */
+  readonly algorithmName: unknown;
+  readonly key: KeyObject;
+}
+
+export interface KeySetOptions {
+  /** Reads the JSON of the key set. Rejects with an Error that says why. */
+  readonly load: () => Promise<string>;
+  /** The age at which the keys are read again. */
+  readonly refreshMs: number;
+  /** The shortest time between two attempts that unknown keys or failures cause. */
+  readonly pauseMs: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * The keys of an identity provider (JWKS, RFC 7517). A login reads them again when they are old, or when its token names an
+ * unknown key; so an idle broker has no timer. The old keys stay while the provider cannot be reached.
+ */
+export class KeySet {
+  readonly #options: KeySetOptions;
+  #keys: readonly SigningKey[];
+  #loadedAtMs: number;
+  #triedAtMs = Number.NEGATIVE_INFINITY;
+  #hasFailed = false;
+  #loading: Promise<void> | undefined;
+
+  /** Reads the keys for the first time. Rejects when that fails. */
+  static async open(options: KeySetOptions): Promise<KeySet> {
+    return new KeySet(options, parseKeys(await options.load()));
+  }
+
+  private constructor(options: KeySetOptions, keys: readonly SigningKey[]) {
+    this.#options = options;
+    this.#keys = keys;
+    this.#loadedAtMs = options.clock.monotonicMs();
+  }
+
+  /** Finds the first key that fits. `done` may be called at once. */
+  find(fits: (key: SigningKey) => boolean, done: (key: SigningKey | undefined) => void): void {
+    const { clock, refreshMs, pauseMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const key = this.#keys.find(fits);
+    const isOld = nowMs - this.#loadedAtMs >= refreshMs;
+    const isInDoubt = key === undefined || isOld;
+    const mayAsk = (isOld && !this.#hasFailed) || nowMs - this.#triedAtMs >= pauseMs;
+    if (isInDoubt && mayAsk) this.#loading ??= this.#reload();
+    // A provider that has failed may take long to fail again. Known keys do not wait for that.
+    const waits = key === undefined || (isOld && !this.#hasFailed);
+    if (waits && this.#loading !== undefined) void this.#loading.then(() => done(this.#keys.find(fits)));
+    else done(key);
+  }
+
+  async #reload(): Promise<void> {
+    const { load, clock, logger } = this.#options;
+    try {
+      this.#keys = parseKeys(await load());
+      this.#loadedAtMs = clock.monotonicMs();
+      this.#hasFailed = false;
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      if (!this.#hasFailed)
+        logger.warn(`the keys for bearer tokens cannot be read again, so the old ones stay: ${why}`);
+      this.#hasFailed = true;
+    }
+    this.#triedAtMs = clock.monotonicMs();
+    this.#loading = undefined;
+  }
+}
+
+function parseKeys(text: string): SigningKey[] {
+  const keys = parseJsonObject(text)?.['keys'];
+  if (!Array.isArray(keys)) throw new KafkaError('INVALID_CONFIG', 'it is no key set (JWKS): it has no list "keys"');
+  return keys.flatMap((jwk: unknown) => {
+    if (!isJsonObject(jwk) || (jwk['use'] ?? 'sig') !== 'sig') return [];
+    try {
+      return [{ id: jwk['kid'], algorithmName: jwk['alg'], key: createPublicKey({ key: jwk, format: 'jwk' }) }];
+    } catch {
+      // RFC 7517: keys of unknown types are ignored.
+      return [];
+    }
+  });
+}

@@ -1,0 +1,165 @@
+import type { Callback } from '../../base/callback.ts';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { type KafkaPrincipal, principalText } from '../principal.ts';
+import { type Identity, type Mechanism, Refusal, type TokenExchange } from './mechanism.ts';
+
+/** A mechanism in `sasl.enabled.mechanisms` of a listener. */
+export interface EnabledMechanism {
+  readonly mechanism: Mechanism;
+  /** `connections.max.reauth.ms`; 0 = no limit. */
+  readonly maxSessionMs: number;
+}
+
+/** The answer to a client's token. */
+export interface LoginAnswer {
+  readonly authBytes: Uint8Array;
+  /** The time after which the client must have logged in again; 0 = never, or the login is not complete. */
+  readonly sessionLifetimeMs: number;
+}
+
+/** The reason of a failed login, for the broker's log. It continues a sentence that begins with the client. */
+export interface LoginTrouble {
+  readonly kind: 'missing-login' | 'wrong-mechanism' | 'wrong-password';
+  readonly reason: string;
+}
+
+/** The next thing that a client must send. `versions`: ApiVersions or SaslHandshake. `bare token`: no request header. */
+export type LoginState = 'versions' | 'handshake' | 'token' | 'bare token' | 'complete' | 'refused';
+
+/** Kafka lets a connection log in again once a second (KafkaChannel.maybeBeginServerReauthentication). */
+const MIN_RENEWAL_INTERVAL_MS = 1000;
+/** A hundred years. Java clients fail on a lifetime that does not fit into an int64 of nanoseconds. */
+const MAX_SESSION_MS = 100 * 365 * 86_400_000;
+/** RFC 4422 limits the names of mechanisms. Other texts of a client do not go to the log. */
+const MECHANISM_NAME = /^[\w-]{1,20}$/;
+
+/**
+ * The logins of one connection, as Kafka's SaslServerAuthenticator has them: the first one, and those that renew its session
+ * (KIP-368). A refusal is final.
+ */
+export class Login {
+  readonly #enabled: ReadonlyMap<string, EnabledMechanism>;
+  readonly #clock: Clock;
+  #state: LoginState = 'versions';
+  #mechanismName = '';
+  #exchange: TokenExchange | undefined;
+  #principal: KafkaPrincipal | undefined;
+  #trouble: LoginTrouble | undefined;
+  /** The monotonic time at which the session ends; undefined = never. */
+  #endsAtMs: number | undefined;
+  #renewedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(enabled: ReadonlyMap<string, EnabledMechanism>, clock: Clock) {
+    this.#enabled = enabled;
+    this.#clock = clock;
+  }
+
+  get state(): LoginState {
+    return this.#state;
+  }
+
+  /** The user; undefined before the first login is complete. */
+  get principal(): KafkaPrincipal | undefined {
+    return this.#principal;
+  }
+
+  get trouble(): LoginTrouble | undefined {
+    return this.#trouble;
+  }
+
+  get mechanismNames(): string[] {
+    return [...this.#enabled.keys()];
+  }
+
+  get hasExpired(): boolean {
+    return this.#endsAtMs !== undefined && this.#clock.monotonicMs() > this.#endsAtMs;
+  }
+
+  /** True when a SaslHandshake would begin a new login on a connection that has logged in. */
+  get mayRenew(): boolean {
+    return this.#endsAtMs !== undefined && this.#clock.monotonicMs() - this.#renewedAtMs >= MIN_RENEWAL_INTERVAL_MS;
+  }
+
+  /** Notes that the client has got its ApiVersions. It may not ask again before it has logged in. */
+  versionsSent(): void {
+    if (this.#state === 'versions') this.#state = 'handshake';
+  }
+
+  /** Begins a login. Throws KafkaError UNSUPPORTED_SASL_MECHANISM, or ILLEGAL_SASL_STATE when none may begin. */
+  begin(mechanismName: string, hasBareTokens: boolean): void {
+    const isRenewal = this.#state === 'complete' && this.mayRenew;
+    if (!isRenewal && this.#state !== 'versions' && this.#state !== 'handshake') {
+      throw new KafkaError('ILLEGAL_SASL_STATE');
+    }
+    const enabled = this.#enabled.get(mechanismName);
+    if (enabled === undefined) {
+      const wanted = MECHANISM_NAME.test(mechanismName) ? mechanismName : 'an unknown mechanism';
+      const reason = `wants to log in with ${wanted}, and this listener has ${this.mechanismNames.join(', ')}; set sasl.mechanism in the client`;
+      this.refuse({ kind: 'wrong-mechanism', reason });
+      throw new KafkaError('UNSUPPORTED_SASL_MECHANISM');
+    }
+    this.#state = hasBareTokens ? 'bare token' : 'token';
+    if (isRenewal) this.#renewedAtMs = this.#clock.monotonicMs();
+    else this.#mechanismName = mechanismName;
+    // Kafka accepts the handshake for another mechanism, and refuses the token after it.
+    this.#exchange = mechanismName === this.#mechanismName ? enabled.mechanism.begin() : undefined;
+  }
+
+  /** Answers a token, maybe at once. Errors: SASL_AUTHENTICATION_FAILED; ILLEGAL_SASL_STATE when no login has begun. */
+  authenticate(token: Buffer, done: Callback<LoginAnswer>): void {
+    if (this.#state !== 'token' && this.#state !== 'bare token') {
+      done(new KafkaError('ILLEGAL_SASL_STATE', 'SaslAuthenticate request received after successful authentication'));
+    } else if (this.#exchange === undefined) {
+      done(this.#failure(new Refusal(`logged in with ${this.#mechanismName} and now wants another mechanism`)));
+    } else {
+      this.#exchange(token, (answer) => {
+        if (answer instanceof Refusal) return done(this.#failure(answer));
+        if (answer.identity !== undefined) return done(this.#complete(answer.token, answer.identity));
+        if (answer.reason !== undefined) this.#trouble = { kind: 'wrong-password', reason: answer.reason };
+        return done({ authBytes: answer.token, sessionLifetimeMs: 0 });
+      });
+    }
+  }
+
+  /** Ends the login. An earlier trouble stays, because some clients carry on after OAUTHBEARER has refused their token. */
+  refuse(trouble: LoginTrouble): void {
+    this.#state = 'refused';
+    this.#exchange = undefined;
+    this.#trouble ??= trouble;
+  }
+
+  #failure({ reason, message }: Refusal): KafkaError {
+    this.refuse({ kind: 'wrong-password', reason });
+    const during = this.#principal === undefined ? 'authentication' : 're-authentication';
+    return new KafkaError(
+      'SASL_AUTHENTICATION_FAILED',
+      message ??
+        `Authentication failed during ${during} due to invalid credentials with SASL mechanism ${this.#mechanismName}`,
+    );
+  }
+
+  #complete(authBytes: Uint8Array, { principal, expiresAtMs }: Identity): LoginAnswer | KafkaError {
+    const before = this.#principal;
+    if (before !== undefined && principalText(before) !== principalText(principal)) {
+      const message = `Cannot change principals during re-authentication from ${before.type}.${before.name}: ${principal.type}.${principal.name}`;
+      return this.#failure(new Refusal('logs in again on the same connection as another user', message));
+    }
+    this.#state = 'complete';
+    this.#exchange = undefined;
+    this.#trouble = undefined;
+    this.#principal = principal;
+    const maxSessionMs = this.#enabled.get(this.#mechanismName)?.maxSessionMs ?? 0;
+    const limitsMs = [
+      ...(maxSessionMs > 0 ? [maxSessionMs] : []),
+      ...(expiresAtMs === undefined ? [] : [expiresAtMs - this.#clock.nowMs()]),
+    ];
+    if (limitsMs.length === 0) {
+      this.#endsAtMs = undefined;
+      return { authBytes, sessionLifetimeMs: 0 };
+    }
+    const sessionLifetimeMs = Math.max(0, Math.floor(Math.min(MAX_SESSION_MS, ...limitsMs)));
+    this.#endsAtMs = this.#clock.monotonicMs() + sessionLifetimeMs;
+    return { authBytes, sessionLifetimeMs };
+  }
+}

@@ -1,0 +1,66 @@
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { KafkaPrincipal } from '../principal.ts';
+
+/** The SASL mechanisms that ottla has. */
+export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const;
+export type MechanismName = (typeof MECHANISMS)[number];
+
+/** The user whom a login has proved. */
+export interface Identity {
+  readonly principal: KafkaPrincipal;
+  /** The wall-clock time at which the token of the login expires. */
+  readonly expiresAtMs?: number;
+}
+
+/** A login that has failed. */
+export class Refusal {
+  /** The reason for the broker's log. It continues a sentence that begins with the client, and the client never gets it. */
+  readonly reason: string;
+  /** Kafka's text for the client; undefined when Kafka says only that the credentials are invalid. */
+  readonly message: string | undefined;
+
+  constructor(reason: string, message?: string) {
+    this.reason = reason;
+    this.message = message;
+  }
+}
+
+/** The broker's answer to one token of a client. */
+export interface Challenge {
+  readonly token: Uint8Array;
+  /** Set when the login is complete. */
+  readonly identity?: Identity;
+  /** Set when the token tells the client that it is refused, as OAUTHBEARER does. */
+  readonly reason?: string;
+}
+
+/** Answers the tokens of one login, one after the other. `done` may be called at once. */
+export type TokenExchange = (token: Buffer, done: (answer: Challenge | Refusal) => void) => void;
+
+/** The credentials of an HTTP request. */
+export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string };
+
+/** The broker's side of a SASL mechanism on one listener. */
+export interface Mechanism {
+  begin(): TokenExchange;
+  /** Checks credentials without SASL. `done` gets undefined when they are wrong or of another kind; it may be called at once. */
+  check(credentials: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void;
+}
+
+export const NO_TOKEN = new Uint8Array(0);
+
+/** Kafka's refusal of a client that wants to act as another user. */
+export const OTHER_AUTHORIZATION_ID = new Refusal(
+  'logs in as one user and wants to act as another one; leave the authorization id out',
+  'Authentication failed: Client requested an authorization id that is different from username',
+);
+
+export function userNamed(name: string): KafkaPrincipal {
+  return { type: 'User', name };
+}
+
+/** Compares two secrets in a time that tells nothing about their contents. */
+export function isSameSecret(one: string | Uint8Array, other: string | Uint8Array): boolean {
+  const digest = (secret: string | Uint8Array): Buffer => createHash('sha256').update(secret).digest();
+  return timingSafeEqual(digest(one), digest(other));
+}

@@ -1,0 +1,46 @@
+/** The arithmetic of SCRAM (RFC 5802), for both sides of a login. */
+import { createHash, createHmac, pbkdf2 } from 'node:crypto';
+import { promisify } from 'node:util';
+
+/** The hash function of each SCRAM mechanism, and the mechanism's number in the metadata log. */
+export const SCRAM_HASHES = {
+  'SCRAM-SHA-256': { algorithm: 'sha256', sizeBytes: 32, id: 1 },
+  'SCRAM-SHA-512': { algorithm: 'sha512', sizeBytes: 64, id: 2 },
+} as const;
+export type ScramName = keyof typeof SCRAM_HASHES;
+export type ScramHash = (typeof SCRAM_HASHES)[ScramName];
+
+export const MIN_ITERATIONS = 4096;
+
+/** The keys of a password. A broker stores the last two. */
+export interface ScramKeys {
+  readonly clientKey: Buffer;
+  readonly storedKey: Buffer;
+  readonly serverKey: Buffer;
+}
+
+/** Derives the keys of a password. This takes milliseconds, so it runs on one of libuv's threads. */
+export async function scramKeys(
+  hash: ScramHash,
+  password: string,
+  salt: Uint8Array,
+  iterations: number,
+): Promise<ScramKeys> {
+  const salted = await promisify(pbkdf2)(password, salt, iterations, hash.sizeBytes, hash.algorithm);
+  const clientKey = signature(hash, salted, 'Client Key');
+  return { clientKey, storedKey: storedKeyOf(hash, clientKey), serverKey: signature(hash, salted, 'Server Key') };
+}
+
+export function signature({ algorithm }: ScramHash, key: Uint8Array, text: string): Buffer {
+  return createHmac(algorithm, key).update(text).digest();
+}
+
+export function storedKeyOf({ algorithm }: ScramHash, clientKey: Uint8Array): Buffer {
+  return createHash(algorithm).update(clientKey).digest();
+}
+
+/** Turns the client key into the proof for a conversation, and the proof back into the client key. */
+export function masked(hash: ScramHash, bytes: Uint8Array, storedKey: Uint8Array, conversation: string): Buffer {
+  const mask = signature(hash, storedKey, conversation);
+  return Buffer.from(bytes.map((byte, i) => byte ^ (mask[i] ?? 0)));
+}

@@ -1,0 +1,217 @@
+import type { Clock } from '../../base/clock.ts';
+import type { Random } from '../../base/random.ts';
+import { tokenHmac } from '../delegation-tokens.ts';
+import type { KafkaPrincipal } from '../principal.ts';
+import {
+  type Challenge,
+  type Credentials,
+  type Identity,
+  isSameSecret,
+  type Mechanism,
+  OTHER_AUTHORIZATION_ID,
+  Refusal,
+  type TokenExchange,
+  userNamed,
+} from './mechanism.ts';
+import {
+  MIN_ITERATIONS,
+  masked,
+  SCRAM_HASHES,
+  type ScramHash,
+  type ScramName,
+  scramKeys,
+  signature,
+  storedKeyOf,
+} from './scram-keys.ts';
+
+interface ScramCredential {
+  readonly salt: Uint8Array;
+  readonly iterations: number;
+  readonly storedKey: Uint8Array;
+  readonly serverKey: Uint8Array;
+}
+
+interface DelegationToken {
+  readonly tokenId: string;
+  /** `User:alice`. */
+  readonly owner: string;
+  readonly expirationTimestamp: number;
+  readonly maxTimestamp: number;
+}
+
+/** The users and delegation tokens in the metadata log. A change replaces the object of a user or token. */
+export interface ScramUsers {
+  scramCredential(user: string, mechanism: number): ScramCredential | undefined;
+  readonly delegationTokens: ReadonlyMap<string, DelegationToken>;
+}
+
+export interface ScramOptions {
+  readonly users: () => ScramUsers;
+  /** `delegation.token.secret.key`; empty when there are no delegation tokens. */
+  readonly tokenSecretKey: string;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** The state between the two tokens of a client. */
+interface Conversation {
+  readonly user: string;
+  readonly identity: Identity;
+  readonly credential: ScramCredential;
+  readonly nonce: string;
+  /** The first messages of both sides, which the proof signs. */
+  readonly beginning: string;
+}
+
+/** Real messages have about 100 bytes. The first one is kept until the login ends. */
+const MAX_MESSAGE_BYTES = 16 * 1024;
+/** The passwords of HTTP clients that may wait for their check; further ones are refused. */
+const MAX_WAITING_CHECKS = 64;
+const SALT_BYTES = 24;
+
+// Kafka accepts only ASCII, and no channel binding.
+const NAME = '(?:[^\\0=,\\x80-\\xff]|=2C|=3D)+';
+const VALUE = '[^\\0,\\x80-\\xff]+';
+const NONCE = '[!-+\\--~]+';
+const BASE64 = '[a-zA-Z0-9/+]*={0,2}';
+const EXTENSIONS = `(?:,[A-Za-z]+=${VALUE})*`;
+const CLIENT_FIRST = new RegExp(`^n,(?:a=(${NAME}))?,((?:m=${VALUE},)?n=(${NAME}),r=(${NONCE})(${EXTENSIONS}))$`);
+const CLIENT_FINAL = new RegExp(`^(c=${BASE64},r=(${NONCE})${EXTENSIONS}),p=(${BASE64})$`);
+
+/** SCRAM (RFC 5802, 7677) with the users of the metadata log, and with delegation tokens (KIP-48). */
+export class ScramMechanism implements Mechanism {
+  readonly #name: ScramName;
+  readonly #hash: ScramHash;
+  readonly #options: ScramOptions;
+  readonly #tokenCredentials = new WeakMap<DelegationToken, Promise<ScramCredential>>();
+  /** A keyed hash of each user's password that an HTTP client has sent. Such a client sends it with every request. */
+  readonly #checkedPasswords = new WeakMap<ScramCredential, Buffer>();
+  readonly #checkKey: Buffer;
+  #lastCheck: Promise<unknown> = Promise.resolve();
+  #waitingChecks = 0;
+
+  constructor(name: ScramName, options: ScramOptions) {
+    this.#name = name;
+    this.#hash = SCRAM_HASHES[name];
+    this.#options = options;
+    this.#checkKey = options.random.bytes(SALT_BYTES);
+  }
+
+  begin(): TokenExchange {
+    let conversation: Conversation | undefined;
+    return (token, done) => {
+      const message = token.length > MAX_MESSAGE_BYTES ? '' : token.toString('latin1');
+      if (conversation !== undefined) return done(this.#finish(conversation, message));
+      const match = CLIENT_FIRST.exec(message);
+      if (match === null) return done(this.#malformed());
+      const [, authorizationId, bare, name = '', clientNonce, extensions = ''] = match;
+      const user = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
+      const challenge = (credential: ScramCredential, identity: Identity): void => {
+        const nonce = `${clientNonce}${this.#options.random.bytes(16).toString('hex')}`;
+        const answer = `r=${nonce},s=${Buffer.from(credential.salt).toString('base64')},i=${credential.iterations}`;
+        conversation = { user, identity, credential, nonce, beginning: `${bare},${answer}` };
+        done((authorizationId ?? user) === user ? { token: Buffer.from(answer) } : OTHER_AUTHORIZATION_ID);
+      };
+      if (/,tokenauth=[tT][rR][uU][eE](?:,|$)/.test(extensions)) return this.#findToken(user, challenge, done);
+      const credential = this.#credentialOf(user);
+      if (credential !== undefined) return challenge(credential, { principal: userNamed(user) });
+      // An unknown name is not logged: it may be a password in the wrong field.
+      return done(new Refusal(`logs in with a user name that has no ${this.#name} credential; kafka-configs adds one`));
+    };
+  }
+
+  #credentialOf(user: string): ScramCredential | undefined {
+    const credential = this.#options.users().scramCredential(user, this.#hash.id);
+    return credential !== undefined && credential.iterations >= MIN_ITERATIONS ? credential : undefined;
+  }
+
+  #findToken(
+    tokenId: string,
+    found: (credential: ScramCredential, identity: Identity) => void,
+    refuse: (refusal: Refusal) => void,
+  ): void {
+    const { users, tokenSecretKey, clock, random } = this.#options;
+    const token = tokenSecretKey === '' ? undefined : users().delegationTokens.get(tokenId);
+    const expiresAtMs = token === undefined ? 0 : Math.min(token.expirationTimestamp, token.maxTimestamp);
+    if (token === undefined || expiresAtMs <= clock.nowMs()) {
+      refuse(new Refusal(`logs in with a delegation token that ${token ? 'has expired' : 'this node does not know'}`));
+      return;
+    }
+    let credential = this.#tokenCredentials.get(token);
+    if (credential === undefined) {
+      const password = tokenHmac(tokenSecretKey, tokenId).toString('base64');
+      const salt = random.bytes(SALT_BYTES);
+      const keys = scramKeys(this.#hash, password, salt, MIN_ITERATIONS);
+      credential = keys.then(({ storedKey, serverKey }) => ({
+        salt,
+        iterations: MIN_ITERATIONS,
+        storedKey,
+        serverKey,
+      }));
+      this.#tokenCredentials.set(token, credential);
+    }
+    const owner = userNamed(token.owner.slice(token.owner.indexOf(':') + 1));
+    credential.then(
+      (derived) => found(derived, { principal: { ...owner, isTokenAuthenticated: true }, expiresAtMs }),
+      () => refuse(new Refusal('logs in with a delegation token whose keys cannot be computed')),
+    );
+  }
+
+  #finish({ user, identity, credential, nonce, beginning }: Conversation, message: string): Challenge | Refusal {
+    const match = CLIENT_FINAL.exec(message);
+    if (match === null) return this.#malformed();
+    const [, withoutProof, givenNonce = '', proof = ''] = match;
+    if (givenNonce !== nonce) {
+      const isOldLibrary = givenNonce.endsWith(nonce);
+      const advice = isOldLibrary
+        ? ', as librdkafka does before 2.6.1; Kafka 4 refuses that, so update it or use PLAIN'
+        : '';
+      return new Refusal(`sends a wrong nonce in its ${this.#name} login${advice}`);
+    }
+    const whole = `${beginning},${withoutProof}`;
+    const clientKey = masked(this.#hash, Buffer.from(proof, 'base64'), credential.storedKey, whole);
+    if (!isSameSecret(storedKeyOf(this.#hash, clientKey), credential.storedKey)) {
+      const whose = identity.principal.isTokenAuthenticated ? 'HMAC for delegation token' : 'password for user';
+      return new Refusal(`logs in with a wrong ${whose} ${JSON.stringify(user)} (${this.#name})`);
+    }
+    return {
+      token: Buffer.from(`v=${signature(this.#hash, credential.serverKey, whole).toString('base64')}`),
+      identity,
+    };
+  }
+
+  #malformed(): Refusal {
+    return new Refusal(`sends a login that is not in the format of ${this.#name}; user names must be ASCII`);
+  }
+
+  check(given: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void {
+    if ('user' in given) this.#checkPassword(given, done);
+    else done(undefined);
+  }
+
+  #checkPassword(
+    given: { user: string; password: string },
+    done: (principal: KafkaPrincipal | undefined) => void,
+  ): void {
+    const credential = this.#credentialOf(given.user);
+    const fingerprint = signature(this.#hash, this.#checkKey, given.password);
+    const checked = credential && this.#checkedPasswords.get(credential);
+    const isKnown = checked !== undefined && isSameSecret(checked, fingerprint);
+    if (isKnown || this.#waitingChecks >= MAX_WAITING_CHECKS) {
+      done(isKnown ? userNamed(given.user) : undefined);
+      return;
+    }
+    this.#waitingChecks++;
+    // One check runs at a time, because the syncs of logs need libuv's threads, too. An unknown user takes as long as others.
+    const { salt, iterations } = credential ?? { salt: this.#checkKey, iterations: MIN_ITERATIONS };
+    const keys = this.#lastCheck.then(() => scramKeys(this.#hash, given.password, salt, iterations)).catch(() => {});
+    this.#lastCheck = keys;
+    void keys.then((derived) => {
+      this.#waitingChecks--;
+      const isRight =
+        credential !== undefined && derived !== undefined && isSameSecret(derived.storedKey, credential.storedKey);
+      if (isRight) this.#checkedPasswords.set(credential, fingerprint);
+      done(isRight ? userNamed(given.user) : undefined);
+    });
+  }
+}
