@@ -174,11 +174,18 @@ export interface LossFacts {
   readonly lastMs: number;
 }
 
+/** A quota. A name of its entity is null for the default of its type. */
+export interface QuotaFacts {
+  readonly key: string;
+  readonly entity: Readonly<Partial<Record<'user' | 'clientId' | 'ip', string | null | undefined>>>;
+  readonly limit: number;
+}
+
 /** A trouble of a client, see `ClientTroubles` in the broker. */
 export interface ClientTroubleFacts {
   readonly kind: string;
   readonly clientId: string;
-  readonly subject: { readonly topic?: string; readonly group?: string };
+  readonly subject: { readonly topic?: string; readonly group?: string; readonly quota?: QuotaFacts };
   /** Without its first capital letter and its full stop. */
   readonly sentence: string;
   readonly firstMs: number;

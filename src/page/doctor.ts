@@ -101,8 +101,13 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
     if (connections.some(({ hasWorked }) => hasWorked)) return false;
     return count >= LOOP_COUNT || (connections.length > 0 && clock.nowMs() - lastMs >= SILENCE_MS);
   };
+  /** A quota that was changed or removed since then no longer explains anything. */
+  const isQuotaGone = ({ subject: { quota } }: ClientTrouble): boolean =>
+    quota !== undefined && !listeners.clientQuotas.tables[quota.key].has(quota);
   const troubles = (): ClientTroubleFacts[] =>
-    listeners.troubles.all().filter((trouble) => trouble.kind !== 'unreachable-address' || isLost(trouble));
+    listeners.troubles
+      .all()
+      .filter((trouble) => (trouble.kind !== 'unreachable-address' || isLost(trouble)) && !isQuotaGone(trouble));
   return {
     nodeId: broker.node.nodeId,
     topics: () => new Map(Array.from(loader.image.topics(), (topic) => [topic.name, topic])),

@@ -17,6 +17,7 @@ import {
 } from '../support/processes.ts';
 import { untilAnswered } from '../support/side-by-side.ts';
 import { administrationAnswers } from './answers/administration.ts';
+import { quotaAnswers } from './answers/quotas.ts';
 import { recordAnswers } from './answers/records.ts';
 import { shareDeliveryAnswers } from './answers/share-delivery.ts';
 import { shareGroupAnswers } from './answers/share-groups.ts';
@@ -64,4 +65,5 @@ describe.skipIf(isMissing(apacheKafka))('responses equal those of Apache Kafka 4
   describe('streams groups', () => streamsAnswers(pair));
   describe('share groups', () => shareGroupAnswers(pair));
   describe('transactions', () => transactionAnswers(pair));
+  describe('quotas', () => quotaAnswers(pair));
 });

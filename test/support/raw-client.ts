@@ -19,6 +19,7 @@ interface Waiting {
 
 export class KafkaConnection {
   readonly socket: Socket;
+  clientId = 'raw';
   isClosed = false;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
@@ -53,7 +54,7 @@ export class KafkaConnection {
     if (this.isClosed) throw new Error('the connection was closed');
     const correlationId = this.#nextCorrelationId++;
     const frame = new Promise<Buffer>((resolve, reject) => this.#waiting.set(correlationId, { resolve, reject }));
-    for (const chunk of encodeRequest(request, version, correlationId, 'raw', body)) this.socket.write(chunk);
+    for (const chunk of encodeRequest(request, version, correlationId, this.clientId, body)) this.socket.write(chunk);
     const reader = new Reader(await frame);
     readResponseHeader(response, version, reader);
     return response.decode(reader, version);

@@ -67,7 +67,8 @@ export const metadata = defineHandler({
       noteTroubles(services, context, response);
       reply(response);
     };
-    const toCreate = call.topicsToCreate();
+    const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;
+    const toCreate = call.topicsToCreate().filter(isWithinQuota);
     if (toCreate.length === 0) answer();
     else services.autoCreateTopics(toCreate, context.link, answer);
   },

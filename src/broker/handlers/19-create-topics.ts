@@ -3,6 +3,9 @@
 import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
+import { mutationQuota } from '../requests/throttling.ts';
+
+const FIRST_VERSION_WITH_QUOTA_ERROR = 6;
 
 export const createTopics = defineHandler({
   request: createTopicsRequest,
@@ -10,12 +13,14 @@ export const createTopics = defineHandler({
   listeners: ['broker', 'controller'],
   needs: [checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC'), checked('DESCRIBE_CONFIGS', 'TOPIC')],
   forwarded: true,
-  handle(services, request, { isForwarded, access }, reply) {
+  handle(services, request, context, reply) {
+    const { isForwarded, access } = context;
     const permissions = {
       mayCreate: (topic: string) => access.mayCreate(topic),
       maySeeConfigs: (topic: string) => access.has('DESCRIBE_CONFIGS', 'TOPIC', topic),
     };
-    services.controller.createTopics({ ...request, permissions }, { isForwarded }, reply);
+    const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
+    services.controller.createTopics({ ...request, permissions, chargeQuota }, { isForwarded }, reply);
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name }) => ({

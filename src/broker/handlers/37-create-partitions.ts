@@ -3,6 +3,9 @@
 import { createPartitionsRequest, createPartitionsResponse } from '../../protocol/messages/37-create-partitions.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
+import { mutationQuota } from '../requests/throttling.ts';
+
+const FIRST_VERSION_WITH_QUOTA_ERROR = 3;
 
 export const createPartitions = defineHandler({
   request: createPartitionsRequest,
@@ -10,9 +13,10 @@ export const createPartitions = defineHandler({
   listeners: ['broker', 'controller'],
   needs: [checked('ALTER', 'TOPIC')],
   forwarded: true,
-  handle(services, request, { access }, reply) {
-    const mayAlter = (topic: string): boolean => access.may('ALTER', 'TOPIC', topic);
-    services.controller.createPartitions({ ...request, mayAlter }, reply);
+  handle(services, request, context, reply) {
+    const mayAlter = (topic: string): boolean => context.access.may('ALTER', 'TOPIC', topic);
+    const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
+    services.controller.createPartitions({ ...request, mayAlter, chargeQuota }, reply);
   },
   errorResponse: (error, request) => ({
     results: request.topics.map(({ name }) => ({ name, errorCode: error.code, errorMessage: error.message })),

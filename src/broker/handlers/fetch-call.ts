@@ -2,22 +2,15 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
-import type { FetchRequest, FetchResponseInput, fetchResponse } from '../../protocol/messages/01-fetch.ts';
+import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
-import type { FetchContext, FetchPartition, FetchPartitionAnswer } from '../requests/fetch-session.ts';
+import type { FetchContext, FetchPartition } from '../requests/fetch-session.ts';
 import type { Reply, RequestContext } from '../requests/handler.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
+import { type Answer, groupByTopic, missingPartition, recordsSizeOf, refusal } from './fetch-answers.ts';
 import { FetchArrivals } from './fetch-arrivals.ts';
-
-type TopicResponse = NonNullable<FetchResponseInput['responses']>[number];
-type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
-
-interface Answer extends FetchPartitionAnswer {
-  readonly chunks: readonly Buffer[];
-  readonly response: PartitionResponse;
-}
 
 const CONSUMER = -1;
 const DEBUGGING_CONSUMER = -2;
@@ -399,53 +392,4 @@ export class FetchCall {
       nodeEndpoints: this.#leaders.endpoints,
     });
   }
-}
-
-function recordsSizeOf(answers: readonly Answer[]): number {
-  return answers.reduce((sum, answer) => sum + answer.recordsSizeBytes, 0);
-}
-
-function refusal(
-  requested: FetchPartition,
-  errorCode: number,
-  currentLeader?: { leaderId: number; leaderEpoch: number },
-): Answer {
-  return {
-    request: requested,
-    errorCode,
-    highWatermark: -1,
-    logStartOffset: -1,
-    chunks: [],
-    recordsSizeBytes: 0,
-    preferredReadReplica: -1,
-    hasDivergingEpoch: false,
-    response: {
-      partitionIndex: requested.partition,
-      errorCode,
-      highWatermark: -1,
-      abortedTransactions: null,
-      currentLeader,
-      records: EMPTY_BUFFER,
-    },
-  };
-}
-
-// The list of aborted transactions is empty, not null, for a partition that does not exist, as in Kafka.
-function missingPartition(requested: FetchPartition, errorCode: number): Answer {
-  const answer = refusal(requested, errorCode);
-  return { ...answer, response: { ...answer.response, abortedTransactions: [] } };
-}
-
-function groupByTopic(answers: readonly Answer[]): TopicResponse[] {
-  const topics: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
-  let last: (typeof topics)[number] | undefined;
-  for (const { request, response } of answers) {
-    const topic = request.topicName ?? '';
-    if (last === undefined || last.topic !== topic || last.topicId !== request.topicId) {
-      last = { topic, topicId: request.topicId, partitions: [] };
-      topics.push(last);
-    }
-    last.partitions.push(response);
-  }
-  return topics;
 }

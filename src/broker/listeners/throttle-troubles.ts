@@ -9,7 +9,7 @@ export function noteThrottle(
   logger: Logger,
   client: TroubledClient,
   clientId: string,
-  { quota: { key, entity, limit }, isHopeless }: Throttle,
+  { quota: { key, entity, address, limit }, isHopeless }: Throttle,
 ): void {
   const describe = (): string => {
     const quota = `the quota ${key}=${limit} of ${entityText(entity)}`;
@@ -17,7 +17,9 @@ export function noteThrottle(
     return `${entity.ip === undefined ? 'is slowed down by' : 'has its connections closed by'} ${quota}`;
   };
   const kind = isHopeless ? 'starved' : 'throttled';
-  const { sentence, count } = troubles.note(kind, client, clientId, describe, { quota: { key, entity, limit } });
+  const { sentence, count } = troubles.note(kind, client, clientId, describe, {
+    quota: { key, entity, address, limit },
+  });
   if (count === 1) logger.info(sentence);
 }
 

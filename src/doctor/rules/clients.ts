@@ -2,6 +2,7 @@ import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, counted, durationText } from '../words.ts';
+import { raiseQuotaCommand } from './quotas.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 /** An older trouble is probably over. */
@@ -20,6 +21,8 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
   'wrong-password': 'no client has a wrong password',
   'unknown-topic': 'no client looks for a topic that does not exist',
   'other-broker-expected': 'each address leads to the broker that clients expect',
+  throttled: 'no quota slows a client down',
+  starved: 'no batch is too large for the quota of a consumer',
   'fenced-member': 'each group.instance.id has one process',
   'unreachable-address': 'clients can reach the addresses that they are told',
 };
@@ -27,7 +30,7 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
 /** The troubles that still last. */
 export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside }: Facts): Generator<Finding> {
   for (const { kind, subject, sentence, clientId, firstMs, lastMs, count } of inside?.troubles() ?? []) {
-    const { topic, group } = subject;
+    const { topic, group, quota } = subject;
     const isSearch = kind === 'unknown-topic' && topic !== undefined;
     if (nowMs - lastMs > (isSearch ? RECENT_SEARCH_MS : RECENT_MS)) continue;
     if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;
@@ -37,7 +40,7 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
     const times = `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`;
     yield {
       rule: kind,
-      severity: 'problem',
+      severity: kind === 'throttled' ? 'warning' : 'problem',
       about: {
         ...(topic === undefined ? {} : { topic }),
         ...(group === undefined ? {} : { group }),
@@ -48,7 +51,9 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
       command:
         isSearch && !isInternal && similar === undefined
           ? commandLine(terminal, 'topics', '--create', '--topic', topic)
-          : null,
+          : quota === undefined
+            ? null
+            : raiseQuotaCommand(terminal, quota),
     };
   }
 }

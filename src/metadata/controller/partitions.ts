@@ -13,7 +13,7 @@ import {
   isBrokerActive,
 } from './controller-state.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
-import { apiError } from './topics.ts';
+import { apiError, type Mutation } from './topics.ts';
 
 type PartitionsTopic = CreatePartitionsRequest['topics'][number];
 
@@ -61,7 +61,7 @@ export function checkManualAssignment(
 }
 
 /** A CreatePartitions request with the permission of its sender; without it, all topics may be changed. */
-export interface PartitionCreations extends CreatePartitionsRequest {
+export interface PartitionCreations extends CreatePartitionsRequest, Mutation {
   readonly mayAlter?: (topic: string) => boolean;
 }
 
@@ -83,7 +83,9 @@ export function decideCreatePartitions(
   const records: MetadataRecord[] = [];
   for (const topic of uniqueTopics) {
     try {
-      addRecords(records, addPartitions(state, topic));
+      const added = addPartitions(state, topic);
+      request.chargeQuota?.(added.length);
+      addRecords(records, added);
       results.push({ name: topic.name, errorMessage: null });
     } catch (error) {
       results.push({ name: topic.name, ...apiError(error) });

@@ -30,13 +30,19 @@ type CreatableTopic = CreateTopicsRequest['topics'][number];
 type CreatableTopicResult = NonNullable<CreateTopicsResponseInput['topics']>[number];
 type DeletableTopicResult = NonNullable<DeleteTopicsResponseInput['responses']>[number];
 
+/** A request that counts for its sender's `controller_mutation_rate`. */
+export interface Mutation {
+  /** Called for each valid topic with the number of its changed partitions. Throws KafkaError THROTTLING_QUOTA_EXCEEDED. */
+  readonly chargeQuota?: (partitionCount: number) => void;
+}
+
 /** A CreateTopics request with the permissions of its sender. A broker's own request has none and may do everything. */
-export interface TopicCreations extends CreateTopicsRequest {
+export interface TopicCreations extends CreateTopicsRequest, Mutation {
   readonly permissions?: { mayCreate(topic: string): boolean; maySeeConfigs(topic: string): boolean };
 }
 
 /** A DeleteTopics request with the permissions of its sender, like {@link TopicCreations}. */
-export interface TopicDeletions extends DeleteTopicsRequest {
+export interface TopicDeletions extends DeleteTopicsRequest, Mutation {
   readonly permissions?: { maySee(topic: string): boolean; mayDelete(topic: string): boolean };
 }
 
@@ -74,6 +80,7 @@ export function decideCreateTopics(
   const topics: CreatableTopicResult[] = newTopics.map((topic) => {
     try {
       const created = createTopic(state, topic, collisions, isForwarded);
+      request.chargeQuota?.(created.response.numPartitions ?? 0);
       addRecords(records, created.records);
       if (!maySeeConfigs(topic.name)) return withoutConfigs(created.response);
       const configs = topic.configs.length === 0 ? defaults : shownConfigs(state, creationConfigs(topic));
@@ -314,9 +321,22 @@ export function decideDeleteTopics(
       refuse(name, id, invalid('The provided topic name maps to an ID that was already supplied.'));
     } else deletedTopics.set(id, name);
   }
-  for (const [topicId, name] of deletedTopics) responses.push({ name, topicId, errorMessage: null });
+  for (const [topicId, name] of deletedTopics) {
+    const result = chargeDeletion(request, state.image.topicById(topicId)?.partitions.length ?? 0);
+    if (result.errorCode !== ErrorCode.NONE) deletedTopics.delete(topicId);
+    responses.push({ name, topicId, ...result });
+  }
   const records = [...deletedTopics.keys()].map((topicId) => metadataRecord('RemoveTopicRecord', { topicId }));
   return { records, response: { responses }, isAtomic: true };
+}
+
+function chargeDeletion({ chargeQuota }: Mutation, partitionCount: number): ReturnType<typeof apiError> {
+  try {
+    chargeQuota?.(partitionCount);
+    return { errorCode: ErrorCode.NONE, errorMessage: null };
+  } catch (error) {
+    return apiError(error);
+  }
 }
 
 /** The values that appear once. `onRepeated` is called once for each of the other values. */

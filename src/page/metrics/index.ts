@@ -16,6 +16,7 @@ import { Exposition } from './exposition.ts';
 import { GroupMetrics } from './groups.ts';
 import { writeReplicas, writeTopics } from './partitions.ts';
 import { ProcessMetrics } from './process.ts';
+import { writeQuotas } from './quotas.ts';
 import { Reporters } from './reporters.ts';
 import { RequestMetrics } from './requests.ts';
 
@@ -90,6 +91,7 @@ class Collector {
     writeBroker(exposition, broker);
     writeCluster(exposition, broker, reporters, this.#uncleanElections());
     writeConnections(exposition, broker);
+    writeQuotas(exposition, broker);
     this.#requests.write(exposition);
     this.#quorum.write(exposition, broker, clock.monotonicMs());
     await writeReplicas(exposition, partitions, slices);

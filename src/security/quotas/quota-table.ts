@@ -67,14 +67,19 @@ export class QuotaTable {
     const before = this.#quotas;
     this.#quotas = new Map();
     for (const quota of quotas) {
-      const { user, clientId, ip } = quota.entity;
-      const owner = ip === undefined ? user : (quota.address ?? ip);
+      const { clientId } = quota.entity;
+      const owner = ownerOf(quota);
       const counted = { throttleCount: 0, throttleTimeMs: 0, ...before.get(owner)?.get(clientId), ...quota };
       getOrInsert(this.#quotas, owner, () => new Map()).set(clientId, counted);
     }
     if (!this.isEmpty) return;
     this.#usages.clear();
     this.#olderUsages.clear();
+  }
+
+  /** True when the entity still has this limit. */
+  has(quota: Quota): boolean {
+    return this.#quotas.get(ownerOf(quota))?.get(quota.entity.clientId)?.limit === quota.limit;
   }
 
   *quotas(): Generator<CountedQuota> {
@@ -115,6 +120,10 @@ export class QuotaTable {
     this.#usages.set(key, usage);
     return usage;
   }
+}
+
+function ownerOf({ entity: { user, ip }, address }: Quota): EntityName {
+  return ip === undefined ? user : (address ?? ip);
 }
 
 /** Counts an amount, and returns the pause that the allowance then asks for. */

@@ -92,6 +92,16 @@ export class RequestMeter {
     charge(allowance, partitionCount, nowMs);
   }
 
+  /** Charges a topic that is created automatically. False while the bucket is overdrawn; the client does not have to pause. */
+  mayMutate(partitionCount: number): boolean {
+    const allowance = this.#allowance('controller_mutation_rate');
+    if (allowance === undefined) return true;
+    const nowMs = this.#clock.monotonicMs();
+    if (charge(allowance, 0, nowMs) > 0) return false;
+    charge(allowance, partitionCount, nowMs);
+    return true;
+  }
+
   /** Called before the response is encoded. Returns the pause that the client has to make now, if any. */
   settle(): Throttle | undefined {
     this.resume();

@@ -1,0 +1,61 @@
+import { EMPTY_BUFFER } from '../../base/bytes.ts';
+import type { FetchResponseInput } from '../../protocol/messages/01-fetch.ts';
+import type { FetchPartition, FetchPartitionAnswer } from '../requests/fetch-session.ts';
+
+type TopicResponse = NonNullable<FetchResponseInput['responses']>[number];
+type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
+
+/** The result of a fetch for one partition. */
+export interface Answer extends FetchPartitionAnswer {
+  readonly chunks: readonly Buffer[];
+  readonly response: PartitionResponse;
+}
+
+export function recordsSizeOf(answers: readonly Answer[]): number {
+  return answers.reduce((sum, answer) => sum + answer.recordsSizeBytes, 0);
+}
+
+export function refusal(
+  requested: FetchPartition,
+  errorCode: number,
+  currentLeader?: { leaderId: number; leaderEpoch: number },
+): Answer {
+  return {
+    request: requested,
+    errorCode,
+    highWatermark: -1,
+    logStartOffset: -1,
+    chunks: [],
+    recordsSizeBytes: 0,
+    preferredReadReplica: -1,
+    hasDivergingEpoch: false,
+    response: {
+      partitionIndex: requested.partition,
+      errorCode,
+      highWatermark: -1,
+      abortedTransactions: null,
+      currentLeader,
+      records: EMPTY_BUFFER,
+    },
+  };
+}
+
+// The list of aborted transactions is empty, not null, for a partition that does not exist, as in Kafka.
+export function missingPartition(requested: FetchPartition, errorCode: number): Answer {
+  const answer = refusal(requested, errorCode);
+  return { ...answer, response: { ...answer.response, abortedTransactions: [] } };
+}
+
+export function groupByTopic(answers: readonly Answer[]): TopicResponse[] {
+  const topics: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
+  let last: (typeof topics)[number] | undefined;
+  for (const { request, response } of answers) {
+    const topic = request.topicName ?? '';
+    if (last === undefined || last.topic !== topic || last.topicId !== request.topicId) {
+      last = { topic, topicId: request.topicId, partitions: [] };
+      topics.push(last);
+    }
+    last.partitions.push(response);
+  }
+  return topics;
+}
