@@ -19,7 +19,8 @@ class HeldClock implements Clock {
   nowMs = systemClock.nowMs;
 
   hold(): void {
-    this.#heldAtMs = Math.ceil(systemClock.monotonicMs());
+    // The broker rests after a slow request of its start. That rest must be over, because no time will pass.
+    this.#heldAtMs = Math.ceil(systemClock.monotonicMs()) + 60_000;
     this.#isHeld = true;
   }
 
@@ -55,11 +56,12 @@ export function throttlingBrokers() {
     ]);
     const broker = nodes.get(1) as BrokerServer;
     const client = async (clientId: string) => new QuotaClient(await connect(broker), clientId);
-    const admin = await client('admin');
-    await admin.create(7, { t: 1 });
+    // A short connections.max.idle.ms may close this connection on a slow machine.
+    await until('t is created', async () => (await client('admin')).create(7, { t: 1 }).catch(() => undefined));
     await until('t has a leader', () => broker.internals.replicaManager.get('t', 0)?.isLeader);
     clock.hold();
     controllerClock.hold();
+    const admin = await client('admin');
     const setQuotas: QuotaClient['setQuotas'] = async (names, values) => {
       await admin.setQuotas(names, values);
       const offset = Math.max(...[...nodes.values()].map((node) => node.internals.loader.lastAppliedOffset));
