@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   closeSync,
   constants,
   existsSync,
@@ -61,6 +62,8 @@ export interface FileSystem {
   /** Writes `path.tmp`, syncs it, renames it to `path` and syncs the directory. Readers see the old file or the new one. */
   writeFileAtomically(path: string, data: string | Uint8Array, fileMode?: number): void;
   makeDirectory(path: string): void;
+  /** Takes all rights to a file or folder from everybody but its owner. A simulated disk has no owners. */
+  restrictToOwner?(path: string): void;
   rename(from: string, to: string): void;
   /** Removes a file. A missing file is no error. */
   remove(path: string): void;
@@ -224,6 +227,10 @@ export const nodeFileSystem: FileSystem = {
     syncDirectory(dirname(path));
   },
   makeDirectory: makeDirectoryAndParents,
+  restrictToOwner: (path) => {
+    const { mode } = statSync(path);
+    if ((mode & 0o077) !== 0) chmodSync(path, mode & 0o700);
+  },
   rename: (from, to) => renameSync(from, to),
   remove: (path) => {
     try {

@@ -79,6 +79,8 @@ export interface BrokerServerOptions {
    * for a quorum.
    */
   readonly onOpened?: (broker: BrokerServer) => void;
+  /** Called when the node has the metadata. Clients are served when the work is done; a failure ends the start. */
+  readonly beforeServing?: (broker: BrokerServer) => Promise<void>;
   /** Called when the broker has failed, e.g. because of its metadata log. It no longer serves requests then. */
   readonly onFatal?: (error: unknown) => void;
 }

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { KafkaError } from '../base/kafka-error.ts';
 import { randomUuid } from '../base/random.ts';
 import { disabledFeaturesAdvice } from '../configs/features.ts';
 import { Loggers } from '../configs/loggers.ts';
@@ -127,6 +128,8 @@ export class BrokerServer {
     raft.start();
     listeners.open('controller');
     await this.#life.startedWithin(this.config.number('server.max.startup.time.ms'), this.#context.clock);
+    if (this.#options.beforeServing !== undefined) await this.#options.beforeServing(this);
+    if (this.#isClosing !== undefined) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');
     logManager.start();
     listeners.open('broker');
     const advice = this.node.roles.has('broker') ? disabledFeaturesAdvice(this.#context.image.features) : undefined;

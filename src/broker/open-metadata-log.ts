@@ -74,6 +74,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
   const { fileSystem, clock, random, logger, config, node, controllerAddresses } = context;
   const { dataDirs, network, logManager, portOf, onFatal } = options;
   const isController = node.roles.has('controller');
+  restrictMetadata(context);
   const moved = new Map<string, HostAndPort>();
   const raft = new RaftNode({
     nodeId: node.nodeId,
@@ -106,6 +107,21 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
   }
   logManager.noteMetadataLog(() => raft.recoveryPoint);
   return raft;
+}
+
+/** The metadata log of a protected node has SCRAM credentials, tokens and passwords, so only its owner may read it. */
+function restrictMetadata({ node, fileSystem, logger }: NodeContext): void {
+  const isOpen = node.listeners.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+  if (isOpen && node.authorizer === undefined) return;
+  const folder = join(node.metadataLogDir, METADATA_DIRECTORY);
+  fileSystem.makeDirectory(folder);
+  for (const path of [folder, join(node.metadataLogDir, 'bootstrap.checkpoint')]) {
+    try {
+      if (fileSystem.exists(path)) fileSystem.restrictToOwner?.(path);
+    } catch (error) {
+      logger.warn(`${path} holds credentials, and other users may be able to read it: ${String(error)}`);
+    }
+  }
 }
 
 function keyOf({ id, host, port }: { readonly id: number } & HostAndPort): string {

@@ -1,3 +1,6 @@
+import type { Random } from '../base/random.ts';
+import { isSecretProperty } from '../configs/properties.ts';
+import { changedSecurity } from './security.ts';
 import type { ClusterSpec, NodeSpec } from './layout.ts';
 import { ClusterError } from './layout.ts';
 import { type ClusterPlan, checkOverrides, choosePorts } from './plan.ts';
@@ -12,9 +15,9 @@ export interface ChangedSpec {
  * Changes an existing cluster: its ports, the replication factor of new topics, its properties (an empty value removes a
  * property). Throws ClusterError for a different number of nodes, or for values that no new cluster could have.
  */
-export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan): Promise<ChangedSpec> {
+export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: Random): Promise<ChangedSpec> {
   checkNodeCounts(spec, plan);
-  const changes: string[] = [];
+  const { security, changes } = changedSecurity(spec.security, plan.security ?? {}, random);
   const { replicationFactor = spec.replicationFactor, overrides = {} } = plan;
   const brokerCount = spec.nodes.filter(isBroker).length;
   if (replicationFactor > brokerCount) {
@@ -30,14 +33,15 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan): Promise<
     if (value === before || (value === '' && before === undefined)) continue;
     if (value === '') properties.delete(name);
     else properties.set(name, value);
-    changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
+    if (isSecretProperty(name)) changes.push(`${name} ${value === '' ? 'is not set' : 'has a new value'}`);
+    else changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
   }
   const { hasPage: hadPage = true } = spec;
   const { hasPage = hadPage } = plan;
   if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the page again' : 'no page any more'}`);
   const nodes = await movedNodes(spec, plan.port);
   if (nodes !== spec.nodes) changes.push(`the brokers are on ${portsOf(nodes)} (before: ${portsOf(spec.nodes)})`);
-  return { spec: { ...spec, nodes, replicationFactor, overrides: Object.fromEntries(properties), hasPage }, changes };
+  return { spec: { ...spec, nodes, replicationFactor, overrides: Object.fromEntries(properties), hasPage, security }, changes };
 }
 
 function isBroker(node: NodeSpec): boolean {

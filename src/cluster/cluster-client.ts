@@ -1,16 +1,19 @@
 import { KafkaClient } from '../client/index.ts';
-import type { NodeSpec } from './layout.ts';
+import type { Cluster } from './cluster.ts';
+import { launcherAddress, type NodeSpec } from './layout.ts';
+import { launcherProperties, launcherServers } from './security.ts';
 
 const PROBE_TIMEOUT_MS = 2000;
 
 /** A client of one node with a short timeout. It uses the controller listener when the node has no broker listener. */
-export function clientOf(node: NodeSpec, timeoutMs = PROBE_TIMEOUT_MS): Promise<KafkaClient> {
+export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIMEOUT_MS): Promise<KafkaClient> {
   const timeout = String(timeoutMs);
   const isBroker = node.port !== undefined;
   return KafkaClient.create(
     'admin',
     new Map([
-      [isBroker ? 'bootstrap.servers' : 'bootstrap.controllers', `${node.host}:${node.port ?? node.controllerPort}`],
+      [isBroker ? 'bootstrap.servers' : 'bootstrap.controllers', launcherAddress(node)],
+...launcherProperties(cluster),
       ['client.id', 'ottla-cluster'],
       ['request.timeout.ms', timeout],
       ['default.api.timeout.ms', timeout],
@@ -18,4 +21,10 @@ export function clientOf(node: NodeSpec, timeoutMs = PROBE_TIMEOUT_MS): Promise<
       ['retry.backoff.ms', '20'],
     ]),
   );
+}
+
+/** A client of all brokers, with Kafka's usual timeouts. */
+export function clientOfAll(cluster: Cluster): Promise<KafkaClient> {
+  const address = ['bootstrap.servers', launcherServers(cluster.spec)] as const;
+  return KafkaClient.create('admin', new Map([address, ...launcherProperties(cluster)]));
 }

@@ -13,7 +13,11 @@ import { type ClusterPlan, makeNode, planCluster } from './plan.ts';
 import { claimPorts, isFree, nextFreePort } from './ports.ts';
 import { waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
-import { initialControllers, nodeProperties, propertiesText } from './server-properties.ts';
+import { prepareFolder, withSecurity } from './security.ts';
+import { storeUsers } from './users.ts';
+import { propertiesText } from '../configs/properties.ts';
+import { OWNER_ONLY } from '../base/own-files.ts';
+import { initialControllers, nodeProperties } from './server-properties.ts';
 
 /** The services that a cluster uses. */
 export interface ClusterEnvironment {
@@ -141,11 +145,19 @@ export class Cluster {
         this.#ids.filter((id) => !absent.has(id)),
         isCancelled,
       );
+      if (stopped.length > 0) await this.#storeUsers();
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
       throw error;
     }
+  }
+
+  async #storeUsers(): Promise<void> {
+    const { security } = this.#spec;
+    if (security === undefined || security.users.length === 0) return;
+    await storeUsers(this, security.users, security.droppedNames);
+    if (security.droppedNames.length > 0) this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [] } });
   }
 
   /**
@@ -155,7 +167,7 @@ export class Cluster {
   async change(plan: ClusterPlan): Promise<readonly string[]> {
     const isRunning = this.runningIds().length > 0;
     const movesTo = movedPort(this.#spec, plan.port);
-    const { spec, changes } = await changeSpec(this.#spec, isRunning ? { ...plan, port: 0 } : plan);
+    const { spec, changes } = await changeSpec(this.#spec, isRunning ? { ...plan, port: 0 } : plan, this.#environment.random);
     if (changes.length === 0 && movesTo === undefined) return [];
     if (isRunning) {
       throw new ClusterError(
@@ -185,8 +197,9 @@ export class Cluster {
   async #startNode(node: NodeSpec): Promise<void> {
     const { fileSystem, command, endsWithUs = false } = this.#environment;
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
-    const properties = nodeProperties(this.#spec, node, this.layout.dataDir(node.id));
-    fileSystem.writeFileAtomically(this.layout.propertiesPath(node.id), propertiesText(properties));
+    const open = nodeProperties(this.#spec, node, this.layout.dataDir(node.id));
+    const properties = withSecurity(open, this.#spec.security, prepareFolder(this, this.#environment));
+    fileSystem.writeFileAtomically(this.layout.propertiesPath(node.id), propertiesText(properties), OWNER_ONLY);
     const controllers = initialControllers(this.#spec);
     const voters = node.isInitialVoter ? ['--initial-controllers', controllers] : [];
     const { clusterId, hasPage = true, allowedHosts = [] } = this.#spec;
@@ -244,7 +257,7 @@ export class Cluster {
     const id = Math.max(...this.nodes.map((node) => node.id)) + 1;
     const last = Math.max(...this.nodes.map((node) => node.port ?? 0));
     const [claimed] = await claimPorts([port ?? (await nextFreePort(last + 1))]);
-    const node = makeNode(id, claimed, undefined, random, false);
+    const node = { ...makeNode(id, claimed, undefined, random, false), ...(await listenersLike(this.nodes)) };
     const before = this.#spec;
     this.#writeSpec({ ...before, nodes: [...this.nodes, node] });
     try {
@@ -270,7 +283,7 @@ export class Cluster {
     );
     if (other === undefined)
       throw new ClusterError('no other broker runs; start the cluster first: ottla cluster start');
-    const client = await clientOf(other, REMOVAL_TIMEOUT_MS);
+    const client = await clientOf(this, other, REMOVAL_TIMEOUT_MS);
     try {
       await moveReplicasAway(client, this, id, isCancelled);
       await this.stopNode(id);
@@ -328,6 +341,14 @@ export class Cluster {
     for (const { id } of processes) layout.removeData(id);
     return layout.remove();
   }
+}
+
+/** Gives a new broker the protected listeners that a compose file gave the others, on free ports. */
+async function listenersLike(nodes: readonly NodeSpec[]): Promise<Partial<NodeSpec>> {
+  const { listeners, overrides = {} } = nodes.find((node) => node.listeners !== undefined) ?? {};
+  if (listeners === undefined) return {};
+  const [internalPort = 0, ...extraPorts] = await claimPorts(listeners.map(() => 0));
+  return { listeners, overrides, internalPort, extraPorts };
 }
 
 /** Waits for all promises, then throws the first failure. One node that fails to stop does not keep the others running. */

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { FileInUseError } from '../base/file-lock.ts';
 import type { FileSystem } from '../base/file-system.ts';
 import type { ErrorCause } from '../base/kafka-error.ts';
-import { DATA_DIR_FILES, type OwnFiles, removeDataDir, removeOwnFiles } from '../base/own-files.ts';
+import { DATA_DIR_FILES, OWNER_ONLY, type OwnFiles, removeDataDir, removeOwnFiles, SECURITY_FILES } from '../base/own-files.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
+import type { SecurityChoice } from '../security/setup/choice.ts';
 
 /** A node's role, as in `process.roles`. */
 export type NodeRole = 'broker' | 'controller';
@@ -22,6 +23,10 @@ export interface NodeSpec {
   readonly rack?: string;
   /** Additional published broker ports (a compose file may have several). */
   readonly extraPorts?: readonly number[];
+  /** The listeners on `port` and `extraPorts`, when a compose file protects them. */
+  readonly listeners?: readonly NamedListener[];
+  /** The port for other nodes and the launcher; only a broker with `listeners` has one. */
+  readonly internalPort?: number;
   /** The ports on which the broker serves the schema registries of a compose file, by the names of their services. */
   readonly registryPorts?: Readonly<Record<string, number>>;
   /** Properties of this node only. */
@@ -32,9 +37,30 @@ export interface NodeSpec {
   readonly isInitialVoter: boolean;
 }
 
+export interface NamedListener {
+  readonly name: string;
+  readonly securityProtocol: string;
+  /** The default is the node's host. */
+  readonly advertisedHost?: string;
+}
+
+/** The address at which the launcher reaches a node: that of its controller listener when it is no broker. */
+export function launcherAddress({ host, internalPort, port, controllerPort }: NodeSpec): string {
+  return `${host}:${internalPort ?? port ?? controllerPort}`;
+}
+
+/** The protection of a cluster. */
+export interface ClusterSecurity extends SecurityChoice {
+  readonly nodePassword: string;
+  /** Former users whose credentials may still be in the metadata log. */
+  readonly droppedNames: readonly string[];
+  /** True when only the traffic between nodes is protected in this way; a compose file protects the other listeners. */
+  readonly isInternal?: boolean;
+}
+
 /** All ports on which a node listens. */
-export function portsOf({ port, extraPorts = [], registryPorts = {}, controllerPort }: NodeSpec): number[] {
-  return [port, ...extraPorts, ...Object.values(registryPorts), controllerPort].filter(
+export function portsOf({ port, extraPorts = [], registryPorts = {}, internalPort, controllerPort }: NodeSpec): number[] {
+  return [port, ...extraPorts, ...Object.values(registryPorts), internalPort, controllerPort].filter(
     (candidate) => candidate !== undefined,
   );
 }
@@ -51,6 +77,7 @@ export interface ClusterSpec {
   readonly hasPage?: boolean;
   /** Host names that browsers may use for the brokers, beside those of this machine. */
   readonly allowedHosts?: readonly string[];
+  readonly security?: ClusterSecurity | undefined;
 }
 
 /** A launcher's error that the user can correct. Its message is the whole explanation. */
@@ -77,7 +104,7 @@ const NODE_FILES: OwnFiles = [
 ];
 
 /** The files of a cluster's folder. cluster.json is removed last, so that an interrupted removal can be repeated. */
-const CLUSTER_FILES: OwnFiles = [[/^node-\d+$/, NODE_FILES], [/^cluster\.json(\.tmp)?$/]];
+const CLUSTER_FILES: OwnFiles = [[/^node-\d+$/, NODE_FILES], ...SECURITY_FILES, [/^cluster\.json(\.tmp)?$/]];
 
 /** The default folder of a cluster: `ottla/cluster` in the user's data folder. */
 export function defaultClusterDir(env: Readonly<Record<string, string | undefined>>): string {
@@ -163,11 +190,10 @@ export class ClusterLayout {
     let value: unknown;
     try {
       value = JSON.parse(this.#fileSystem.readFile(this.specPath).toString());
-    } catch (error) {
+    } catch {
+      // The parser's error is left out, because it may quote a password.
       this.checkIsOwn();
-      throw new ClusterError(`${this.specPath} is not valid JSON; ottla cluster purge removes the cluster`, {
-        cause: error,
-      });
+      throw new ClusterError(`${this.specPath} is not valid JSON; ottla cluster purge removes the cluster`);
     }
     if (isClusterSpec(value)) return value;
     this.checkIsOwn();
@@ -221,7 +247,7 @@ export class ClusterLayout {
 
   writeSpec(spec: ClusterSpec): void {
     this.#fileSystem.makeDirectory(this.directory);
-    this.#fileSystem.writeFileAtomically(this.specPath, `${JSON.stringify(spec, null, 2)}\n`);
+    this.#fileSystem.writeFileAtomically(this.specPath, `${JSON.stringify(spec, null, 2)}\n`, OWNER_ONLY);
   }
 }
 

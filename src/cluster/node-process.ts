@@ -60,8 +60,8 @@ export class NodeProcess {
     const all = [...command.args, ...args, '--log-times', ...(endsWithUs ? ['--until-stdin-ends'] : [])];
     const stdin = endsWithUs ? 'pipe' : 'ignore';
     // Node.js reads all root certificates at start when NODE_EXTRA_CA_CERTS is set. This takes longer than the rest of a node's
-    // start, and the nodes do not use TLS.
-    const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+    // start, and nodes trust only their own trust stores. The users of a node are in its properties.
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, OTTLA_USERS: undefined };
     const child = spawn(command.program, all, { detached: true, stdio: [stdin, log, log], env });
     closeSync(log);
     await new Promise<void>((resolve, reject) => {

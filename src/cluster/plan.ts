@@ -2,6 +2,8 @@ import type { Random } from '../base/random.ts';
 import { randomUuid } from '../base/random.ts';
 import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from './layout.ts';
 import { claimPorts } from './ports.ts';
+import { changedSecurity } from './security.ts';
+import type { SecurityChoice } from '../security/setup/choice.ts';
 
 /** The user's settings for a new cluster. */
 export interface ClusterPlan {
@@ -16,6 +18,8 @@ export interface ClusterPlan {
   readonly overrides?: Readonly<Record<string, string>>;
   /** False when the brokers serve no page; default true. */
   readonly hasPage?: boolean;
+  /** Parts that are not named stay as they are; a new cluster is open. */
+  readonly security?: Partial<SecurityChoice>;
 }
 
 const DEFAULT_BROKERS = 3;
@@ -57,6 +61,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
   const replicationFactor = plan.replicationFactor ?? Math.min(3, brokers);
   checkCount('--rf', replicationFactor, 1, brokers);
   checkOverrides(plan.overrides ?? {});
+  const { security } = changedSecurity(undefined, plan.security ?? {}, random);
   const dedicated = plan.controllers ?? 0;
   const combined = dedicated > 0 ? 0 : brokers >= MAX_COMBINED_CONTROLLERS ? MAX_COMBINED_CONTROLLERS : 1;
   const ports = await choosePorts(plan.port ?? DEFAULT_PORT, brokers, combined + dedicated);
@@ -70,7 +75,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
     );
   }
   const { overrides = {}, hasPage = true } = plan;
-  return { version: 1, clusterId: randomUuid(random), nodes, replicationFactor, overrides, hasPage };
+  return { version: 1, clusterId: randomUuid(random), nodes, replicationFactor, overrides, hasPage, security };
 }
 
 /** Describes a node; its roles follow from its ports. */

@@ -56,7 +56,7 @@ export async function unreadyNodes(cluster: Cluster, ids: readonly number[]): Pr
 
 // The cluster id is compared, because a node of another cluster may answer on the port.
 async function isReady(cluster: Cluster, node: NodeSpec, brokerIds: readonly number[]): Promise<boolean> {
-  const client = await clientOf(node);
+  const client = await clientOf(cluster, node);
   try {
     const { clusterId, nodes } = await describeCluster(client);
     if (clusterId !== cluster.spec.clusterId) return false;

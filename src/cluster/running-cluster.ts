@@ -6,7 +6,10 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { systemRandom } from '../base/random.ts';
 import { abandonedFolders, makeTemporaryFolder } from '../base/temporary-folder.ts';
 import { createTopics } from '../client/admin/topic-changes.ts';
-import { KafkaClient } from '../client/index.ts';
+import type { SecurityChoice } from '../security/setup/choice.ts';
+import type { Access } from '../security/setup/client-settings.ts';
+import { clientOfAll } from './cluster-client.ts';
+import { userAccess } from './security.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { ClusterError, type NodeRole } from './layout.ts';
 import type { NodeState } from './node-process.ts';
@@ -119,7 +122,7 @@ export interface LaunchedCluster {
  * Throws ClusterError with a readable message: an impossible number of nodes, a port in use, a node that ended (with
  * its last output), a topic that cannot be created.
  */
-export async function launchCluster(options: LaunchOptions = {}): Promise<LaunchedCluster> {
+export async function launchCluster(options: LaunchOptions = {}, security: Partial<SecurityChoice> = {}): Promise<LaunchedCluster & { readonly access: Access }> {
   const environment: ClusterEnvironment = {
     fileSystem: nodeFileSystem,
     clock: systemClock,
@@ -132,7 +135,7 @@ export async function launchCluster(options: LaunchOptions = {}): Promise<Launch
   const dataDir = options.dataDir === undefined ? makeTemporaryFolder(FOLDER_KIND) : resolve(options.dataDir);
   let cluster: Cluster;
   try {
-    cluster = await openOrCreate(dataDir, options, environment);
+    cluster = await openOrCreate(dataDir, options, security, environment);
   } catch (error) {
     // A folder of the user's keeps its files: they were there before.
     if (options.dataDir === undefined) nodeFileSystem.removeDirectory(dataDir);
@@ -162,13 +165,14 @@ async function removeAbandoned(environment: ClusterEnvironment): Promise<void> {
 async function openOrCreate(
   dataDir: string,
   options: LaunchOptions,
+  security: Partial<SecurityChoice>,
   environment: ClusterEnvironment,
 ): Promise<Cluster> {
   const { brokers, controllers, replicationFactor, port = 0, config = {} } = options;
   const overrides = Object.fromEntries(Object.entries(config).map(([name, value]) => [name, String(value)]));
   const found = Cluster.find(dataDir, environment);
   if (found === undefined) {
-    const plan = { port, overrides, ...definedOf({ brokers, controllers, replicationFactor }) };
+    const plan = { port, overrides, security, ...definedOf({ brokers, controllers, replicationFactor }) };
     return Cluster.create(dataDir, plan, environment);
   }
   const running = found.nodes.find(({ id }) => found.process(id).state() !== 'stopped');
@@ -182,7 +186,7 @@ async function openOrCreate(
     if (value !== requested)
       throw new ClusterError(`the cluster in ${dataDir} has ${name} ${value}, asked for ${requested}`);
   }
-  await found.change({ port, overrides, ...definedOf({ replicationFactor }) });
+  await found.change({ port, overrides, security, ...definedOf({ replicationFactor }) });
   return found;
 }
 
@@ -195,7 +199,7 @@ function definedOf(values: Readonly<Record<string, number | undefined>>): Record
 async function createMissingTopics(cluster: Cluster, topics: readonly (ClusterTopic | string)[]): Promise<void> {
   if (topics.length === 0) return;
   const definitions = topics.map((topic): ClusterTopic => (typeof topic === 'string' ? { name: topic } : topic));
-  const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', cluster.bootstrapServers]]));
+  const client = await clientOfAll(cluster);
   try {
     const results = await createTopics(
       client,
@@ -259,10 +263,14 @@ class OwnedCluster implements LaunchedCluster {
     return this.#cluster.bootstrapServers;
   }
 
+  get access(): Access {
+    return userAccess(this.#cluster);
+  }
+
   get url(): string {
     const brokers = this.nodes.filter(({ port }) => port !== undefined);
     const { host, port } = brokers.find(({ state }) => state === 'running') ?? brokers[0] ?? {};
-    return `http://${host}:${port}`;
+    return `${this.access.tls ? 'https' : 'http'}://${host}:${port}`;
   }
 
   get controllerBootstrapServers(): string {

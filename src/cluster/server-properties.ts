@@ -1,12 +1,20 @@
-import type { ClusterSpec, NodeSpec } from './layout.ts';
+import type { ClusterSpec, NamedListener, NodeSpec } from './layout.ts';
 
 /** The names of the listeners, the same on every node. */
 const BROKER_LISTENER = 'PLAINTEXT';
-const CONTROLLER_LISTENER = 'CONTROLLER';
+export const CONTROLLER_LISTENER = 'CONTROLLER';
+/** The listener on a node's `internalPort`. */
+export const INTERNAL_LISTENER = 'OTTLA';
 
-/** The name of the listener on one of a node's `extraPorts`. */
-export function extraListener(index: number): string {
-  return `PLAINTEXT_${index + 2}`;
+/** The listeners of a node. One without a port is only known by its protocol. */
+function listenersOf({ security }: ClusterSpec, node: NodeSpec): (NamedListener & { port: number | undefined })[] {
+  const ofClients = [node.port, ...(node.extraPorts ?? [])].map((port, i) => {
+    const open = { name: i === 0 ? BROKER_LISTENER : `PLAINTEXT_${i + 1}`, securityProtocol: 'PLAINTEXT' };
+    return { ...(node.listeners?.[i] ?? open), port };
+  });
+  const securityProtocol = security?.isInternal ? 'SASL_SSL' : 'PLAINTEXT';
+  const internal = security?.isInternal ? [{ name: INTERNAL_LISTENER, securityProtocol, port: node.internalPort }] : [];
+  return [...ofClients, ...internal, { name: CONTROLLER_LISTENER, securityProtocol, port: node.controllerPort }];
 }
 
 function voterAddresses(spec: ClusterSpec): string[] {
@@ -36,25 +44,20 @@ const QUICK: Readonly<Record<string, string>> = {
 
 /** Builds a node's properties; the user's own settings win. Apache Kafka can be started with the same file. */
 export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: string): Record<string, string> {
-  const listeners: string[] = [];
-  const extra = node.extraPorts ?? [];
-  if (node.port !== undefined) listeners.push(`${BROKER_LISTENER}://${node.host}:${node.port}`);
-  extra.forEach((port, i) => {
-    listeners.push(`${extraListener(i)}://${node.host}:${port}`);
-  });
-  if (node.controllerPort !== undefined) listeners.push(`${CONTROLLER_LISTENER}://${node.host}:${node.controllerPort}`);
+  const listeners = listenersOf(spec, node);
+  const bound = listeners.filter(({ port }) => port !== undefined);
   const factor = String(spec.replicationFactor);
   const minIsr = String(Math.max(1, spec.replicationFactor - 1));
   return {
     'process.roles': node.roles.join(','),
     'node.id': String(node.id),
-    listeners: listeners.join(','),
-    'advertised.listeners': listeners.join(','),
-    'controller.listener.names': CONTROLLER_LISTENER,
-    'inter.broker.listener.name': BROKER_LISTENER,
-    'listener.security.protocol.map': [CONTROLLER_LISTENER, BROKER_LISTENER, ...extra.map((_, i) => extraListener(i))]
-      .map((name) => `${name}:PLAINTEXT`)
+    listeners: bound.map(({ name, port }) => `${name}://${node.host}:${port}`).join(','),
+    'advertised.listeners': bound
+      .map(({ name, advertisedHost = node.host, port }) => `${name}://${advertisedHost}:${port}`)
       .join(','),
+    'controller.listener.names': CONTROLLER_LISTENER,
+    'inter.broker.listener.name': spec.security?.isInternal ? INTERNAL_LISTENER : BROKER_LISTENER,
+    'listener.security.protocol.map': listeners.map(({ name, securityProtocol }) => `${name}:${securityProtocol}`).join(','),
     'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
     ...QUICK,
     'log.dirs': dataDir,
@@ -69,10 +72,4 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
     ...spec.overrides,
     ...node.overrides,
   };
-}
-
-/** Writes properties as the text of a Java properties file. Only backslashes need an escape (Windows paths have them). */
-export function propertiesText(properties: Readonly<Record<string, string>>): string {
-  const lines = Object.entries(properties).map(([name, value]) => `${name}=${value.replaceAll('\\', '\\\\')}`);
-  return `${lines.join('\n')}\n`;
 }

@@ -1,9 +1,10 @@
-import type { Clock, Timer } from '../base/clock.ts';
+import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/quorum.ts';
 import { describeTopics, listTopics } from '../client/admin/topics.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { isSecretProperty } from '../configs/properties.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import type { NodeSpec } from './layout.ts';
@@ -73,20 +74,20 @@ async function askNode(client: KafkaClient, node: NodeSpec): Promise<Answer> {
 }
 
 /** Asks all nodes at the same time. After the first answer that names an active controller, the others get GRACE_MS more. */
-async function askAll(nodes: readonly NodeSpec[], patienceMs: number, clock: Clock): Promise<Answer[]> {
+async function askAll(cluster: Cluster, nodes: readonly NodeSpec[], patienceMs: number): Promise<Answer[]> {
   const answers = nodes.map((node): Answer => ({ node, unfenced: undefined, quorum: undefined, problem: 'no answer' }));
   const clients: KafkaClient[] = [];
   let grace: Timer | undefined;
   await new Promise<void>((resolve) => {
     let waiting = nodes.length;
     const collectAnswer = async (node: NodeSpec, at: number): Promise<void> => {
-      const client = await clientOf(node, patienceMs);
+      const client = await clientOf(cluster, node, patienceMs);
       clients.push(client);
       const answer = await askNode(client, node);
       answers[at] = answer;
       waiting--;
       if (waiting === 0) resolve();
-      else if (answer.quorum !== undefined) grace ??= clock.schedule(GRACE_MS, resolve);
+      else if (answer.quorum !== undefined) grace ??= cluster.clock.schedule(GRACE_MS, resolve);
     };
     nodes.forEach((node, at) => void collectAnswer(node, at));
     if (waiting === 0) resolve();
@@ -126,10 +127,10 @@ function noReplicas(): Replicas {
   return { counts: new Map(), totals: { topics: 0, partitions: 0, underReplicated: 0, withoutLeader: 0 } };
 }
 
-async function replicasFrom({ node, unfenced }: Answer, timeoutMs: number): Promise<Replicas> {
+async function replicasFrom(cluster: Cluster, { node, unfenced }: Answer, timeoutMs: number): Promise<Replicas> {
   const replicas = noReplicas();
   if (unfenced === undefined) return replicas;
-  const client = await clientOf(node, timeoutMs);
+  const client = await clientOf(cluster, node, timeoutMs);
   try {
     await countReplicas(client, replicas);
     return replicas;
@@ -144,15 +145,15 @@ interface Knowledge extends Replicas {
   readonly unaware: readonly number[];
 }
 
-async function askBrokers(alive: readonly NodeSpec[], patienceMs: number, clock: Clock): Promise<Knowledge> {
-  const answers = (await askAll(alive, patienceMs, clock)).sort(byKnowledge);
+async function askBrokers(cluster: Cluster, alive: readonly NodeSpec[], patienceMs: number): Promise<Knowledge> {
+  const answers = (await askAll(cluster, alive, patienceMs)).sort(byKnowledge);
   const newestEpoch = answers[0]?.quorum?.leaderEpoch ?? -1;
   const others = answers.filter(({ quorum }) => quorum === undefined || quorum.leaderEpoch < newestEpoch);
   const known = { best: answers[0], unaware: others.map(({ node }) => node.id).sort((a, b) => a - b) };
   let problem = answers.length === 0 ? 'no broker runs' : undefined;
   for (const answer of answers) {
     try {
-      return { ...known, best: answer, ...(await replicasFrom(answer, patienceMs)), problem: answer.problem };
+      return { ...known, best: answer, ...(await replicasFrom(cluster, answer, patienceMs)), problem: answer.problem };
     } catch (error) {
       problem ??= messageOf(error);
     }
@@ -168,7 +169,7 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
   const alive = cluster.nodes.filter(
     (node) => node.port !== undefined && cluster.process(node.id).state() === 'running',
   );
-  const { best, counts, totals, problem, unaware } = await askBrokers(alive, patienceMs, cluster.clock);
+  const { best, counts, totals, problem, unaware } = await askBrokers(cluster, alive, patienceMs);
   const { unfenced, quorum } = best ?? { unfenced: undefined, quorum: undefined };
   const ends = new Map(
     [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((r) => [r.replicaId, r.logEndOffset]),
@@ -179,7 +180,7 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
     const found = counts.get(node.id);
     const end = ends.get(node.id);
     return {
-      node,
+      node: withoutSecrets(node),
       state: process.state(),
       pid: process.identity()?.pid,
       isFenced: node.port === undefined || unfenced === undefined ? undefined : !unfenced.has(node.id),
@@ -194,6 +195,11 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
   const controllerEpoch = quorum?.leaderEpoch ?? -1;
   const activeController = quorum?.leaderId ?? -1;
   return { clusterId: cluster.spec.clusterId, nodes, activeController, controllerEpoch, ...totals, problem, unaware };
+}
+
+function withoutSecrets(node: NodeSpec): NodeSpec {
+  if (node.overrides === undefined) return node;
+  return { ...node, overrides: Object.fromEntries(Object.entries(node.overrides).filter(([name]) => !isSecretProperty(name))) };
 }
 
 /** Returns a status with the present state of the processes. Nodes that were added later are left out. */

@@ -80,3 +80,20 @@ export function parseKeyValues(texts: readonly string[]): Properties {
   }
   return properties;
 }
+
+/** Writes the text of a Java properties file. It is all ASCII, because Java does not read such a file as UTF-8. */
+export function propertiesText(properties: Readonly<Record<string, string>>): string {
+  const escaped = (value: string): string =>
+    value
+      .replaceAll(/\\|^ /g, '\\$&')
+      .replaceAll('\n', '\\n')
+      .replaceAll(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return Object.entries(properties)
+    .map(([name, value]) => `${name}=${escaped(value)}\n`)
+    .join('');
+}
+
+/** True when the value of a property must not be shown. */
+export function isSecretProperty(name: string): boolean {
+  return /password|secret|jaas\.config$|keystore\.key$|master\.key$/.test(name);
+}

@@ -10,13 +10,17 @@ import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-opti
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
 import { PageDoor } from '../page/door.ts';
+import type { SecuredBroker } from '../broker/own-security.ts';
+import { isSecured, NO_SECURITY } from '../security/setup/choice.ts';
+import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
+import { choiceOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type FaultOptions, Faults } from './faults.ts';
 import { type ClearOptions, checkClear, wrongOption } from './options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startBroker}. All of them have a default. */
-export interface StartBrokerOptions {
+export interface StartBrokerOptions extends SecurityOptions {
   /** The port to listen on; the default 0 takes a free one. */
   readonly port?: number;
   /**
@@ -73,6 +77,9 @@ const OPTION_NAMES: readonly (keyof StartBrokerOptions)[] = [
   'clusterId',
   'config',
   'topics',
+  'users',
+  'tls',
+  'acls',
   'page',
   'schemaRegistry',
   'logger',
@@ -91,7 +98,7 @@ export interface Broker extends SuiteHelpers {
   /** The port that the broker listens on. */
   readonly port: number;
   /**
-   * `http://host:port`: the page and the schema registry. Throws KafkaError unless `page` or `schemaRegistry` was true.
+   * `http://host:port`, or `https://…` with `tls`: the page and the schema registry. Throws KafkaError unless `page` or `schemaRegistry` was true.
    */
   readonly url: string;
   /** The absolute path of the data folder. */
@@ -129,7 +136,7 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
 }
 
 async function start(options: StartBrokerOptions): Promise<Broker> {
-  const wrong = wrongOption('startBroker', options, OPTION_NAMES) ?? wrongType(options);
+  const wrong = wrongOption('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
   const isTemporary = options.dataDir === undefined;
   const dataDir = options.dataDir ?? makeBrokerFolder();
@@ -139,8 +146,11 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   let server: BrokerServer | undefined;
   const hasPage = options.page === true || options.schemaRegistry === true;
   try {
+    const properties = brokerProperties(options, dataDir);
+    const secured = await securityOf(options, properties);
     server = await BrokerServer.start({
-      properties: brokerProperties(options, dataDir),
+      properties,
+      ...secured,
       clusterId: options.clusterId,
       topics: topicDefinitions(options.topics),
       environment: environmentOf(options, logger),
@@ -148,7 +158,9 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
       onFatal: options.onFatal ?? warnOfEnd,
     });
     const door = hasPage ? pageDoor(server, environmentOf(options, logger)) : undefined;
-    const broker = new EmbeddedBroker(server, door, dataDir, faults, isEphemeral ? logger : undefined);
+    if (options.dataDir !== undefined) (await import('../broker/own-security.ts')).warnOfLostProtection(server, systemEnvironment);
+    const access = secured?.accessOf(server) ?? OPEN_ACCESS;
+    const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
     await writeFirstRecords(broker, options.topics);
     return broker;
   } catch (error) {
@@ -156,6 +168,16 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
     if (isEphemeral) removeOwnData(dataDir, logger);
     throw error;
   }
+}
+
+async function securityOf(
+  options: StartBrokerOptions,
+  properties: ReadonlyMap<string, string>,
+): Promise<SecuredBroker | undefined> {
+  const choice = { ...NO_SECURITY, ...choiceOf(options) };
+  if (!isSecured(choice)) return undefined;
+  const { secureBroker } = await import('../broker/own-security.ts');
+  return secureBroker(properties, choice, systemEnvironment);
 }
 
 /** An error text for the first option with a value of a wrong type; undefined when there is none. */
@@ -217,6 +239,7 @@ class EmbeddedBroker implements Broker {
   readonly host: string;
   readonly port: number;
   readonly dataDir: string;
+  readonly clientOptions: SuiteHelpers['clientOptions'];
   readonly produce: SuiteHelpers['produce'];
   readonly records: SuiteHelpers['records'];
   readonly waitForRecords: SuiteHelpers['waitForRecords'];
@@ -225,6 +248,7 @@ class EmbeddedBroker implements Broker {
   readonly #endCalls: () => void;
   readonly #server: BrokerServer;
   readonly #door: PageDoor | undefined;
+  readonly #hasTls: boolean;
   readonly #faults: Faults;
   /** Set when the data must be removed at the end. */
   readonly #removalLogger: Logger | undefined;
@@ -232,7 +256,7 @@ class EmbeddedBroker implements Broker {
 
   constructor(
     server: BrokerServer,
-    door: PageDoor | undefined,
+    { door, access }: { readonly door: PageDoor | undefined; readonly access: Access },
     dataDir: string,
     faults: Faults,
     removalLogger: Logger | undefined,
@@ -240,6 +264,7 @@ class EmbeddedBroker implements Broker {
     const { bootstrapServers, node, clusterId } = server;
     this.#server = server;
     this.#door = door;
+    this.#hasTls = access.tls;
     this.#faults = faults;
     this.#removalLogger = removalLogger;
     this.nodeId = node.nodeId;
@@ -248,10 +273,12 @@ class EmbeddedBroker implements Broker {
     this.host = bootstrapServers.slice(0, bootstrapServers.lastIndexOf(':'));
     this.port = server.port();
     this.dataDir = node.logDirs[0] ?? dataDir;
-    const { produce, records, waitForRecords, waitForGroup, clear, endCalls } = suiteHelpers(
+    const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = suiteHelpers(
       'broker',
       () => bootstrapServers,
+      () => access,
     );
+    this.clientOptions = clientOptions;
     this.#endCalls = endCalls;
     this.produce = produce;
     this.records = records;
@@ -264,7 +291,7 @@ class EmbeddedBroker implements Broker {
   }
 
   get url(): string {
-    if (this.#door !== undefined) return `http://${this.bootstrapServers}`;
+    if (this.#door !== undefined) return `${this.#hasTls ? 'https' : 'http'}://${this.bootstrapServers}`;
     throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
   }
 

@@ -1,12 +1,14 @@
 import { resolve } from 'node:path';
 import { ClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, type LaunchOptions, launchCluster } from '../cluster/running-cluster.ts';
+import type { SecurityChoice } from '../security/setup/choice.ts';
+import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { wrongOption } from './options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startCluster}. All of them have a default. */
-export interface StartClusterOptions extends Omit<LaunchOptions, 'topics'> {
+export interface StartClusterOptions extends Omit<LaunchOptions, 'topics'>, SecurityOptions {
   /** Topics, with their first records, to create before the cluster is ready; existing topics are not changed. */
   readonly topics?: readonly (TopicDefinition | string)[];
 }
@@ -26,6 +28,9 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
   'port',
   'dataDir',
   'ephemeral',
+  'users',
+  'tls',
+  'acls',
 ];
 
 /**
@@ -36,16 +41,18 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
  * use, a node that ended (with its last output), a topic that cannot be created.
  */
 export async function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
-  const wrong = wrongOption('startCluster', options, OPTION_NAMES) ?? wrongNumber(options);
+  const wrong = wrongOption('startCluster', options, OPTION_NAMES) ?? wrongNumber(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new ClusterError(wrong);
-  const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) });
+  const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) }, choiceOf(options));
   const closeNodes = cluster.close.bind(cluster);
-  const { endCalls, ...helpers } = suiteHelpers('cluster', () => runningBrokers(cluster));
+  const { endCalls, ...helpers } = suiteHelpers('cluster', () => runningBrokers(cluster), () => cluster.access);
   const close = (): Promise<void> => {
     endCalls();
     return closeNodes();
   };
-  const whole = Object.assign(cluster, { ...helpers, close, [Symbol.asyncDispose]: close });
+  // A client must also know the brokers that are down now.
+  const clientOptions = (user?: string) => clientOptionsOf(cluster.bootstrapServers, cluster.access, user);
+  const whole = Object.assign(cluster, { ...helpers, clientOptions, close, [Symbol.asyncDispose]: close });
   try {
     await writeFirstRecords(whole, options.topics);
   } catch (error) {
@@ -65,11 +72,11 @@ function runningBrokers({ nodes, bootstrapServers }: LaunchedCluster): string {
 const lastStarts = new Map<string, Promise<unknown>>();
 
 /** Runs the starts in one folder one after another, so that the second start finds the cluster of the first. */
-function launchAlone(options: LaunchOptions): Promise<LaunchedCluster> {
-  if (options.dataDir === undefined) return launchCluster(options);
+function launchAlone(options: LaunchOptions, security: Partial<SecurityChoice>): ReturnType<typeof launchCluster> {
+  if (options.dataDir === undefined) return launchCluster(options, security);
   const folder = resolve(options.dataDir);
   const before = lastStarts.get(folder) ?? Promise.resolve();
-  const start = before.catch(() => {}).then(() => launchCluster(options));
+  const start = before.catch(() => {}).then(() => launchCluster(options, security));
   lastStarts.set(folder, start);
   return start;
 }

@@ -2,6 +2,8 @@ import { systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { KafkaClient } from '../client/index.ts';
 import { Producer } from '../client/producer.ts';
+import { type Access, clientProperties } from '../security/setup/client-settings.ts';
+import { type ClientOptions, clientOptionsOf } from './security.ts';
 import { clearRecords } from './clear.ts';
 import { type GroupExpectation, groupStanding, isExpected, standingText } from './group-standing.ts';
 import { type ClearOptions, checkClear, checkOptions } from './options.ts';
@@ -17,6 +19,11 @@ export interface WaitOptions {
 
 /** Methods that a test uses to write and check records. */
 export interface SuiteHelpers {
+  /**
+   * The address, the login and the certificate to trust, ready for a client: `new Kafka(broker.clientOptions().kafkajs)`. The
+   * default user is the first one of the option `users`.
+   */
+  clientOptions(user?: string): ClientOptions;
   /** Writes records, each a text or `{ key, value, headers, partition, timestamp, schema }`. Resolves when they are in the topic. */
   produce(topic: string, records: readonly (string | RecordToWrite)[]): Promise<void>;
   /** Returns all present records of a topic by time; records of one partition stay in the order of their offsets. */
@@ -60,12 +67,14 @@ class NetworkHelpers implements SuiteHelpers {
   /** The name of the thing that runs, for errors: broker or cluster. */
   readonly #what: string;
   readonly #bootstrapServers: () => string;
+  readonly #access: () => Access;
   /** The clients of the calls that are not finished. */
   readonly #clients = new Set<Closable>();
   #isEnded = false;
   #lastTimestamp = 0;
 
-  constructor(what: string, bootstrapServers: () => string) {
+  constructor(what: string, bootstrapServers: () => string, access: () => Access) {
+    this.#access = access;
     this.#what = what;
     this.#bootstrapServers = bootstrapServers;
   }
@@ -80,6 +89,7 @@ class NetworkHelpers implements SuiteHelpers {
     if (this.#isEnded) throw this.#endError();
     return new Map([
       ['bootstrap.servers', this.#bootstrapServers()],
+      ...Object.entries(clientProperties(this.#access(), 'PLAIN')),
       ['client.id', HELPER_CLIENT_ID],
       ['request.timeout.ms', REQUEST_TIMEOUT_MS],
       ['default.api.timeout.ms', API_TIMEOUT_MS],
@@ -148,6 +158,9 @@ class NetworkHelpers implements SuiteHelpers {
     this.#lastTimestamp = Math.max(this.#lastTimestamp + 1, systemClock.nowMs());
     return this.#lastTimestamp;
   }
+
+  readonly clientOptions: SuiteHelpers['clientOptions'] = (user) =>
+    clientOptionsOf(this.#bootstrapServers(), this.#access(), user);
 
   readonly produce: SuiteHelpers['produce'] = async (topic, records) => {
     if (!Array.isArray(records)) {
@@ -258,8 +271,9 @@ function describe(topic: string, records: readonly StoredRecord[] | undefined): 
 export function suiteHelpers(
   what: 'broker' | 'cluster',
   bootstrapServers: () => string,
+  access: () => Access,
 ): SuiteHelpers & { readonly endCalls: () => void } {
-  const helpers = new NetworkHelpers(what, bootstrapServers);
-  const { produce, records, waitForRecords, waitForGroup, clear, endCalls } = helpers;
-  return { produce, records, waitForRecords, waitForGroup, clear, endCalls };
+  const helpers = new NetworkHelpers(what, bootstrapServers, access);
+  const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = helpers;
+  return { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls };
 }

@@ -42,7 +42,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   share: ['coordinator', 'protocol', 'records', 'base'],
   groups: ['share', 'coordinator', 'protocol', 'records', 'base'],
   transactions: ['coordinator', 'protocol', 'records', 'base'],
-  security: ['protocol', 'records', 'base'],
+  security: ['protocol', 'records', 'configs', 'base'],
   broker: [
     'security',
     'network',
@@ -59,7 +59,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'base',
   ],
   client: ['network', 'protocol', 'records', 'base'],
-  cluster: ['client', 'network', 'base'],
+  cluster: ['client', 'network', 'security', 'protocol', 'configs', 'base'],
   registry: ['client', 'network', 'protocol', 'records', 'base'],
   doctor: ['client', 'network', 'protocol', 'records', 'configs', 'base'],
   page: [
@@ -75,8 +75,9 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'configs',
     'base',
   ],
-  tools: ['page', 'doctor', 'registry', 'client', 'network', 'cluster', 'configs', 'base'],
+  tools: ['page', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
   testing: [
+    'security',
     'page',
     'registry',
     'broker',

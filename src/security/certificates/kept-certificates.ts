@@ -29,7 +29,7 @@ export interface KeptCertificates {
 
 /** A broker must be able to run for this long after its start. */
 const MIN_DAYS_LEFT = 180;
-export const SERVER_SUBJECT = 'CN=ottla';
+const SERVER_SUBJECT = 'CN=ottla';
 
 /**
  * Gives a folder an authority and a server certificate, unless it has them. The server certificate is made again when the
@@ -46,8 +46,7 @@ export function keepCertificates(options: KeepCertificatesOptions): KeptCertific
   const hosts = certifiedHosts(options.hosts);
   const present = parse(readText(fileSystem, keyStoreFile));
   const isGood =
-    present !== undefined &&
-    present.verify(new X509Certificate(authority.certificate).publicKey) &&
+    present?.verify(new X509Certificate(authority.certificate).publicKey) === true &&
     lastsLongEnough(present, options.nowMs) &&
     Date.parse(present.validFrom) <= options.nowMs &&
     namesExactly(present, hosts);

@@ -4,6 +4,8 @@
  */
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import type { Access } from '../../security/setup/client-settings.ts';
+import { choiceOf } from '../security.ts';
 import type { FaultOptions } from '../faults.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
@@ -36,6 +38,8 @@ interface Addresses {
   readonly bootstrapServers: string;
   /** Undefined when the broker has no page and no schema registry. */
   readonly url?: string | undefined;
+  /** Undefined without TLS. */
+  readonly caFile?: string | undefined;
 }
 type Answer = Addresses | { readonly error: string };
 
@@ -43,6 +47,7 @@ const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
 const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
 const SUITE_URL = 'OTTLA_SUITE_URL';
+const CA_FILE = 'OTTLA_SUITE_CA_FILE';
 const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
 const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_BOOTSTRAP_SERVERS'];
@@ -76,7 +81,9 @@ class RunHost {
       }
       const broker = await this.#brokers.get(worker);
       const hasUrl = this.#options.page === true || this.#options.schemaRegistry === true;
-      return { bootstrapServers: broker?.bootstrapServers ?? '', url: hasUrl ? broker?.url : undefined };
+      // The answer has no password, because every user of the machine can reach this port.
+      const caFile = broker?.clientOptions().caFile;
+      return { bootstrapServers: broker?.bootstrapServers ?? '', url: hasUrl ? broker?.url : undefined, caFile };
     } catch (error) {
       return { error: error instanceof Error ? error.message : String(error) };
     }
@@ -159,8 +166,9 @@ const worker = (): string => process.env['VITEST_POOL_ID'] ?? process.env['JEST_
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
 export async function prepareFile(): Promise<void> {
-  const { bootstrapServers, url } = await requestBroker({ what: 'start', worker: worker() });
+  const { bootstrapServers, url, caFile = '' } = await requestBroker({ what: 'start', worker: worker() });
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
+  process.env[CA_FILE] = caFile;
   if (url !== undefined) for (const name of [SUITE_URL, URL_VARIABLE]) process.env[name] = url;
 }
 
@@ -171,7 +179,12 @@ function ownServers(): string {
   return servers;
 }
 
-const { endCalls: _, ...helpers } = suiteHelpers('broker', ownServers);
+function ownAccess(): Access {
+  const { users = [], tls = false } = choiceOf(JSON.parse(process.env[OPTIONS] ?? '{}'));
+  return { users, tls, caFile: process.env[CA_FILE] || undefined };
+}
+
+const { endCalls: _, ...helpers } = suiteHelpers('broker', ownServers, ownAccess);
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {

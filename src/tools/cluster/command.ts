@@ -12,11 +12,13 @@ import {
   systemFailureOf,
   wholeNumber,
 } from '../shared/options/own-command.ts';
+import { addSecurityOptions, hideSecretsOfProcess } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
   { does: 'three brokers on 9092, 9093, 9094; Ctrl-C stops them', line: 'ottla cluster start' },
   { does: 'leave them running', line: 'ottla cluster start --brokers 3 --detach' },
+  { does: 'only for alice, and encrypted; it asks for her password', line: 'ottla cluster start --user alice --tls' },
   {
     does: 'see a failover: kill a node and watch who leads',
     line: 'ottla cluster kill 1 && ottla cluster status --watch',
@@ -75,6 +77,7 @@ class ClusterProgram {
   }
 
   async run(argv: readonly string[]): Promise<number> {
+    hideSecretsOfProcess();
     const code = await runOwnCommand(this.#program, argv);
     return code === 0 ? this.#exitCode : code;
   }
@@ -129,14 +132,23 @@ class ClusterProgram {
         'replication factor of new topics (default: 3, or the number of brokers)',
         wholeNumber(1, 100),
       )
-      .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {})
+      .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {});
+    addSecurityOptions(start);
+    start
+      .option('--no-users', 'let everybody in again; a cluster keeps its users, TLS and ACLs until you change them')
+      .option('--no-tls', 'stop encrypting')
+      .option('--no-acls', 'stop checking ACLs')
       .option('--page', 'serve the page again after --no-page')
       .option('--no-page', 'serve no page, no schema registry and no metrics')
       .option('--detach', 'leave the cluster running in the background')
       .action((node: string | undefined, options: CommonOptions) =>
-        this.#runVerb(options, (context, verbs) =>
-          node === undefined ? verbs.start(context, start.opts()) : verbs.startNode(context, nodeId(node)),
-        ),
+        this.#runVerb(options, (context, verbs) => {
+          if (node === undefined) return verbs.start(context, start.opts());
+          // The word is not repeated: it may be the password in `--user alice secret`.
+          if (['user', 'users', 'tls', 'acls'].some((name) => start.getOptionValueSource(name) === 'cli'))
+            throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
+          return verbs.startNode(context, nodeId(node));
+        }),
       );
     this.#verb('stop [node]', 'stop a node, or all, cleanly').action(
       (node: string | undefined, options: CommonOptions) =>

@@ -1,9 +1,25 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { NodeSpec } from '../../cluster/layout.ts';
 import type { ClusterStatus, NodeStatus } from '../../cluster/status.ts';
+import { userAccess } from '../../cluster/security.ts';
+import { exportLine, otherClientsText, protectionJson, protectionText, type WayIn } from '../shared/admin/way-in.ts';
 import { type TableColumn, wrapped } from '../shared/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
+
+/** Undefined unless `--user` or `--tls` protects the cluster. */
+function wayInto(cluster: Cluster): WayIn | undefined {
+  const access = userAccess(cluster);
+  if (access.users.length === 0 && !access.tls) return undefined;
+  const { layout, bootstrapServers, spec } = cluster;
+  return { ...access, directory: layout.directory, bootstrapServers, acls: spec.security?.acls === true };
+}
+
+/** Lines to paste for the clients of a protected cluster. */
+export function clientsText(cluster: Cluster): string {
+  const wayIn = wayInto(cluster);
+  return wayIn === undefined ? '' : `\nFor ottla's tools:\n  ${exportLine(wayIn)}\n\n${otherClientsText(wayIn)}\n`;
+}
 
 /** One JSON object with everything that a program needs to use the cluster. */
 export function startedJson(cluster: Cluster): string {
@@ -17,12 +33,14 @@ export function startedJson(cluster: Cluster): string {
     dataDir: cluster.layout.dataDir(node.id),
     rack: node.rack ?? null,
   }));
+  const wayIn = wayInto(cluster);
   const started = {
     event: 'ready',
     clusterId: cluster.spec.clusterId,
     bootstrapServers: cluster.bootstrapServers,
     controllerBootstrapServers: cluster.controllerBootstrapServers,
     nodes,
+    security: wayIn && protectionJson(wayIn),
   };
   return `${JSON.stringify(started)}\n`;
 }
@@ -31,15 +49,18 @@ export function startedText(cluster: Cluster, wasRunning: boolean): string {
   const count = cluster.nodes.filter((node) => node.port !== undefined).length;
   const what = wasRunning ? 'is running already' : 'ready';
   const where = `${what} on ${cluster.bootstrapServers} (data in ${cluster.layout.directory})`;
-  return `ottla: cluster of ${count} ${count === 1 ? 'broker' : 'brokers'} ${where}\n${pageText(cluster)}`;
+  const wayIn = wayInto(cluster);
+  const protection = wayIn === undefined ? '' : `${protectionText(wayIn)}\n`;
+  return `ottla: cluster of ${count} ${count === 1 ? 'broker' : 'brokers'} ${where}\n${protection}${pageText(cluster)}`;
 }
 
 /** The address of the page, which every broker serves unless the user turned it off. */
 export function pageText({ nodes, spec }: Cluster): string {
   const broker = nodes.find(({ port }) => port !== undefined);
+  const hasTls = broker?.listeners?.[0]?.securityProtocol.endsWith('SSL') ?? spec.security?.tls;
   return broker === undefined || spec.hasPage === false
     ? ''
-    : `to see what happens, open http://${broker.host}:${broker.port}\n`;
+    : `to see what happens, open ${hasTls ? 'https' : 'http'}://${broker.listeners?.[0]?.advertisedHost ?? broker.host}:${broker.port}\n`;
 }
 
 export function statusJson(status: ClusterStatus): string {

@@ -7,16 +7,21 @@ import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
 import { delay } from '../../cluster/node-process.ts';
 import type { ClusterPlan } from '../../cluster/plan.ts';
 import { clusterStatus } from '../../cluster/status.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { SecurityChoice } from '../../security/setup/choice.ts';
+import { type SecurityOptions, usersOf } from '../shared/options/security-options.ts';
 import { LiveView } from '../shared/terminal/live-view.ts';
 import { askBeforeDeletion, canAsk } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { VerbContext } from './command.ts';
 import { Interruption } from './interruption.ts';
 import { LiveStatus, VIEW_POLL_MS } from './live-status.ts';
-import { startedJson, startedText, statusJson, statusTable } from './print.ts';
+import { clientsText, startedJson, startedText, statusJson, statusTable } from './print.ts';
 import { NODES_TO_STOP, superviseInForeground } from './supervise.ts';
 
-interface StartOptions {
+interface StartOptions extends SecurityOptions {
+  /** False after `--no-users`. */
+  readonly users?: boolean;
   readonly brokers?: number;
   readonly controllers?: number;
   readonly port?: number;
@@ -28,16 +33,18 @@ interface StartOptions {
 
 export async function start(context: VerbContext, options: StartOptions): Promise<number> {
   const { io, directory } = context;
+  const plan = { ...planOf(options), security: await securityOf(options, io) };
   let interrupted = false;
   const unhook = io.onInterrupt(() => {
     interrupted = true;
   }, NODES_TO_STOP);
   const isCancelled = (): boolean => interrupted;
   const { cluster, runningBefore } = await withLauncherLock(directory, io.clock, isCancelled, () =>
-    findOrCreate(context, options, isCancelled),
+    findOrCreate(context, plan, isCancelled),
   ).finally(unhook);
   const wasRunning = runningBefore === cluster.nodes.length;
   io.stdout.write(context.output === 'json' ? startedJson(cluster) : startedText(cluster, wasRunning));
+  if (context.output === 'text') io.stderr.write(clientsText(cluster));
   // Nodes that ran before belong to another command, which stops them.
   if (options.detach === true || runningBefore > 0) return 0;
   if (interrupted) {
@@ -50,11 +57,10 @@ export async function start(context: VerbContext, options: StartOptions): Promis
 /** Returns the cluster in the folder with all its nodes running. A missing cluster is created. */
 async function findOrCreate(
   { io, directory, environment }: VerbContext,
-  options: StartOptions,
+  plan: ClusterPlan,
   isCancelled: () => boolean,
 ): Promise<{ cluster: Cluster; runningBefore: number }> {
   const found = Cluster.find(directory, environment);
-  const plan = planOf(options);
   for (const change of (await found?.change(plan)) ?? []) io.stderr.write(`ottla cluster: ${change}\n`);
   const cluster = found ?? (await Cluster.create(directory, plan, environment));
   const runningBefore = cluster.runningIds().length;
@@ -75,6 +81,23 @@ async function findOrCreate(
 function printWarnings(cluster: Cluster, io: ToolIo): void {
   const warnings = new Set(cluster.nodes.flatMap(({ id }) => cluster.process(id).startWarnings()));
   for (const warning of warnings) io.stderr.write(`ottla cluster: ${warning}\n`);
+}
+
+/** The parts of the protection that the user has named. */
+async function securityOf(options: StartOptions, io: ToolIo): Promise<Partial<SecurityChoice>> {
+  const { tls, acls, user = [] } = options;
+  const isOpen = options.users === false;
+  if (isOpen && user.length > 0) throw new ClusterError('--no-users cannot be used with --user');
+  try {
+    const users = isOpen ? [] : await usersOf(options, io);
+    return {
+      ...(isOpen || users.length > 0 ? { users } : {}),
+      ...(tls === undefined ? {} : { tls }),
+      ...(acls === undefined ? {} : { acls }),
+    };
+  } catch (error) {
+    throw error instanceof KafkaError ? new ClusterError(error.message) : error;
+  }
 }
 
 function planOf(options: StartOptions): ClusterPlan {

@@ -1,4 +1,6 @@
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { Access } from '../../security/setup/client-settings.ts';
+import { exportLine, otherClientsText, protectionJson, protectionText } from '../shared/admin/way-in.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -37,7 +39,7 @@ function noteNode({ node, clusterId, bootstrapServers: bound }: BrokerServer, io
  */
 export async function announce(
   broker: BrokerServer,
-  page: ServedPage | undefined,
+  { page, access }: { readonly page: ServedPage | undefined; readonly access: Access | undefined },
   options: ServeOptions,
   io: ToolIo,
 ): Promise<void> {
@@ -45,15 +47,19 @@ export async function announce(
   const { nodeId, logDirs } = broker.node;
   const dataDir = logDirs.join(',');
   const { bootstrapServers, clusterId } = broker;
+  const acls = broker.node.authorizer !== undefined;
+  const wayIn = access && { ...access, directory: logDirs[0] ?? '', bootstrapServers, acls };
   if (options.output === 'json') {
     const { url, registryUrls: [registryUrl] = [] } = page ?? {};
     const ready = { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, registryUrl, pid: process.pid };
-    io.stdout.write(`${JSON.stringify(ready)}\n`);
+    io.stdout.write(`${JSON.stringify({ ...ready, security: wayIn && protectionJson(wayIn) })}\n`);
     return;
   }
   io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
+  if (wayIn !== undefined) io.stdout.write(`ottla: ${protectionText(wayIn)}\n`);
   if (page?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${page.url}\n`);
   for (const url of page?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
   const commands = await firstCommands(bootstrapServers, io);
-  io.stderr.write(`\nIn another terminal:\n${commands}\nCtrl-C stops the broker.\n`);
+  const lines = wayIn === undefined ? commands : `  ${exportLine(wayIn)}\n${commands}\n${otherClientsText(wayIn)}`;
+  io.stderr.write(`\nIn another terminal:\n${lines}\nCtrl-C stops the broker.\n`);
 }

@@ -9,6 +9,7 @@ import {
   runOwnCommand,
   wholeNumber,
 } from '../shared/options/own-command.ts';
+import { addSecurityOptions, hideSecretsOfProcess } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { defaultDataDir } from './data-dir.ts';
 import { initialControllers } from './initial-controllers.ts';
@@ -20,6 +21,7 @@ const EXAMPLES: readonly Example[] = [
     does: 'one for a test: any free port, nothing left behind',
     line: 'ottla serve --port 0 --ephemeral --topic orders:3',
   },
+  { does: 'only for alice, and encrypted; it asks for her password', line: 'ottla serve --user alice --tls' },
   {
     does: "with Kafka's own configuration",
     line: 'ottla serve --config server.properties --override num.partitions=3',
@@ -27,6 +29,7 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  hideSecretsOfProcess();
   let exitCode = 0;
   const program = ownCommand('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
   program
@@ -41,7 +44,9 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'a topic to create before ready; repeatable',
       collect,
       [],
-    )
+    );
+  addSecurityOptions(program);
+  program
     .option('--cluster-id <id>', 'cluster id of a new folder (default: random)', notEmpty)
     .option(
       '--directory-id <id>',

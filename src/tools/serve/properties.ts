@@ -1,12 +1,13 @@
 import { resolve } from 'node:path';
 import { readPropertiesFile } from '../../configs/properties.ts';
+import type { SecurityOptions } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { defaultDataDir } from './data-dir.ts';
 import { propertiesFromEnvironment } from './environment.ts';
 import type { InitialController } from './initial-controllers.ts';
 
 /** The command line of `ottla serve`. */
-export interface ServeOptions {
+export interface ServeOptions extends SecurityOptions {
   readonly port?: number;
   readonly host?: string;
   readonly dataDir?: string;

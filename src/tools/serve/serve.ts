@@ -9,12 +9,13 @@ import { makeBrokerFolder } from '../../base/temporary-folder.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { systemFailure } from '../shared/options/own-command.ts';
-import type { ToolIo } from '../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { announce } from './announcement.ts';
 import { FaultFile } from './fault-file.ts';
 import { ServedPage } from './page.ts';
 import { stopWithParent } from './parent.ts';
 import { brokerProperties, type ServeOptions } from './properties.ts';
+import { checkFormerProtection, securityOf } from './security.ts';
 import { parseTopicSpec, type TopicSpec } from './topic-spec.ts';
 import { withAllLevels } from './verbose.ts';
 
@@ -70,11 +71,22 @@ export async function serve(options: ServeOptions, io: ToolIo): Promise<number> 
     if (options.ephemeral === true) temporary = makeTemporaryDir();
     return await runBroker(options, temporary?.path, io);
   } catch (error) {
+    if (error instanceof ToolExit) throw error;
     report(failure(error), options, io);
     return 1;
   } finally {
     temporary?.remove();
   }
+}
+
+function environmentOf(options: ServeOptions, logger: Logger, io: ToolIo) {
+  return {
+    logger: withAllLevels(logger, io),
+    logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
+    clock: io.clock,
+    random: io.random,
+    controllerAddresses: options.controllersAt ?? [],
+  };
 }
 
 async function runBroker(options: ServeOptions, temporaryDir: string | undefined, io: ToolIo): Promise<number> {
@@ -84,13 +96,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
   for (const name of properties.keys()) {
     if (!isBrokerProperty(name)) logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
   }
-  const environment = {
-    logger: withAllLevels(logger, io),
-    logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
-    clock: io.clock,
-    random: io.random,
-    controllerAddresses: options.controllersAt ?? [],
-  };
+  const secured = await securityOf(options, properties, io);
   if (options.exitWithParent === true) stopWithParent(io.clock);
   let exitCode = 0;
   let finish = (): void => {};
@@ -120,22 +126,24 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
   try {
     const broker = await BrokerServer.start({
       properties,
+      ...secured,
       clusterId: options.clusterId,
       directoryId: options.directoryId,
       initialControllers: options.initialControllers,
       topics,
       javaOptions: io.env['KAFKA_OPTS'],
-      environment,
+      environment: environmentOf(options, logger, io),
       onFatal: fatal,
       onOpened,
     });
     try {
+      await checkFormerProtection(broker, io);
       await page?.openRegistryPorts();
     } catch (error) {
       await broker.close();
       throw error;
     }
-    await announce(broker, page, options, io);
+    await announce(broker, { page, access: secured?.accessOf(broker) }, options, io);
     compileSooner();
     await finished;
     page?.close();

@@ -23,6 +23,8 @@ export function ownCommand(name: string, description: string, examples: readonly
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stderr.write(text),
+      // The value of a misspelt option may be a password.
+      outputError: (text, write) => write(text.replace(/^(error: unknown option '--[\w-]+)=.*'/, "$1'")),
       getOutHelpWidth: () => io.columns,
       getErrHelpWidth: () => io.columns,
     });

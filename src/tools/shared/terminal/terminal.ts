@@ -58,6 +58,12 @@ export async function askText(message: string, defaultValue?: string, problemOf?
   return answer.trim();
 }
 
+/** Asks for a password without showing it. */
+export function askPassword(message: string): Promise<string> {
+  const validate = (text: string) => text !== '' || 'A password is needed; Esc leaves.';
+  return prompt<string>({ type: 'password', message, mask: '*', validate });
+}
+
 /** Returns a check for an answer that must be a whole number between two bounds. */
 export function numberProblem(min: number, max = Number.MAX_SAFE_INTEGER): ProblemOf {
   const bounds = max === Number.MAX_SAFE_INTEGER ? `from ${min} up` : `from ${min} to ${max}`;

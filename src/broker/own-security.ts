@@ -1,0 +1,142 @@
+/** `--user`, `--tls` and `--acls` for a single broker. It is loaded only when one of them is used, or was used before. */
+import { join, resolve } from 'node:path';
+import { KafkaError } from '../base/kafka-error.ts';
+import { OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/own-files.ts';
+import { propertiesText } from '../configs/properties.ts';
+import { keepCertificates } from '../security/certificates/kept-certificates.ts';
+import { checkChoice, makeNodePassword, type SecurityChoice } from '../security/setup/choice.ts';
+import { type Access, checkClientFiles, writeClientFiles } from '../security/setup/client-settings.ts';
+import { hostsOf, listOf, securedProperties } from '../security/setup/node-properties.ts';
+import { storeScramUsers } from '../security/setup/scram-users.ts';
+import type { BrokerEnvironment, BrokerServerOptions } from './broker-options.ts';
+import type { BrokerServer } from './broker-server.ts';
+import { storageError } from './data-dir.ts';
+import { firstListener } from './node-identity.ts';
+
+type Environment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;
+
+/** The things that a data folder remembers from one start to the next. */
+interface SecurityState {
+  readonly nodePassword: string;
+  /** The users that ottla has put into the metadata log. Users of kafka-configs are not among them. */
+  readonly userNames: readonly string[];
+  readonly acls: boolean;
+}
+
+function readState({ fileSystem }: Environment, directory: string): SecurityState | undefined {
+  const path = join(directory, SECURITY_FILE_NAMES.state);
+  if (!fileSystem.exists(path)) return undefined;
+  const text = fileSystem.readFile(path).toString();
+  try {
+    const { nodePassword, userNames, acls } = JSON.parse(text) as Partial<SecurityState>;
+    if (nodePassword && Array.isArray(userNames)) return { nodePassword, userNames, acls: acls === true };
+  } catch {
+    // The parser's message would quote the password.
+  }
+  const remedy = 'Remove it; then check the users with: ottla configs --describe --entity-type users';
+  throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${remedy}`);
+}
+
+/** Warns when a broker is less protected than it was at an earlier start. */
+export function warnOfLostProtection({ node, logger }: BrokerServer, environment: Environment): void {
+  const [directory = ''] = node.logDirs;
+  const state = readState(environment, directory);
+  if (state === undefined) return;
+  const warn = (was: string, now: string, option: string): void => {
+    const remedy = `Add ${option}, or remove ${SECURITY_FILE_NAMES.state} there if you mean it`;
+    logger.warn(`${directory} was served with ${was}, and now ${now} may do everything. ${remedy}`);
+  };
+  if (state.userNames.length > 0 && !node.listeners.some(({ securityProtocol }) => securityProtocol.includes('SASL')))
+    warn(`users (${state.userNames.join(', ')})`, 'everybody who reaches the port', '--user');
+  else if (state.acls && node.authorizer === undefined) warn('ACLs', 'every user', '--acls');
+}
+
+/** The options of a protected broker. */
+export interface SecuredBroker extends Required<Pick<BrokerServerOptions, 'properties' | 'beforeServing'>> {
+  /** The way in, for the clients of the started broker. */
+  accessOf(server: BrokerServer): Access;
+}
+
+/**
+ * Prepares a protected broker. Only the certificates are written now. All else is written when the broker has locked its
+ * folder, because another broker may be running there. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR.
+ * @param otherHosts more names for the certificate than those of the listeners
+ */
+export function secureBroker(
+  given: ReadonlyMap<string, string>,
+  choice: SecurityChoice,
+  environment: Environment,
+  otherHosts: readonly string[] = [],
+): SecuredBroker {
+  checkChoice(choice);
+  checkIsAlone(given);
+  const { fileSystem, clock, random } = environment;
+  const { users } = choice;
+  const directory = resolve(listOf(given.get('log.dirs') ?? given.get('log.dir'))[0] ?? '');
+  const inFolder = <T>(run: () => T): T => {
+    try {
+      return run();
+    } catch (error) {
+      throw storageError(directory, error);
+    }
+  };
+  const former = inFolder(() => readState(environment, directory));
+  const nodePassword = former?.nodePassword ?? makeNodePassword(random);
+  const certificates = inFolder(() => {
+    checkClientFiles(fileSystem, directory);
+    if (!choice.tls) return undefined;
+    fileSystem.makeDirectory(directory);
+    const hosts = [...hostsOf(given), ...otherHosts];
+    return keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
+  });
+  const properties = securedProperties(given, { ...choice, nodePassword, certificates });
+  const write = (name: string, text: string): void =>
+    inFolder(() => fileSystem.writeFileAtomically(join(directory, name), text, OWNER_ONLY));
+  const writeState = (userNames: readonly string[]): void => {
+    const state: SecurityState = { nodePassword, userNames, acls: choice.acls || former?.acls === true };
+    write(SECURITY_FILE_NAMES.state, `${JSON.stringify(state)}\n`);
+  };
+  const accessOf = ({ node }: BrokerServer): Access => {
+    const tls = firstListener(node.listeners).securityProtocol.endsWith('SSL');
+    return { users, tls, caFile: certificates?.caFile };
+  };
+  const beforeServing = async (server: BrokerServer): Promise<void> => {
+    if (users.length > 0) await storeUsers(server, choice, former?.userNames ?? [], writeState, environment);
+    const changed = [...properties].filter(([name, value]) => given.get(name) !== value);
+    const head = `${OWN_FILE_MARK} at each start: the properties of --user, --tls and --acls. ottla does not read this file.\n`;
+    write(SECURITY_FILE_NAMES.server, head + propertiesText(Object.fromEntries(changed)));
+    const { bootstrapServers } = server;
+    inFolder(() => writeClientFiles(fileSystem, directory, { ...accessOf(server), bootstrapServers }));
+  };
+  return { properties, beforeServing, accessOf };
+}
+
+async function storeUsers(
+  { internals: { controller } }: BrokerServer,
+  { users }: SecurityChoice,
+  formerNames: readonly string[],
+  writeState: (userNames: readonly string[]) => void,
+  { random }: Environment,
+): Promise<void> {
+  const names = users.map(({ name }) => name);
+  // After a crash, the next start must know every user that may be in the log.
+  const both = [...new Set([...names, ...formerNames])];
+  writeState(both);
+  await storeScramUsers(users, formerNames, random, (request) => {
+    return new Promise((done, fail) =>
+      controller.alterUserScramCredentials(request, (result) => (result instanceof KafkaError ? fail : done)(result)),
+    );
+  });
+  if (both.length > names.length) writeState(names);
+}
+
+// Another node would have another authority and another password for nodes.
+function checkIsAlone(properties: ReadonlyMap<string, string>): void {
+  const hasOthers =
+    listOf(properties.get('process.roles') ?? 'broker,controller').length < 2 ||
+    listOf(properties.get('controller.quorum.voters')).length > 1 ||
+    listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
+  if (!hasOthers) return;
+  const ways = "use ottla cluster start, or Kafka's own properties (docs/security.md)";
+  throw new KafkaError('INVALID_CONFIG', `--user and --tls protect a single broker, but this node has others; ${ways}`);
+}

@@ -1,0 +1,52 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Random } from '../../base/random.ts';
+
+export interface User {
+  readonly name: string;
+  readonly password: string;
+}
+
+/** The protection that `--user`, `--tls` and `--acls` ask for. */
+export interface SecurityChoice {
+  /** The first one is a super user. Without users nobody logs in. */
+  readonly users: readonly User[];
+  readonly tls: boolean;
+  readonly acls: boolean;
+}
+
+export const NO_SECURITY: SecurityChoice = { users: [], tls: false, acls: false };
+
+export function isSecured({ users, tls, acls }: SecurityChoice): boolean {
+  return users.length > 0 || tls || acls;
+}
+
+/** The super user that nodes and the launcher of a cluster log in with. */
+export const NODE_USER = 'ottla-node';
+
+export function makeNodePassword(random: Random): string {
+  return random.bytes(24).toString('base64url');
+}
+
+// A name does not begin with a digit, because JavaScript puts such keys of an object first, and the first user is special.
+const USER_NAME = /^[A-Za-z_][\w.@-]*$/;
+
+/** Throws KafkaError INVALID_CONFIG. A wrong name is not repeated in the message, because it may be a password. */
+export function checkChoice({ users, acls }: SecurityChoice): void {
+  const refuse = (why: string): KafkaError => new KafkaError('INVALID_CONFIG', why);
+  if (acls && users.length === 0) throw refuse('ACLs need a user, who becomes the super user');
+  for (const [i, { name, password }] of users.entries()) {
+    if (!USER_NAME.test(name))
+      throw refuse(`the name of user ${i + 1} must begin with a letter and may have letters, digits and . _ - @`);
+    if (name === NODE_USER || name === 'ANONYMOUS') throw refuse(`the user name ${name} is reserved`);
+    if (users.findIndex((other) => other.name === name) < i) throw refuse(`the user ${name} is given twice`);
+    if (password === '') throw refuse(`the password of ${name} is empty`);
+    if (/\p{Cc}/u.test(password)) throw refuse(`the password of ${name} has a line end or another control character`);
+  }
+}
+
+/** Writes a `sasl.jaas.config` with one login module of Kafka. */
+export function jaasConfig(module: 'plain.Plain' | 'scram.Scram', options: Iterable<readonly [string, string]>): string {
+  const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
+  const pairs = [...options].map(([name, value]) => ` ${/^[\w.-]+$/.test(name) ? name : quoted(name)}=${quoted(value)}`);
+  return `org.apache.kafka.common.security.${module}LoginModule required${pairs.join('')};`;
+}

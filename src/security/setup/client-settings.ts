@@ -1,0 +1,91 @@
+/** The settings with which clients reach a broker that `--user` or `--tls` protects. */
+import { join } from 'node:path';
+import type { FileSystem } from '../../base/file-system.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/own-files.ts';
+import { propertiesText } from '../../configs/properties.ts';
+import { jaasConfig, type User } from './choice.ts';
+import { protocolName } from './node-properties.ts';
+
+/** The way into a listener. */
+export interface Access {
+  /** Empty when the listener has no login. */
+  readonly users: readonly User[];
+  readonly tls: boolean;
+  /** The certificate of ottla's own authority; undefined when the listener has another certificate, or none. */
+  readonly caFile?: string | undefined;
+}
+
+export const OPEN_ACCESS: Access = { users: [], tls: false };
+
+/** The mechanism for users' clients. It never sends the password, so it is safe without TLS, too. */
+export const CLIENT_MECHANISM = 'SCRAM-SHA-512';
+type Mechanism = typeof CLIENT_MECHANISM | 'PLAIN';
+
+/** The properties of a Java client or a tool that logs in as the first user; none for an open listener. */
+export function clientProperties(
+  { users: [user], tls, caFile }: Access,
+  mechanism: Mechanism = CLIENT_MECHANISM,
+): Record<string, string> {
+  if (user === undefined && !tls) return {};
+  const login = user && {
+    'sasl.mechanism': mechanism,
+    'sasl.jaas.config': jaasConfig(
+      mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram',
+      Object.entries({ username: user.name, password: user.password }),
+    ),
+  };
+  return {
+    'security.protocol': protocolName(user !== undefined, tls),
+    ...login,
+    ...(caFile === undefined ? {} : { 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': caFile }),
+  };
+}
+
+/** The same for librdkafka: kcat, confluent-kafka, node-rdkafka. */
+export function librdkafkaProperties(
+  { users: [user], tls, caFile }: Access,
+  mechanism: Mechanism = CLIENT_MECHANISM,
+): Record<string, string> {
+  if (user === undefined && !tls) return {};
+  return {
+    'security.protocol': protocolName(user !== undefined, tls).toLowerCase(),
+    ...(user && { 'sasl.mechanisms': mechanism, 'sasl.username': user.name, 'sasl.password': user.password }),
+    ...(caFile === undefined ? {} : { 'ssl.ca.location': caFile }),
+  };
+}
+
+/** The paths of the files for clients. They hold a password, so only their owner can read them. */
+export interface ClientFiles {
+  readonly commandConfig: string;
+  readonly kcatConfig: string;
+}
+
+export function clientFilesIn(directory: string): ClientFiles {
+  const { client, kcat } = SECURITY_FILE_NAMES;
+  return { commandConfig: join(directory, client), kcatConfig: join(directory, kcat) };
+}
+
+/** Throws KafkaError INVALID_CONFIG when {@link writeClientFiles} would replace a file of the user's. */
+export function checkClientFiles(fileSystem: FileSystem, directory: string): void {
+  const foreign = Object.values(clientFilesIn(directory)).find((path) => isForeignFile(fileSystem, path));
+  if (foreign === undefined) return;
+  const remedy = 'move it away, or take another data folder';
+  throw new KafkaError('INVALID_CONFIG', `${foreign} is not ottla's, and ottla writes a file of this name; ${remedy}`);
+}
+
+export function writeClientFiles(
+  fileSystem: FileSystem,
+  directory: string,
+  access: Access & { readonly bootstrapServers: string; readonly mechanism?: Mechanism },
+): void {
+  checkClientFiles(fileSystem, directory);
+  const { commandConfig, kcatConfig } = clientFilesIn(directory);
+  const head = `${OWN_FILE_MARK} at each start. Change a copy, not this file.\n`;
+  // The file for tools has no address, because a tool refuses bootstrap.servers beside --bootstrap-controller.
+  const forTools = propertiesText(clientProperties(access, access.mechanism));
+  fileSystem.writeFileAtomically(commandConfig, head + forTools, OWNER_ONLY);
+  const forKcat = { 'bootstrap.servers': access.bootstrapServers, ...librdkafkaProperties(access, access.mechanism) };
+  const lines = Object.entries(forKcat).map(([name, value]) => `${name}=${value}\n`);
+  fileSystem.writeFileAtomically(kcatConfig, head + lines.join(''), OWNER_ONLY);
+}

@@ -1,0 +1,55 @@
+import { pbkdf2Sync } from 'node:crypto';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Random } from '../../base/random.ts';
+import { errorNameOf } from '../../protocol/error-codes.ts';
+import type { AlterUserScramCredentialsRequest } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
+import type { User } from './choice.ts';
+
+/** Kafka's default. */
+const ITERATIONS = 4096;
+const SALT_BYTES = 24;
+const HASHES = [
+  { mechanism: 1, name: 'SCRAM-SHA-256', hash: 'sha256', lengthBytes: 32 },
+  { mechanism: 2, name: 'SCRAM-SHA-512', hash: 'sha512', lengthBytes: 64 },
+] as const;
+
+/** A user with SCRAM credentials. */
+export interface ScramUser extends User {
+  /** The only mechanism of the user; default: both. */
+  readonly mechanism?: string;
+}
+
+interface ScramResponse {
+  readonly results?: readonly { user?: string; errorCode?: number; errorMessage?: string | null }[] | undefined;
+}
+
+/**
+ * Gives users their passwords in the metadata log, and removes the users of `formerNames` who are no longer among them.
+ * Other users stay. Throws KafkaError when the controller refuses.
+ */
+export async function storeScramUsers(
+  users: readonly ScramUser[],
+  formerNames: readonly string[],
+  random: Random,
+  alter: (request: AlterUserScramCredentialsRequest) => Promise<ScramResponse>,
+): Promise<void> {
+  const dropped = formerNames.filter((former) => users.every(({ name }) => name !== former));
+  const untagged = { unknownTaggedFields: undefined };
+  // A request may name a user only once, so each mechanism has its own.
+  for (const { mechanism, name: mechanismName, hash, lengthBytes } of HASHES) {
+    const own = users.filter((user) => (user.mechanism ?? mechanismName) === mechanismName);
+    const upsertions = [...new Map(own.map((user) => [user.name, user.password]))].map(([name, password]) => {
+      const salt = random.bytes(SALT_BYTES);
+      const saltedPassword = pbkdf2Sync(password, salt, ITERATIONS, lengthBytes, hash);
+      return { name, mechanism, iterations: ITERATIONS, salt, saltedPassword, ...untagged };
+    });
+    const deletions = dropped.map((name) => ({ name, mechanism, ...untagged }));
+    if (upsertions.length + deletions.length === 0) continue;
+    const { results = [] } = await alter({ upsertions, deletions, ...untagged });
+    for (const { user, errorCode = 0, errorMessage } of results) {
+      const errorName = errorNameOf(errorCode);
+      if (errorCode === 0 || errorName === 'RESOURCE_NOT_FOUND') continue;
+      throw new KafkaError(errorName, `the user ${user} cannot be stored: ${errorMessage ?? errorName}`);
+    }
+  }
+}

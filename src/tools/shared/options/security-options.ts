@@ -1,0 +1,69 @@
+/** The options `--user`, `--tls` and `--acls` of `ottla serve` and `ottla cluster start`. */
+import type { Command } from 'commander';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { isSecretProperty } from '../../../configs/properties.ts';
+import type { User } from '../../../security/setup/choice.ts';
+import type { ToolIo } from '../tool.ts';
+import { collect } from './own-command.ts';
+
+export interface SecurityOptions {
+  /** Each is `name:password`, or a name. */
+  readonly user?: readonly string[];
+  readonly tls?: boolean;
+  readonly acls?: boolean;
+}
+
+export const USERS_VARIABLE = 'OTTLA_USERS';
+
+export function addSecurityOptions(command: Command): void {
+  command
+    .option(
+      '--user <name[:password]>',
+      `let only users in; repeatable. A missing password is asked for (default: ${USERS_VARIABLE}=name:password,...)`,
+      collect,
+      [],
+    )
+    .option('--tls', 'encrypt all traffic, with a certificate that is made once and kept with the data')
+    .option('--acls', 'the first user may do everything, the others what kafka-acls allows them');
+}
+
+/** Replaces the passwords in a command line by stars. */
+export function withoutSecrets(argv: readonly string[]): string[] {
+  return argv.map((word, i) => {
+    const [, joined, value = word] = /^(--[\w-]+=)(.*)$/s.exec(word) ?? [];
+    const option = joined?.slice(0, -1) ?? argv[i - 1];
+    if (option === '--user') return (joined ?? '') + value.replace(/:.*/s, ':*');
+    const [name = ''] = value.split('=');
+    return option === '--override' && isSecretProperty(name.trim()) ? `${joined ?? ''}${name}=*` : word;
+  });
+}
+
+/** Removes passwords from the command line that the process list shows to all users of the machine. */
+export function hideSecretsOfProcess(): void {
+  const words = process.argv.slice(1);
+  const shown = withoutSecrets(words).join(' ');
+  if (shown !== words.join(' ')) process.title = `${process.argv0} ${shown}`;
+}
+
+/** The users of `--user`, or else of OTTLA_USERS. Throws KafkaError INVALID_CONFIG. */
+export async function usersOf({ user: given = [] }: SecurityOptions, io: ToolIo): Promise<User[]> {
+  const listed = (io.env[USERS_VARIABLE] ?? '').trim();
+  // Users on separate lines may have commas in their passwords.
+  const inVariable = listed === '' ? [] : listed.split(listed.includes('\n') ? /\r?\n/ : ',');
+  const users: User[] = [];
+  for (const [i, text] of (given.length > 0 ? given : inVariable).entries()) {
+    const at = text.indexOf(':');
+    if (at < 0 && given.length === 0)
+      throw new KafkaError('INVALID_CONFIG', `${USERS_VARIABLE} must be name:password,...; entry ${i + 1} has no colon`);
+    const name = (at < 0 ? text : text.slice(0, at)).trim();
+    users.push({ name, password: at < 0 ? await passwordOf(name, i, io) : text.slice(at + 1) });
+  }
+  return users;
+}
+
+async function passwordOf(name: string, index: number, io: ToolIo): Promise<string> {
+  const { askPassword, canAsk } = await import('../terminal/terminal.ts');
+  if (canAsk(io)) return askPassword(`Password for ${name}:`);
+  const ways = `write --user name:password, or set ${USERS_VARIABLE}=name:password`;
+  throw new KafkaError('INVALID_CONFIG', `user ${index + 1} has no password, and there is no terminal to ask; ${ways}`);
+}
