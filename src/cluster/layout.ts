@@ -52,7 +52,7 @@ export function launcherAddress({ host, internalPort, port, controllerPort }: No
 /** The protection of a cluster. */
 export interface ClusterSecurity extends SecurityChoice {
   readonly nodePassword: string;
-  /** Former users whose credentials may still be in the metadata log. */
+  /** Users whose former passwords may still be in the metadata log. */
   readonly droppedNames: readonly string[];
   /** True when only the traffic between nodes is protected in this way; a compose file protects the other listeners. */
   readonly isInternal?: boolean;

@@ -11,6 +11,7 @@ import {
   NO_SECURITY,
   NODE_USER,
   type SecurityChoice,
+  type User,
 } from '../security/setup/choice.ts';
 import { type Access, clientProperties, OPEN_ACCESS, writeClientFiles } from '../security/setup/client-settings.ts';
 import { hostsOf, NODE_MECHANISMS, plainJaasConfig, securedProperties, storeProperties } from '../security/setup/node-properties.ts';
@@ -43,9 +44,9 @@ export function changedSecurity(
   asClusterError(() => checkChoice({ users, tls, acls }));
   const names = users.map(({ name }) => name);
   const oldNames = old.users.map(({ name }) => name);
-  const changes = users
-    .filter((user) => old.users.some(({ name, password }) => name === user.name && password !== user.password))
-    .map(({ name }) => `${name} has a new password`);
+  const isKept = ({ name, password }: User): boolean => users.some((user) => user.name === name && user.password === password);
+  const outdated = old.users.filter((user) => !isKept(user)).map(({ name }) => name);
+  const changes = outdated.filter((name) => names.includes(name)).map((name) => `${name} has a new password`);
   if (names.join() !== oldNames.join()) {
     const now = names.length > 0 ? `the users are ${names.join(', ')}` : 'everybody is let in without a login';
     changes.push(`${now} (before: ${oldNames.join(', ') || 'no login'})`);
@@ -53,7 +54,7 @@ export function changedSecurity(
   if (tls !== old.tls) changes.push(tls ? 'all traffic uses TLS' : 'the traffic is not encrypted any more');
   if (acls !== old.acls) changes.push(acls ? 'ACLs are checked' : 'ACLs are not checked any more');
   if (before === undefined && !isSecured({ users, tls, acls })) return { security: undefined, changes };
-  const droppedNames = [...new Set([...(before?.droppedNames ?? []), ...oldNames])].filter((name) => !names.includes(name));
+  const droppedNames = [...new Set([...(before?.droppedNames ?? []), ...outdated])];
   const nodePassword = before?.nodePassword ?? makeNodePassword(random);
   return { security: { users, tls, acls, nodePassword, droppedNames }, changes };
 }

@@ -1,6 +1,8 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { requestOfController } from '../client/admin/controller-call.ts';
-import { describeUserScramCredentials } from '../client/admin/scram.ts';
+import { ScramMechanism } from '../client/admin/scram.ts';
+import type { KafkaClient } from '../client/index.ts';
+import { describeUserScramCredentialsRequest, describeUserScramCredentialsResponse } from '../protocol/messages/50-describe-user-scram-credentials.ts';
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
@@ -15,8 +17,8 @@ const TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
 
 /**
- * Stores the SCRAM credentials of users, and removes those of `droppedNames`. Resolves when the brokers know the users.
- * Throws ClusterError.
+ * Removes the SCRAM credentials of `droppedNames`, and then stores those of `users`. Resolves when the brokers know it, because a
+ * client gives up at its first failed login. Throws ClusterError.
  */
 export async function storeUsers(
   cluster: Cluster,
@@ -31,13 +33,13 @@ export async function storeUsers(
   if (first === undefined) return;
   const client = await clientOf(cluster, first, TIMEOUT_MS);
   try {
-    await storeScramUsers(users, droppedNames, client.environment.random, (body) =>
-      requestOfController(client, {
-        name: 'alterUserScramCredentials',
-        request: alterUserScramCredentialsRequest,
-        response: alterUserScramCredentialsResponse,
-        body: () => body,
-        errorCodes: ({ results }) => results.map(({ errorCode }) => errorCode),
+    await alter(client, [], droppedNames);
+    await waitForBrokers(client, brokers, (known) => droppedNames.every((name) => !known.has(name)));
+    await alter(client, users, []);
+    await waitForBrokers(client, brokers, (known) =>
+      users.every(({ name, mechanism }) => {
+        const wanted = Object.entries(ScramMechanism).filter(([other]) => (mechanism ?? other) === other);
+        return wanted.every(([, id]) => known.get(name)?.includes(id));
       }),
     );
   } catch (error) {
@@ -45,5 +47,42 @@ export async function storeUsers(
     throw new ClusterError(`the users cannot be stored: ${error.message}`, { cause: error });
   } finally {
     client.close();
+  }
+}
+
+function alter(client: KafkaClient, users: readonly ScramUser[], droppedNames: readonly string[]): Promise<void> {
+  return storeScramUsers(users, droppedNames, client.environment.random, (body) =>
+    requestOfController(client, {
+      name: 'alterUserScramCredentials',
+      request: alterUserScramCredentialsRequest,
+      response: alterUserScramCredentialsResponse,
+      body: () => body,
+      errorCodes: ({ results }) => results.map(({ errorCode }) => errorCode),
+    }),
+  );
+}
+
+/** Waits until the mechanisms by user name are right on each broker. */
+async function waitForBrokers(
+  client: KafkaClient,
+  brokers: readonly NodeSpec[],
+  isRight: (known: ReadonlyMap<string, readonly number[]>) => boolean,
+): Promise<void> {
+  const { clock } = client.environment;
+  const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+  for (const { id } of brokers) {
+    for (;;) {
+      const { results } = await client.request({
+        name: 'describeUserScramCredentials',
+        node: id,
+        request: describeUserScramCredentialsRequest,
+        response: describeUserScramCredentialsResponse,
+        body: () => ({ users: null }),
+      });
+      const known = results.map(({ user, credentialInfos }) => [user, credentialInfos.map(({ mechanism }) => mechanism)] as const);
+      if (isRight(new Map(known))) break;
+      if (clock.monotonicMs() > deadlineMs) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
+      await client.sleep(POLL_MS);
+    }
   }
 }

@@ -38,6 +38,7 @@ async function plan(
       former,
       heldPorts: new Set(),
       holderOf: () => undefined,
+      isThisMachine: async () => false,
       readScript: (path) => (path.endsWith('create.sh') ? 'kafka-topics --create --topic of-script' : undefined),
     });
   } finally {
@@ -444,53 +445,6 @@ describe('volumes that keep the data', () => {
       `{ services: { kafka: { image: apache/kafka, volumes: ["${volume}"] } }, volumes: { shared: { external: true } } }`,
     );
     expect(only(planned).keepsData).toBe(expected);
-  });
-});
-
-describe('security', () => {
-  const yaml = (more: string) => `
-services:
-  kafka:
-    image: cp-kafka
-    volumes: ["./create.sh:/etc/kafka/jaas.conf"]
-    ports: ["9092", "9093"]
-    environment:
-      KAFKA_LISTENERS: "AUTH://:9092,TLS://:9093,INNER://:9095"
-      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: "AUTH:SASL_PLAINTEXT,TLS:SASL_SSL,INNER:PLAINTEXT"
-      ${more}
-`;
-  const login = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
-
-  test.each([
-    [
-      'its JAAS config',
-      `KAFKA_LISTENER_NAME_AUTH_PLAIN_SASL_JAAS_CONFIG: '${login} username="x" user_alice="a b";'`,
-      'a b',
-    ],
-    ["bitnami's variables", 'KAFKA_CLIENT_USERS: alice,bob\n      KAFKA_CLIENT_PASSWORDS: a,b', 'a'],
-  ])('a SASL/PLAIN listener accepts the users of %s; the first listener stays open', async (_, more, password) => {
-    const planned = await plan(yaml(more));
-    const { spec, addresses } = only(planned);
-    const [node] = spec.nodes;
-    if (node === undefined) throw new Error('no node');
-    const properties = nodeProperties(spec, node, '/data');
-    expect(properties['listener.security.protocol.map']).toBe(
-      'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,PLAINTEXT_2:SASL_PLAINTEXT',
-    );
-    expect(properties['listener.name.plaintext_2.plain.sasl.jaas.config']).toContain(`user_alice="${password}"`);
-    expect(addresses['kafka']?.securedPorts).toEqual(node.extraPorts);
-    expect(planned.remarks).toEqual([
-      'kafka: users of the file log in on AUTH (SASL/PLAIN, no TLS), other listeners need no login; ' +
-        'no TLS and no login on TLS: leave security.protocol, sasl.* and ssl.* out of your clients',
-    ]);
-  });
-
-  test('without known users, or without PLAIN, the listener accepts everybody, and a remark says so', async () => {
-    for (const more of ['', `KAFKA_SASL_ENABLED_MECHANISMS: SCRAM-SHA-256\n      KAFKA_CLIENT_USERS: alice`]) {
-      const planned = await plan(yaml(more));
-      expect(only(planned).addresses['kafka']?.securedPorts).toEqual([]);
-      expect(planned.remarks).toEqual([expect.stringContaining('no TLS and no login on AUTH, TLS')]);
-    }
   });
 });
 

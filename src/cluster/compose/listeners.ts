@@ -9,6 +9,7 @@ export interface ClientListener {
   /** The port in advertised.listeners. Some images also listen on this port. */
   readonly advertisedPort: number | undefined;
   readonly securityProtocol: string;
+  readonly advertisedHost?: string | undefined;
   /** The address for other services of the file; undefined for a listener that serves this machine. */
   readonly addressInFile: string | undefined;
 }
@@ -65,7 +66,8 @@ function clientListeners(
       const port = bound.get(name)?.port ?? advertisedPort ?? DEFAULT_PORT;
       const isInFile = endpoint !== undefined && hostNames.includes(endpoint.host);
       const addressInFile = isInFile ? `${endpoint.host}:${endpoint.port}` : undefined;
-      return { name, port, advertisedPort, securityProtocol: protocols.get(name) ?? name, addressInFile };
+      const advertisedHost = endpoint?.host || undefined;
+      return { name, port, advertisedPort, securityProtocol: protocols.get(name) ?? name, advertisedHost, addressInFile };
     });
   }
   const port = Number(properties.get('port') ?? environment['BROKER_PORT'] ?? DEFAULT_PORT);

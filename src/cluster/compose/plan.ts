@@ -1,18 +1,21 @@
 import type { Random } from '../../base/random.ts';
 import { randomUuid } from '../../base/random.ts';
 import { isUuid } from '../../base/uuid.ts';
-import { ClusterError, type ClusterSpec, type NodeSpec } from '../layout.ts';
-import { DEFAULT_PORT, makeNode } from '../plan.ts';
-import { extraListener } from '../server-properties.ts';
+import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../layout.ts';
+import { makeNodePassword } from '../../security/setup/choice.ts';
+import { makeNode } from '../plan.ts';
+import { Container } from './container.ts';
+import { scramUsersOfImage } from './logins.ts';
+import { type ServedListener, serveListeners } from './served-listeners.ts';
 import type { ComposeFile, ComposeService } from './file.ts';
 import { clustersOf, quorumOf } from './groups.ts';
-import { keepsData, nodeIdOf, propertiesOf } from './images.ts';
+import { keepsData, nodeIdOf } from './images.ts';
 import { portsOf, type ServicePorts } from './listeners.ts';
 import { PortChoice } from './port-choice.ts';
-import { remarksOnSecurity, sortServices } from './remarks.ts';
+import { sortServices } from './remarks.ts';
 import { placeRegistries, remarksOnRegistries } from './schema-registry.ts';
-import { jaasConfig, type Users, usersOf } from './security.ts';
-import { resultsOfCommand, topicsOfVariable, type WantedConfigs, type WantedTopic } from './topics.ts';
+import { authorizerOf, isProtected, SECURITY_PROPERTY } from './security.ts';
+import { resultsOfCommand, topicsOfVariable, type WantedConfigs, type WantedGrant, type WantedTopic } from './topics.ts';
 
 /** The way from a compose service's addresses to its broker on this machine. */
 export interface ServiceAddress {
@@ -22,8 +25,8 @@ export interface ServiceAddress {
   readonly ports: Readonly<Record<string, number>>;
   /** The advertised addresses that other services of the file use. */
   readonly inFile: readonly string[];
-  /** The ports on this machine that require a login. */
-  readonly securedPorts: readonly number[];
+  /** The container ports of the listeners that are open here; earlier versions did not note them. */
+  readonly servedPorts?: readonly number[];
 }
 
 /** A cluster that the project already has. */
@@ -56,6 +59,10 @@ export interface ComposePlan<F extends FormerCluster = FormerCluster> {
   readonly topics: readonly WantedTopic[];
   /** Configs to set when the topics exist. */
   readonly configs: readonly WantedConfigs[];
+  /** Users and ACLs to create. */
+  readonly grants: readonly WantedGrant[];
+  /** Texts about listeners that stay closed or lack something. */
+  readonly warnings: readonly string[];
   /** The names of the services that are not run. */
   readonly notRun: readonly string[];
   /** Texts about services that are not run and settings without effect. */
@@ -78,13 +85,15 @@ export interface PlanContext<F extends FormerCluster> {
   readonly heldPorts: ReadonlySet<number>;
   /** Returns the name of another user of a port, if known. */
   readonly holderOf: (port: number) => string | undefined;
-  /** Reads a script of this machine; undefined when it does not exist. */
+  /** Reads a file of this machine; undefined when it does not exist. */
   readonly readScript: (path: string) => string | undefined;
+  /** Tells whether a host name leads to this machine's loopback address. */
+  readonly isThisMachine: (host: string) => Promise<boolean>;
 }
 
 /**
  * Plans the clusters for the Kafka services of a compose file. Nothing is changed yet. Throws ClusterError when a published
- * port is in use, or when the controllers differ from the earlier ones.
+ * port is in use, when the controllers differ from the earlier ones, or when a broker cannot be protected as the file asks.
  */
 export async function planCompose<F extends FormerCluster>(
   file: ComposeFile,
@@ -98,18 +107,17 @@ export async function planCompose<F extends FormerCluster>(
   const resultsOf = (service: ComposeService) => resultsOfCommand(service, scriptOf(service));
   const { brokers, commands, registries, notRun, remarks } = sortServices(file, resultsOf);
   const members = brokers.map((service): Member => {
-    const properties = propertiesOf(service);
-    const own = portsOf(service, properties);
-    const users = own.listeners.map((listener) => {
-      return [listener.name, usersOf(listener, service, properties, scriptOf(service))] as const;
-    });
-    return { service, properties, ports: own, users: new Map(users.filter(([, known]) => known.size > 0)) };
+    const container = new Container(service, context.readScript);
+    const { properties } = container;
+    return { service, container, properties, ports: portsOf(service, properties) };
   });
   for (const { service, ports: own } of members)
     for (const port of own.published.values()) if (port !== 0) await ports.claim(port, service.name);
   const names = new Set(file.services.map(({ name }) => name));
   const taken = new Set<F>();
   const clusters: PlannedCluster<F>[] = [];
+  const warnings: string[] = [];
+  const grants: WantedGrant[] = [];
   for (const group of clustersOf(brokers, file.services)) {
     const own = members.filter(({ service }) => group.includes(service));
     const quorum = quorumOf(group);
@@ -118,7 +126,14 @@ export async function planCompose<F extends FormerCluster>(
       left.find((candidate) => group.some(({ name }) => [...candidate.serviceNames.values()].includes(name))) ??
       left.find((candidate) => candidate.openQuorum.some((name) => quorum.includes(name)));
     if (former !== undefined) taken.add(former);
-    const planned = await planCluster(own, names, former, ports, context.random);
+    const brokersOfGroup = own.filter(({ properties }) => roleOf(properties, false).isBroker);
+    const listeners = await serveListeners(brokersOfGroup, context.isThisMachine);
+    warnings.push(...listeners.remarks);
+    for (const [{ container, service }, served] of listeners.ofMembers) {
+      const users = scramUsersOfImage(container, propertiesOfAll(served));
+      if (users.length > 0) grants.push({ users, aclArguments: [], bootstrapServer: service.name });
+    }
+    const planned = await planCluster(own, listeners.ofMembers, names, former, ports, context.random);
     // The nodes of another file keep the names of its services.
     const isShared = planned.spec.nodes.length > own.length;
     const allowedHosts = [...new Set([...((isShared && former?.spec.allowedHosts) || []), ...file.hostNames])];
@@ -130,22 +145,24 @@ export async function planCompose<F extends FormerCluster>(
     clusters: served,
     topics: [...brokers.flatMap(topicsOfVariable), ...results.flatMap(({ topics }) => topics)],
     configs: results.flatMap(({ configs }) => configs),
+    grants: [...grants, ...results.flatMap((result) => result.grants)],
+    warnings,
     notRun,
-    remarks: [...remarks, ...remarksOnRegistries(registries, served), ...remarksOnSecurity(members)],
+    remarks: [...remarks, ...remarksOnRegistries(registries, served)],
   };
 }
 
 /** A Kafka service and the settings that were read from it. */
 export interface Member {
   readonly service: ComposeService;
+  readonly container: Container;
   readonly properties: ReadonlyMap<string, string>;
   readonly ports: ServicePorts;
-  /** The users of each listener that requires a login, by the listener's name. */
-  readonly users: ReadonlyMap<string, Users>;
 }
 
 async function planCluster<F extends FormerCluster>(
   members: readonly Member[],
+  listeners: ReadonlyMap<Member, readonly ServedListener[]>,
   servicesOfFile: ReadonlySet<string>,
   former: F | undefined,
   ports: PortChoice,
@@ -156,14 +173,18 @@ async function planCluster<F extends FormerCluster>(
   const nodes: NodeSpec[] = [...kept];
   const serviceNames = new Map(kept.map(({ id }) => [id, former?.serviceNames.get(id) ?? '']));
   const addresses: Record<string, ServiceAddress> = {};
-  const listeners = commonListeners(members);
+  const containers = members.map(({ container }) => container);
+  const authorizers = new Map(members.map((member) => [member, authorizerOf(member.container, containers)]));
+  const isSecured =
+    [...listeners.values()].flat().some(isProtected) || [...authorizers.values()].some((own) => 'super.users' in own);
+  const security = securityOf(isSecured, former?.spec, kept.length > 0, random);
   for (const member of members) {
     const { service, properties } = member;
     const known = [...(former?.serviceNames ?? [])].find(([, name]) => name === service.name)?.[0];
     const id = freeId(nodes, nodeIdOf(service, properties) ?? known);
     const old = former?.spec.nodes.find((node) => node.id === id && former.serviceNames.get(id) === service.name);
     const role = roleOf(properties, former === undefined ? nodes.length < votersOf(members) : isVoter(old));
-    const place = { id, role, old, listeners };
+    const place = { id, role, old, listeners: listeners.get(member) ?? [], isSecured, authorizer: authorizers.get(member) };
     const { node, address } = await planNode(member, place, ports, random);
     nodes.push(node);
     serviceNames.set(id, service.name);
@@ -181,7 +202,7 @@ async function planCluster<F extends FormerCluster>(
   const brokerCount = nodes.filter((node) => node.port !== undefined).length;
   return {
     former,
-    spec: { version: 1, clusterId, nodes, replicationFactor: 1, overrides: internalTopics(Math.min(3, brokerCount)) },
+    spec: { version: 1, clusterId, nodes, replicationFactor: 1, overrides: internalTopics(Math.min(3, brokerCount)), ...(security && { security }) },
     serviceNames,
     quorum: quorumOf(members.map(({ service }) => service)),
     addresses,
@@ -189,30 +210,25 @@ async function planCluster<F extends FormerCluster>(
   };
 }
 
-/** A listener that all brokers of a cluster have. */
-interface CommonListener {
-  readonly name: string;
-  /** Empty when the listener requires no login. */
-  readonly users: Users;
+/** The protection of the traffic between the nodes. Throws ClusterError when nodes of another file would not fit it. */
+function securityOf(
+  isSecured: boolean,
+  former: ClusterSpec | undefined,
+  hasOtherNodes: boolean,
+  random: Random,
+): ClusterSecurity | undefined {
+  const before = former?.security?.isInternal ? former.security : undefined;
+  if (hasOtherNodes && isSecured !== (before !== undefined)) {
+    throw new ClusterError(
+      'the cluster has brokers of another file, and only one of the files has SASL, SSL or ACLs; name both files with -f',
+    );
+  }
+  if (!isSecured) return undefined;
+  return before ?? { users: [], tls: true, acls: false, nodePassword: makeNodePassword(random), droppedNames: [], isInternal: true };
 }
 
-/**
- * Chooses the listeners that every broker of a cluster gets: the published ones, or a single one when none is published. All
- * brokers need the same listeners, because a client finds the other brokers through the listener that it uses. The first
- * listener requires no login: the brokers and the launcher use it.
- */
-function commonListeners(members: readonly Member[]): readonly CommonListener[] {
-  const usersOfName = (name: string): Users => new Map(members.flatMap(({ users }) => [...(users.get(name) ?? [])]));
-  const published = [...new Set(members.flatMap(({ ports }) => [...ports.published.keys()]))].map((name) => ({
-    name,
-    users: usersOfName(name),
-  }));
-  const open = published.filter(({ users }) => users.size === 0);
-  const secured = published.filter(({ users }) => users.size > 0);
-  if (open.length > 0) return [...open, ...secured];
-  const others = members.flatMap(({ ports }) => ports.listeners).filter(({ name }) => usersOfName(name).size === 0);
-  const usual = others.find(({ port }) => port === DEFAULT_PORT) ?? others[0];
-  return [{ name: usual?.name ?? 'the launcher', users: new Map() }, ...secured];
+function propertiesOfAll(listeners: readonly ServedListener[]): Record<string, string> {
+  return Object.fromEntries(listeners.flatMap(({ properties }) => Object.entries(properties)));
 }
 
 /** Sets the replication of the internal topics. Kafka's defaults also replicate them when a cluster has several brokers. */
@@ -268,12 +284,15 @@ interface Place {
   readonly role: Role;
   /** The earlier node of this service. */
   readonly old: NodeSpec | undefined;
-  readonly listeners: readonly CommonListener[];
+  readonly listeners: readonly ServedListener[];
+  /** True when nodes and the launcher have a listener of their own. */
+  readonly isSecured: boolean;
+  readonly authorizer: Readonly<Record<string, string>> | undefined;
 }
 
 async function planNode(
   { service, properties, ports: own }: Member,
-  { id, role, old, listeners }: Place,
+  { id, role, old, listeners, isSecured, authorizer }: Place,
   ports: PortChoice,
   random: Random,
 ): Promise<{ node: NodeSpec; address: ServiceAddress }> {
@@ -286,12 +305,19 @@ async function planNode(
     brokerPorts.push(published > 0 ? published : await ports.free([former, inContainer]));
   }
   const controllerPort = role.isController ? (old?.controllerPort ?? (await ports.free([]))) : undefined;
+  const secured =
+    isSecured && role.isBroker
+      ? {
+          listeners: listeners.map(({ properties: _, ...listener }) => listener),
+          internalPort: await ports.free([old?.internalPort]),
+        }
+      : {};
   const [first, ...extraPorts] = brokerPorts;
   const made = makeNode(id, first, controllerPort, random, true);
   const known = old === undefined ? {} : { directoryId: old.directoryId, isInitialVoter: old.isInitialVoter };
   const rack = properties.get('broker.rack');
   const overrides = Object.fromEntries(
-    [...properties].filter(([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSERVED_PROPERTY.test(name)),
+    [...properties].filter(([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSERVED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name)),
   );
   const byContainerPort = own.listeners.map(({ name, port }) => {
     const at = listeners.findIndex((listener) => listener.name === name);
@@ -304,36 +330,21 @@ async function planNode(
       ...known,
       ...(rack === undefined ? {} : { rack }),
       extraPorts,
-      overrides: { ...overrides, ...loginProperties(listeners) },
+      ...secured,
+      overrides: { ...overrides, ...propertiesOfAll(listeners), ...authorizer },
     },
     address: {
       nodeId: id,
       hostNames: service.hostNames,
       ports: Object.fromEntries([[0, first ?? 0], ...controllers, ...byContainerPort]),
       inFile: own.listeners.flatMap(({ addressInFile }) => (addressInFile === undefined ? [] : [addressInFile])),
-      securedPorts: brokerPorts.filter((_, i) => (listeners[i]?.users.size ?? 0) > 0),
+      servedPorts: own.listeners.flatMap(({ name, port }) => (listeners.some((served) => served.name === name) ? port : [])),
     },
   };
 }
 
-/** Builds the login properties of a node. Its first listener never requires a login. */
-function loginProperties(listeners: readonly CommonListener[]): Record<string, string> {
-  if (listeners.every(({ users }) => users.size === 0)) return {};
-  const extra = listeners.slice(1).map(({ users }, i) => ({ name: extraListener(i), users }));
-  const protocols = extra.map(({ name, users }) => `${name}:${users.size > 0 ? 'SASL_PLAINTEXT' : 'PLAINTEXT'}`);
-  const logins = extra.flatMap(({ name, users }) =>
-    users.size === 0 ? [] : [[`listener.name.${name.toLowerCase()}.plain.sasl.jaas.config`, jaasConfig(users)]],
-  );
-  return {
-    'listener.security.protocol.map': ['CONTROLLER:PLAINTEXT', 'PLAINTEXT:PLAINTEXT', ...protocols].join(','),
-    'sasl.enabled.mechanisms': 'PLAIN',
-    ...Object.fromEntries(logins),
-  };
-}
-
-/** Properties for features that ottla does not have: security, plug-ins, tiered storage, Confluent's own features. */
-const UNSERVED_PROPERTY =
-  /^(?:listener\.name\.|sasl\.|ssl\.|authorizer\.|super\.users|allow\.everyone|metric\.reporters|principal\.builder|remote\.log\.|confluent\.|connections\.max\.reauth|zookeeper\.|password\.encoder\.|security\.providers|early\.start\.listeners)/;
+/** Properties for features that ottla does not have: plug-ins, tiered storage, Confluent's own features. */
+const UNSERVED_PROPERTY = /^(?:metric\.reporters|remote\.log\.|confluent\.|zookeeper\.|password\.encoder\.)/;
 
 function clusterIdOf({ service: { environment } }: Member): string | undefined {
   const id = environment['CLUSTER_ID'] ?? environment['KAFKA_KRAFT_CLUSTER_ID'] ?? environment['KAFKA_CLUSTER_ID'];

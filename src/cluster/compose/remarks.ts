@@ -1,6 +1,5 @@
 import type { ComposeFile, ComposeService } from './file.ts';
 import { kindOf } from './images.ts';
-import type { Member } from './plan.ts';
 import type { CommandResults } from './topics.ts';
 
 /** The services of a file by kind, and a remark for each kind that is not run. */
@@ -28,8 +27,8 @@ export function sortServices(
   const commands = ofKind('command');
   const unclear = commands.filter((service) => resultsOf(service).isUnclear);
   const withoutResults = commands.filter((service) => {
-    const { topics, configs, isUnclear } = resultsOf(service);
-    return topics.length === 0 && configs.length === 0 && !isUnclear;
+    const { topics, configs, grants, isUnclear } = resultsOf(service);
+    return topics.length + configs.length + grants.length === 0 && !isUnclear;
   });
   const remarks: string[] = [];
   const others = [...ofKind('other'), ...withoutResults];
@@ -38,6 +37,13 @@ export function sortServices(
     remarks.push(
       `some topics were not created, because their names are known only when the script runs: ${namesOf(unclear)}; ` +
         'create them with: ottla topics --create --topic NAME',
+    );
+  }
+  const unclearGrants = [...ofKind('broker'), ...commands].filter((service) => resultsOf(service).hasUnclearGrants);
+  if (unclearGrants.length > 0) {
+    remarks.push(
+      `some users or ACLs were not created, because they are known only when the script runs: ${namesOf(unclearGrants)}; ` +
+        'create them with: ottla compose exec SERVICE kafka-acls ...',
     );
   }
   const inactiveBrokers = inactive.filter((service) => kindOf(service) === 'broker');
@@ -55,23 +61,3 @@ export function sortServices(
 }
 
 const namesOf = (services: readonly ComposeService[]): string => services.map(({ name }) => name).join(', ');
-
-/** Describes the security of each broker when the file configures any. Brokers with the same text share one remark. */
-export function remarksOnSecurity(members: readonly Member[]): string[] {
-  const sentences = new Map<string, string[]>();
-  for (const { service, properties, ports, users } of members) {
-    const { published } = ports;
-    const reachable = ports.listeners.filter(({ name }) => published.size === 0 || published.has(name));
-    const secured = reachable.filter(({ securityProtocol }) => /SSL|SASL/.test(securityProtocol));
-    const names = (hasUsers: boolean): string =>
-      secured.flatMap(({ name }) => (users.has(name) === hasUsers ? [name] : [])).join(', ');
-    const parts = [
-      names(true) && `users of the file log in on ${names(true)} (SASL/PLAIN, no TLS), other listeners need no login`,
-      names(false) &&
-        `no TLS and no login on ${names(false)}: leave security.protocol, sasl.* and ssl.* out of your clients`,
-      properties.has('authorizer.class.name') && 'ACLs are not checked',
-    ].filter((sentence) => typeof sentence === 'string' && sentence !== '');
-    if (parts.length > 0) sentences.set(parts.join('; '), [...(sentences.get(parts.join('; ')) ?? []), service.name]);
-  }
-  return [...sentences].map(([sentence, services]) => `${services.join(', ')}: ${sentence}`);
-}

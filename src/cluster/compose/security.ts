@@ -1,46 +1,67 @@
-import type { ComposeService } from './file.ts';
-import type { ClientListener } from './listeners.ts';
-
-/** The passwords by user name. */
-export type Users = ReadonlyMap<string, string>;
-
-const USER = /\buser_([^\s="]+)\s*=\s*\\?"([^"\\]*)\\?"/g;
-
 /**
- * Finds the users of a SASL/PLAIN listener. They may be in `sasl.jaas.config`, in a JAAS file that KAFKA_OPTS names, or in
- * bitnami's KAFKA_CLIENT_USERS. The result is empty for a listener with TLS or without PLAIN.
+ * The security of a compose file. The listeners for clients get the file's own settings. Nodes and the launcher use a listener
+ * of their own, with ottla's certificate and password, because the file's certificates name containers and not localhost.
  */
-export function usersOf(
-  listener: ClientListener,
-  service: ComposeService,
-  properties: ReadonlyMap<string, string>,
-  readFile: (path: string) => string | undefined,
-): Users {
-  if (listener.securityProtocol !== 'SASL_PLAINTEXT') return new Map();
-  const prefix = `listener.name.${listener.name.toLowerCase()}.`;
-  const mechanisms = properties.get(`${prefix}sasl.enabled.mechanisms`) ?? properties.get('sasl.enabled.mechanisms');
-  if (mechanisms !== undefined && !/\bPLAIN\b/.test(mechanisms)) return new Map();
-  const { environment } = service;
-  const [, path = ''] = /java\.security\.auth\.login\.config=(\S+)/.exec(environment['KAFKA_OPTS'] ?? '') ?? [];
-  const texts = [
-    properties.get(`${prefix}plain.sasl.jaas.config`),
-    properties.get(`${prefix}sasl.jaas.config`),
-    properties.get('sasl.jaas.config'),
-    // Some containers write the JAAS file in their command.
-    readFile(path) ?? service.command.join(' '),
-  ];
-  const users = new Map<string, string>();
-  for (const text of texts)
-    for (const [, user = '', password = ''] of (text ?? '').matchAll(USER)) users.set(user, password);
-  const listOf = (name: string) => (environment[name] ?? '').split(/[,;]/).filter((item) => item !== '');
-  const passwords = [...listOf('KAFKA_CLIENT_PASSWORDS'), ...listOf('KAFKA_INTER_BROKER_PASSWORD')];
-  for (const [i, user] of [...listOf('KAFKA_CLIENT_USERS'), ...listOf('KAFKA_INTER_BROKER_USER')].entries())
-    users.set(user, passwords[i] ?? '');
-  return users;
+import { NODE_USER } from '../../security/setup/choice.ts';
+import { STANDARD_AUTHORIZER, withSuperUsers } from '../../security/setup/node-properties.ts';
+import { ClusterError } from '../layout.ts';
+import { CannotHonour, type Container } from './container.ts';
+import { tlsSettings } from './key-stores.ts';
+import type { ClientListener } from './listeners.ts';
+import { loginSettings } from './logins.ts';
+
+/** Kafka's authorizers for ZooKeeper have the same rules as the one for KRaft. */
+const AUTHORIZERS = [STANDARD_AUTHORIZER, 'kafka.security.authorizer.AclAuthorizer', 'kafka.security.auth.SimpleAclAuthorizer'];
+const PRINCIPAL_BUILDER = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
+
+/** Properties that are replaced by those of this module. */
+export const SECURITY_PROPERTY =
+  /^(?:listener\.name\.|sasl\.|ssl\.|authorizer\.|super\.users|allow\.everyone|principal\.builder|connections\.max\.reauth|security\.providers|early\.start\.listeners)/;
+
+export function isProtected({ securityProtocol }: Pick<ClientListener, 'securityProtocol'>): boolean {
+  return /SSL|SASL/.test(securityProtocol);
 }
 
-/** Builds the `sasl.jaas.config` of a broker with these users. */
-export function jaasConfig(users: Users): string {
-  const options = [...users].map(([user, password]) => `user_${user}="${password.replaceAll(/["\\]/g, '\\$&')}"`);
-  return `org.apache.kafka.common.security.plain.PlainLoginModule required ${options.join(' ')};`;
+export interface Protection {
+  readonly properties: Readonly<Record<string, string>>;
+  /** A sentence for each SASL mechanism that is left out. */
+  readonly leftOut: readonly string[];
+}
+
+/** The properties of a listener that is served under `servedName`. Throws CannotHonour. */
+export function protectionOf(container: Container, listener: ClientListener, servedName: string): Protection {
+  const { securityProtocol } = listener;
+  if (!isProtected(listener)) return { properties: {}, leftOut: [] };
+  if (!/^(?:SSL|SASL_SSL|SASL_PLAINTEXT)$/.test(securityProtocol))
+    throw new CannotHonour('listener.security.protocol.map names no security protocol of Kafka for it');
+  const builder = container.ofListener(listener.name).get('principal.builder.class') ?? container.properties.get('principal.builder.class');
+  if (builder && builder !== PRINCIPAL_BUILDER)
+    throw new CannotHonour(`its users are named by the Java class ${builder}, which ottla cannot load`);
+  const logins = securityProtocol.startsWith('SASL') ? loginSettings(container, listener) : undefined;
+  const tls = securityProtocol.endsWith('SSL') ? tlsSettings(container, listener) : [];
+  const prefix = `listener.name.${servedName.toLowerCase()}.`;
+  const settings = [...tls, ...(logins?.settings ?? [])].map(([name, value]) => [prefix + name, value]);
+  return { properties: Object.fromEntries(settings), leftOut: logins?.leftOut ?? [] };
+}
+
+/**
+ * The properties of a node's authorizer. A node without one gets that of the others, because brokers and controllers check ACLs
+ * together. Throws ClusterError for an authorizer that is not Kafka's.
+ */
+export function authorizerOf(own: Container, cluster: readonly Container[]): Record<string, string> {
+  const source = [own, ...cluster].find(({ properties }) => properties.get('authorizer.class.name'));
+  if (source === undefined) return {};
+  const { properties, service } = source;
+  const className = properties.get('authorizer.class.name')?.trim() ?? '';
+  if (!AUTHORIZERS.includes(className)) {
+    throw new ClusterError(
+      `${service.name} is not started: its permissions are checked by the Java class ${className}, which ottla cannot load; ` +
+        `ottla has ${STANDARD_AUTHORIZER}`,
+    );
+  }
+  return {
+    'authorizer.class.name': STANDARD_AUTHORIZER,
+    'super.users': withSuperUsers(properties.get('super.users'), [NODE_USER]),
+    'allow.everyone.if.no.acl.found': properties.get('allow.everyone.if.no.acl.found') ?? 'false',
+  };
 }

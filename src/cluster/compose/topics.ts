@@ -1,3 +1,4 @@
+import type { ScramUser } from '../../security/setup/scram-users.ts';
 import { ClusterError } from '../layout.ts';
 import type { ComposeService } from './file.ts';
 import { commandsOf, type ReadScript } from './shell.ts';
@@ -39,27 +40,40 @@ export interface WantedConfigs {
   readonly bootstrapServer: string;
 }
 
-/** The topics and configs that the command of a service makes. */
+/** Users or ACLs that the compose file creates. */
+export interface WantedGrant {
+  readonly users: readonly ScramUser[];
+  /** The arguments of `kafka-acls`, without those for the connection; empty for users. */
+  readonly aclArguments: readonly string[];
+  readonly bootstrapServer: string;
+}
+
+/** The topics, configs, users and ACLs that the command of a service makes. */
 export interface CommandResults {
   readonly topics: readonly WantedTopic[];
   readonly configs: readonly WantedConfigs[];
+  readonly grants: readonly WantedGrant[];
+  readonly hasUnclearGrants: boolean;
   /** True when other topics depend on things that are known only when the command runs. */
   readonly isUnclear: boolean;
 }
 
 /**
- * Finds the `kafka-topics --create` and `kafka-configs --alter` in a service's command and its scripts. `readScript` takes the
- * path inside the container.
+ * Finds `kafka-topics --create`, `kafka-configs --alter`, `kafka-acls --add` and `kafka-storage --add-scram` in a service's
+ * command and its scripts. `readScript` takes the path inside the container.
  */
-export function resultsOfCommand({ command, environment }: ComposeService, readScript: ReadScript): CommandResults {
+export function resultsOfCommand({ name, command, environment }: ComposeService, readScript: ReadScript): CommandResults {
   const commands = commandsOf(command, environment, readScript);
   const topics = commands.flatMap(topicOf);
   const configs = commands.flatMap(configsOf);
-  const isUnclear = (wanted: WantedTopic | WantedConfigs): boolean =>
+  const grants = commands.flatMap((words) => [...usersOf(words, name), ...aclsOf(words)]);
+  const isUnclear = (wanted: object): boolean =>
     JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
   return {
     topics: topics.filter((topic) => !isUnclear(topic)),
     configs: configs.filter((change) => !isUnclear(change)),
+    grants: grants.filter((grant) => !isUnclear(grant)),
+    hasUnclearGrants: grants.some(isUnclear),
     isUnclear: topics.some(isUnclear) || configs.some(isUnclear),
   };
 }
@@ -129,4 +143,28 @@ function configsOf(words: readonly string[]): WantedConfigs[] {
   const pairs = [...added.matchAll(/([^=,]+)=(?:\[([^\]]*)\]|([^,]*))/g)];
   const configs = Object.fromEntries(pairs.map(([, name = '', list, value = '']) => [name.trim(), list ?? value]));
   return [{ topic, configs, bootstrapServer: bootstrapServerOf(options) }];
+}
+
+/** The users of `kafka-configs --alter --entity-type users` and of `kafka-storage format --add-scram`. */
+function usersOf(words: readonly string[], service: string): WantedGrant[] {
+  const configs = optionsOf(words, 'kafka-configs');
+  const texts = configs?.get('add-config') ?? optionsOf(words, 'kafka-storage')?.get('add-scram') ?? [];
+  const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].map(([, mechanism = '', list = '']) => {
+    const fields = pairsOf(list.split(',').map((field) => field.trim().replace(/="(.*)"$/s, '=$1')));
+    const name = fields['name'] ?? (configs && firstOf(configs, 'user', 'entity-name'));
+    return { name: name ?? UNKNOWN, password: fields['password'] ?? UNKNOWN, mechanism };
+  });
+  const bootstrapServer = configs === undefined ? service : bootstrapServerOf(configs);
+  return users.length === 0 ? [] : [{ users, aclArguments: [], bootstrapServer }];
+}
+
+const CONNECTION_OPTION = /^(?:bootstrap-|command-config$|authorizer|zk-tls-config-file$)/;
+
+function aclsOf(words: readonly string[]): WantedGrant[] {
+  const options = optionsOf(words, 'kafka-acls');
+  if (options === undefined || !options.has('add')) return [];
+  const aclArguments = [...options]
+    .filter(([name]) => !CONNECTION_OPTION.test(name))
+    .flatMap(([name, values]) => (values.length === 0 ? [`--${name}`] : values.flatMap((value) => [`--${name}`, value])));
+  return [{ users: [], aclArguments, bootstrapServer: bootstrapServerOf(options) }];
 }

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { basename } from 'node:path';
-import { nodeFileSystem } from '../../base/file-system.ts';
+import { launcherServers } from '../../cluster/security.ts';
+import { CONFIG_OPTION, type Login, loginOf } from './exec-login.ts';
 import { commandsOf } from '../../cluster/compose/shell.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
@@ -10,25 +11,31 @@ import { addressHere, type ProjectCluster } from './project.ts';
 /** Options of Kafka's tools that take the addresses of brokers. */
 const ADDRESS_OPTION = /^--?(?:bootstrap-server|broker-list|bootstrap-controller|brokers)$/;
 const ZOOKEEPER_OPTION = /^--?zookeeper$/;
-const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
 
 /**
  * Runs a Kafka tool as if it ran in the container of a service. It runs ottla's own tool and replaces the addresses of the
  * compose file by those on this machine. Resolves to the tool's exit code.
  */
-export async function exec(context: ComposeContext, service: string, words: readonly string[]): Promise<number> {
+export async function exec(context: ComposeContext, service: string, command: readonly string[]): Promise<number> {
   const clusters = context.project.clusters();
   nodesOf(context, [service]);
-  const { name, args } = toolOf(words, service);
+  const { name, args } = toolOf(command, service);
   const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
-  const localAddress = addressHere('localhost', clusters, service)?.open ?? running?.cluster.bootstrapServers;
-  if (localAddress === undefined || running === undefined)
-    throw new ClusterError('no broker of this file runs; start it with: ottla compose up -d');
+  if (running === undefined) throw new ClusterError('no broker of this file runs; start it with: ottla compose up -d');
   const { program, args: first } = ottlaCommand();
   const { io } = context;
-  const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: localAddress };
+  const local = addressHere('localhost', clusters, service);
+  const words = splitOptions(args);
+  const target = addressHere(words[words.findIndex((word) => ADDRESS_OPTION.test(word)) + 1]?.split(',')[0] ?? '', clusters, service);
+  const { cluster } = target ?? local ?? running;
+  const login = loginOf(words, { context, service, cluster, isServed: target?.isServed ?? true });
+  const env = {
+    ...io.env,
+    OTTLA_BOOTSTRAP_SERVERS: login.isOwn ? (local?.address ?? cluster.bootstrapServers) : (local?.internal ?? launcherServers(cluster.spec)),
+    OTTLA_COMMAND_CONFIG: login.commandConfig,
+  };
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-  const child = spawn(program, [...first, name, ...addressesHere(args, clusters, service)], {
+  const child = spawn(program, [...first, name, ...addressesHere(login, clusters, service)], {
     stdio: 'inherit',
     cwd: io.cwd,
     env,
@@ -40,7 +47,9 @@ export async function exec(context: ComposeContext, service: string, words: read
   return new Promise<number>((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', (code, signal) => resolve(code ?? (signal === 'SIGKILL' ? 137 : 130)));
-  }).finally(release);
+  })
+    .finally(release)
+    .finally(login.remove);
 }
 
 function toolOf(words: readonly string[], service: string): { name: string; args: readonly string[] } {
@@ -54,30 +63,25 @@ function toolOf(words: readonly string[], service: string): { name: string; args
   );
 }
 
+/** Makes two words of `--option=value`, for the options that are changed. */
+function splitOptions(args: readonly string[]): string[] {
+  return args.flatMap((arg) => {
+    const [, option = '', value = ''] = /^(--?[\w.-]+)=(.*)$/s.exec(arg) ?? [];
+    return [ADDRESS_OPTION, ZOOKEEPER_OPTION, CONFIG_OPTION].some((known) => known.test(option)) ? [option, value] : [arg];
+  });
+}
+
 /** Replaces addresses in the arguments by those on this machine, and the ZooKeeper address of old commands by a broker's. */
-function addressesHere(args: readonly string[], clusters: readonly ProjectCluster[], service: string): string[] {
+function addressesHere({ words, isOwn }: Login, clusters: readonly ProjectCluster[], service: string): string[] {
   const toLocal = (list: string): string =>
     list
       .split(',')
-      .map((address) => addressHere(address.trim(), clusters, service)?.open ?? address)
+      .map((address) => addressHere(address.trim(), clusters, service)?.[isOwn ? 'address' : 'internal'] ?? address)
       .join(',');
-  const words = withoutMissingFiles(args).flatMap((arg) => {
-    const [, option = '', value = ''] = /^(--?[\w-]+)=(.*)$/s.exec(arg) ?? [];
-    return ADDRESS_OPTION.test(option) || ZOOKEEPER_OPTION.test(option) ? [option, value] : [arg];
-  });
   return words.map((word, i) => {
     const before = words[i - 1] ?? '';
     if (ZOOKEEPER_OPTION.test(word)) return '--bootstrap-server';
     if (ZOOKEEPER_OPTION.test(before)) return toLocal('localhost');
     return ADDRESS_OPTION.test(before) ? toLocal(word) : word;
   });
-}
-
-/** Removes client settings files that only exist in the container: the tool uses listeners without a login. */
-function withoutMissingFiles(args: readonly string[]): readonly string[] {
-  const isMissing = (i: number): boolean => {
-    const path = args[i + 1];
-    return CONFIG_OPTION.test(args[i] ?? '') && path !== undefined && !nodeFileSystem.exists(path);
-  };
-  return args.filter((_, i) => !isMissing(i) && !(i > 0 && isMissing(i - 1)));
 }

@@ -16,11 +16,12 @@ const urlOf = ({ port }: ServedRegistry): string => `http://localhost:${port}`;
 export function startedLines(found: ProjectCluster, wasRunning: boolean): string {
   const state = wasRunning ? 'is running already' : 'ready';
   const lines = [...found.serviceNames].flatMap(([id, service]) => {
-    const { inFile = [], securedPorts = [] } = found.notes.addresses?.[service] ?? {};
-    const secured = securedPorts.map((port) => `localhost:${port}`);
-    const addresses = addressesOf(found, id).map((address) =>
-      secured.includes(address) ? `${address} with a login` : address,
-    );
+    const { inFile = [] } = found.notes.addresses?.[service] ?? {};
+    const { listeners = [] } = found.cluster.node(id);
+    const addresses = addressesOf(found, id).map((address, i) => {
+      const { securityProtocol = 'PLAINTEXT', advertisedHost = 'localhost' } = listeners[i] ?? {};
+      return securityProtocol === 'PLAINTEXT' ? address : `${address.replace('localhost', advertisedHost)} with ${securityProtocol}`;
+    });
     if (addresses.length === 0) return [];
     const known = inFile.length === 0 ? '' : ` (${inFile.join(', ')} in the file)`;
     return [`${service} ${state} on ${addresses.join(', ')}${known}\n`];

@@ -6,6 +6,7 @@ import type { ComposeFile, ComposeService } from '../../cluster/compose/file.ts'
 import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../cluster/compose/plan.ts';
 import { ClusterError, ClusterLayout, defaultClusterDir } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
+import { launcherServers } from '../../cluster/security.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 /** Notes about a cluster, stored beside it in compose.json. */
@@ -147,8 +148,11 @@ export class ComposeProject {
 /** The address of a broker on this machine. */
 export interface FoundAddress {
   readonly address: string;
-  /** A listener of the same broker that needs no login. */
-  readonly open: string;
+  /** False when the file's listener is not open here; `address` is then that of another one. */
+  readonly isServed: boolean;
+  /** The listener of the same broker for the launcher. */
+  readonly internal: string;
+  readonly cluster: Cluster;
 }
 
 /**
@@ -163,13 +167,16 @@ export function addressHere(
   const [, host = '', port = '0'] = /^(.*?)(?::(\d+))?$/.exec(address) ?? [];
   const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/.test(host);
   for (const { notes, cluster } of clusters) {
-    for (const [name, { hostNames, ports, securedPorts }] of Object.entries(notes.addresses ?? {})) {
+    for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(notes.addresses ?? {})) {
       if (isLocal ? name !== service : !hostNames.includes(host)) continue;
       const main = ports['0'] ?? 0;
       // A node that is only a controller has no port for clients.
-      if (main === 0) return { address: cluster.bootstrapServers, open: cluster.bootstrapServers };
-      const mapped = ports[port] ?? main;
-      return { address: `localhost:${mapped}`, open: `localhost:${securedPorts.includes(mapped) ? main : mapped}` };
+      if (main === 0)
+        return { address: cluster.bootstrapServers, isServed: false, internal: launcherServers(cluster.spec), cluster };
+      const mapped = `localhost:${ports[port] ?? main}`;
+      const { internalPort } = cluster.nodes.find(({ id }) => id === nodeId) ?? {};
+      const internal = internalPort === undefined ? mapped : `localhost:${internalPort}`;
+      return { address: mapped, isServed: servedPorts?.includes(Number(port)) ?? true, internal, cluster };
     }
   }
   return undefined;

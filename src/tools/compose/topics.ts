@@ -2,7 +2,9 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
 import { createTopics } from '../../client/admin/topics.ts';
-import { KafkaClient } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { clientOfAll } from '../../cluster/cluster-client.ts';
 import type { WantedConfigs, WantedTopic } from '../../cluster/compose/topics.ts';
 import { addressHere, type ProjectCluster } from './project.ts';
 
@@ -19,15 +21,15 @@ export async function createMissingTopics(
 ): Promise<TopicResults> {
   const results: TopicResults = { created: [], problems: [] };
   const running = clusters.filter(({ cluster }) => cluster.runningIds().length > 0);
-  const serverOf = ({ bootstrapServer }: WantedTopic | WantedConfigs): string | undefined =>
-    addressHere(bootstrapServer, running)?.open ?? running[0]?.cluster.bootstrapServers;
+  const serverOf = ({ bootstrapServer }: WantedTopic | WantedConfigs): Cluster | undefined =>
+    (addressHere(bootstrapServer, running) ?? running[0])?.cluster;
   if (running.length === 0) {
     results.problems.push(...topics.map(({ name }) => `topic ${name} was not created: no broker runs`));
     return results;
   }
   for (const server of new Set([...topics, ...configs].map(serverOf))) {
     if (server === undefined) continue;
-    const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', server]]));
+    const client = await clientOfAll(server);
     const isHere = (wanted: WantedTopic | WantedConfigs): boolean => serverOf(wanted) === server;
     try {
       await create(client, topics.filter(isHere), results);

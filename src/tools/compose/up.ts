@@ -1,3 +1,5 @@
+import { lookup } from 'node:dns/promises';
+import { createGrants } from './grants.ts';
 import { nodeFileSystem } from '../../base/file-system.ts';
 import { type PlannedCluster, planCompose } from '../../cluster/compose/plan.ts';
 import { selectServices } from '../../cluster/compose/selection.ts';
@@ -77,13 +79,14 @@ async function startAll(
       nodeFileSystem.exists(path) && !nodeFileSystem.isDirectory(path)
         ? nodeFileSystem.readFile(path).toString()
         : undefined,
+    isThisMachine,
   });
   const warn = (text: string): void => io.stderr.write(`ottla compose: ${text}\n`);
   const refused = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
   if (refused !== undefined) {
     throw new ClusterError(`${refused} cannot run: ottla runs only Kafka brokers and commands that create topics`);
   }
-  const runs = plan.clusters.length > 0 || plan.topics.length > 0 || plan.configs.length > 0;
+  const runs = [plan.clusters, plan.topics, plan.configs, plan.grants].some(({ length }) => length > 0);
   if (!runs && plan.remarks.length > 0) {
     const found = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
     throw new ClusterError(`no service of the file is a Kafka broker to start: ${found.join(', ')}`);
@@ -92,13 +95,14 @@ async function startAll(
   const started: Started[] = [];
   for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled));
   if (isCancelled()) return started;
+  const grants = options.start === false ? [] : await createGrants(plan.grants, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
   const registries = options.start === false ? [] : registriesOf(allNodes(started.map(({ found }) => found)));
   const levels = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {
     for (const remark of [...plan.remarks, ...warningsOf(started)]) warn(remark);
   }
-  for (const problem of [...topics.problems, ...levels]) warn(problem);
+  for (const problem of [...plan.warnings, ...grants, ...topics.problems, ...levels]) warn(problem);
   for (const { found, wasRunning } of started) {
     io.stdout.write(context.output === 'json' ? startedJson(found.cluster) : startedLines(found, wasRunning));
   }
@@ -107,6 +111,14 @@ async function startAll(
   }
   if (!runs && context.output === 'text') io.stdout.write('nothing to start: ZooKeeper needs no process here\n');
   return started;
+}
+
+// Nodes listen on localhost only, so another address of this machine does not count.
+function isThisMachine(host: string): Promise<boolean> {
+  return lookup(host).then(
+    ({ address }) => address === '127.0.0.1' || address === '::1',
+    () => false,
+  );
 }
 
 async function startOne(
@@ -120,7 +132,7 @@ async function startOne(
   const running = former?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
     const [before, after] = [former?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));
-    return JSON.stringify(before) !== JSON.stringify(after);
+    return JSON.stringify([before, former?.spec.security]) !== JSON.stringify([after, spec.security]);
   };
   const restarting = options.forceRecreate === true ? running : running.filter(isChanged);
   if (former !== undefined && restarting.length > 0) {

@@ -1,0 +1,94 @@
+/** The TLS settings of a listener, from the properties of a service and from the variables of the usual images. */
+import { posix } from 'node:path';
+import { CannotHonour, type Container } from './container.ts';
+import type { ClientListener } from './listeners.ts';
+
+const SECRETS = '/etc/kafka/secrets';
+const BITNAMI_CERTS = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config', '/opt/bitnami/kafka/conf'].map(
+  (folder) => `${folder}/certs`,
+);
+
+/** The `ssl.*` properties of a listener, with paths of this machine. Throws CannotHonour. */
+export function tlsSettings(container: Container, listener: ClientListener): Map<string, string> {
+  const common = new Map([...bitnamiDefaults(container), ...container.properties, ...secretsOfImage(container)]);
+  // Kafka asks the clients of a SASL_SSL listener for a certificate only when this listener says so.
+  if (listener.securityProtocol === 'SASL_SSL') common.delete('ssl.client.auth');
+  const clientAuth = container.variable(`KAFKA_TLS_${listener.name}_CLIENT_AUTH`);
+  if (clientAuth !== undefined) common.set('ssl.client.auth', clientAuth);
+  const settings = new Map(
+    [...common, ...container.ofListener(listener.name)].filter(([name, value]) => name.startsWith('ssl.') && value.trim() !== ''),
+  );
+  const checksClients = /^(?:required|requested)$/i.test(settings.get('ssl.client.auth') ?? '');
+  // The trust store is needed only for clients here: nodes reach each other on another listener.
+  if (!checksClients) for (const name of settings.keys()) if (name.startsWith('ssl.truststore.')) settings.delete(name);
+  placeKeyStore(container, settings);
+  if (checksClients) placeTrustStore(container, settings);
+  return settings;
+}
+
+/** apache/kafka and Confluent's images name files in /etc/kafka/secrets; passwords are the content of files. */
+function secretsOfImage(container: Container): [string, string][] {
+  const inSecrets = (variable: string): string | undefined => {
+    const name = container.variable(`KAFKA_SSL_${variable}`);
+    return name && posix.join(SECRETS, name);
+  };
+  const password = (variable: string): string | undefined => {
+    const path = inSecrets(`${variable}_CREDENTIALS`);
+    // A trust store can be read without its password.
+    const text = path && (variable === 'TRUSTSTORE' ? container.read(path) : container.require('password file', path));
+    return text?.replace(/[\r\n]+$/, '');
+  };
+  const settings = {
+    'ssl.keystore.location': inSecrets('KEYSTORE_FILENAME'),
+    'ssl.keystore.password': password('KEYSTORE'),
+    'ssl.key.password': password('KEY'),
+    'ssl.truststore.location': inSecrets('TRUSTSTORE_FILENAME'),
+    'ssl.truststore.password': password('TRUSTSTORE'),
+  };
+  return Object.entries(settings).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
+}
+
+function bitnamiDefaults(container: Container): [string, string][] {
+  if (!container.isBitnami) return [];
+  const type = container.variable('KAFKA_TLS_TYPE')?.toUpperCase() ?? 'JKS';
+  const password = container.variable('KAFKA_CERTIFICATE_PASSWORD') ?? '';
+  const storePassword = type === 'PEM' ? '' : password;
+  return Object.entries({
+    'ssl.client.auth': container.variable('KAFKA_TLS_CLIENT_AUTH') ?? 'required',
+    'ssl.keystore.type': type,
+    'ssl.truststore.type': type,
+    'ssl.key.password': password,
+    'ssl.keystore.password': storePassword,
+    'ssl.truststore.password': storePassword,
+  });
+}
+
+const inBitnami = (name: string): string[] => BITNAMI_CERTS.map((folder) => `${folder}/${name}`);
+
+function placeKeyStore(container: Container, settings: Map<string, string>): void {
+  if (settings.has('ssl.keystore.key')) return;
+  const location = settings.get('ssl.keystore.location');
+  if (location === undefined && !container.isBitnami)
+    throw new CannotHonour('it has no key store (KAFKA_SSL_KEYSTORE_FILENAME or KAFKA_SSL_KEYSTORE_LOCATION)');
+  if (location === undefined && settings.get('ssl.keystore.type') === 'PEM') {
+    settings.set('ssl.keystore.key', container.require('key', ...inBitnami('kafka.keystore.key')));
+    settings.set('ssl.keystore.certificate.chain', container.require('certificate', ...inBitnami('kafka.keystore.pem')));
+    return;
+  }
+  const paths = location === undefined ? inBitnami('kafka.keystore.jks') : placesOf(location);
+  settings.set('ssl.keystore.location', container.locate('key store', ...paths));
+}
+
+function placeTrustStore(container: Container, settings: Map<string, string>): void {
+  if (settings.has('ssl.truststore.certificates')) return;
+  const location = settings.get('ssl.truststore.location') ?? container.variable('KAFKA_TLS_TRUSTSTORE_FILE');
+  if (location === undefined && !container.isBitnami)
+    throw new CannotHonour('it asks clients for a certificate, but has no trust store');
+  const usual = inBitnami(`kafka.truststore.${settings.get('ssl.truststore.type') === 'PEM' ? 'pem' : 'jks'}`);
+  settings.set('ssl.truststore.location', container.locate('trust store', ...(location === undefined ? usual : placesOf(location))));
+}
+
+/** Bitnami's image copies the files of /bitnami/kafka/config to /opt/bitnami/kafka/config. */
+export function placesOf(path: string): string[] {
+  return [path, path.replace(/^\/opt(?=\/bitnami\/)/, '')];
+}

@@ -1,0 +1,129 @@
+/** The SASL settings of a listener, from the properties of a service, its JAAS file and the variables of bitnami's image. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { jaasConfigText, type LoginModule, parseJaasFile } from '../../security/sasl/jaas.ts';
+import { jaasConfig, type User } from '../../security/setup/choice.ts';
+import { listOf, SCRAM_MECHANISMS } from '../../security/setup/node-properties.ts';
+import type { ScramUser } from '../../security/setup/scram-users.ts';
+import { CannotHonour, type Container } from './container.ts';
+import { placesOf } from './key-stores.ts';
+import type { ClientListener } from './listeners.ts';
+
+const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
+const BITNAMI_JAAS_FILES = ['/opt/bitnami/kafka/config/kafka_jaas.conf', '/opt/bitnami/kafka/conf/kafka_jaas.conf'];
+const HANDLER = 'sasl.server.callback.handler.class';
+const KEY_SET_URL = 'sasl.oauthbearer.jwks.endpoint.url';
+/** Settings for a broker's own login. Here brokers log in on another listener. */
+const OF_OWN_LOGIN = /sasl\.(?:login\.|client\.|mechanism|kerberos\.|oauthbearer\.(?:token\.endpoint|jwt\.retriever))/;
+
+export interface Logins {
+  /** The properties of the listener, without their prefix. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** A sentence for each mechanism that is left out. */
+  readonly leftOut: readonly string[];
+}
+
+/** Throws CannotHonour when no mechanism is left. */
+export function loginSettings(container: Container, listener: ClientListener): Logins {
+  const all = new Map([...container.properties, ...container.ofListener(listener.name)]);
+  const listed = all.get('sasl.enabled.mechanisms') ?? (container.isBitnami ? BITNAMI_MECHANISMS : 'PLAIN');
+  const isCommon = (name: string): boolean =>
+    /^(?:sasl\.(?:oauthbearer\.|server\.max)|connections\.max\.reauth)/.test(name) && !OF_OWN_LOGIN.test(name);
+  const settings = new Map([...all].filter(([name]) => isCommon(name)));
+  const enabled: string[] = [];
+  const leftOut: string[] = [];
+  for (const mechanism of listOf(listed.toUpperCase())) {
+    try {
+      const own = mechanismSettings(container, listener, mechanism, all);
+      for (const [name, value] of own) settings.set(`${mechanism.toLowerCase()}.${name}`, value);
+      enabled.push(mechanism);
+    } catch (error) {
+      if (!(error instanceof CannotHonour)) throw error;
+      leftOut.push(error.message);
+    }
+  }
+  if (enabled.length === 0) throw new CannotHonour([...new Set(leftOut)].join(', and ') || 'it has no SASL mechanism');
+  return { settings: settings.set('sasl.enabled.mechanisms', enabled.join(',')), leftOut };
+}
+
+function mechanismSettings(
+  container: Container,
+  listener: ClientListener,
+  mechanism: string,
+  all: ReadonlyMap<string, string>,
+): Map<string, string> {
+  if (!/^(?:PLAIN|SCRAM-SHA-(?:256|512)|OAUTHBEARER)$/.test(mechanism))
+    throw new CannotHonour(`ottla has no ${mechanism}${mechanism === 'GSSAPI' ? ' (Kerberos)' : ''}`);
+  const prefix = new RegExp(`^${mechanism.toLowerCase().replaceAll('-', '[-._]')}\\.`);
+  const settings = new Map(
+    [...all].flatMap(([name, value]) =>
+      prefix.test(name) && !OF_OWN_LOGIN.test(name) ? [[name.replace(prefix, ''), value] as const] : [],
+    ),
+  );
+  const handler = settings.get(HANDLER) ?? all.get(HANDLER);
+  if (handler !== undefined && !handler.startsWith('org.apache.kafka.common.security.'))
+    throw new CannotHonour(`${mechanism} is checked by the Java class ${handler}, which ottla cannot load`);
+  // Kafka 3 had this class in another package.
+  if (settings.has(HANDLER)) settings.set(HANDLER, (handler ?? '').replace('.oauthbearer.secured.', '.oauthbearer.'));
+  const [, keySetFile] = /^file:(?:\/\/)?(.*)$/.exec(settings.get(KEY_SET_URL) ?? all.get(KEY_SET_URL) ?? '') ?? [];
+  if (mechanism === 'OAUTHBEARER' && keySetFile !== undefined)
+    settings.set(KEY_SET_URL, `file:${container.locate('key set', keySetFile)}`);
+  const config = mechanism.startsWith('SCRAM')
+    ? jaasConfig('scram.Scram', [])
+    : (settings.get('sasl.jaas.config') ?? jaasConfigOf(container, listener, mechanism, all.get('sasl.jaas.config')));
+  return settings.set('sasl.jaas.config', config);
+}
+
+function jaasConfigOf(container: Container, listener: ClientListener, mechanism: string, common = ''): string {
+  const module = mechanism === 'PLAIN' ? '.PlainLoginModule' : '.OAuthBearerLoginModule';
+  const inFile = jaasModules(container, listener);
+  const found = inFile?.find(({ className }) => className.endsWith(module));
+  if (found !== undefined) return jaasConfigText(found);
+  if (common.includes(module) && (mechanism !== 'PLAIN' || common.includes('user_'))) return common;
+  const users = mechanism === 'PLAIN' && inFile === undefined ? bitnamiUsers(container) : [];
+  if (users.length > 0) return jaasConfig('plain.Plain', users.map(({ name, password }) => [`user_${name}`, password]));
+  throw new CannotHonour(`${mechanism} has no JAAS configuration in a variable or a mounted file`);
+}
+
+/** The modules of a listener in the JAAS file of a service; undefined when the service has no such file. */
+function jaasModules(container: Container, listener: ClientListener): readonly LoginModule[] | undefined {
+  const options = ['KAFKA_OPTS', 'EXTRA_ARGS', 'KAFKA_JVM_PERFORMANCE_OPTS'].map((name) => container.variable(name));
+  const [, path] = /java\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec(options.join(' ')) ?? [];
+  // Some containers write the file in their command.
+  const [written] = /\bKafkaServer\s*\{.*?\}\s*;/s.exec(container.service.command.join(' ')) ?? [];
+  const paths = (path === undefined ? BITNAMI_JAAS_FILES : [path]).flatMap(placesOf);
+  const isNeeded = path !== undefined && !container.isBitnami;
+  const text =
+    container.read(...paths) ??
+    written?.replaceAll('\\"', '"').replaceAll('\\n', '\n') ??
+    (isNeeded ? container.require('JAAS file', path) : undefined);
+  if (text === undefined) return undefined;
+  try {
+    const { sections } = parseJaasFile(text, path ?? 'kafka_jaas.conf');
+    return sections.get(`${listener.name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? [];
+  } catch (error) {
+    throw error instanceof KafkaError ? new CannotHonour(`its JAAS file cannot be read: ${error.message}`) : error;
+  }
+}
+
+/** The users of bitnami's variables, with the defaults of the image. */
+function bitnamiUsers(container: Container): User[] {
+  const names = container.variable('KAFKA_CLIENT_USERS') ?? container.variable('KAFKA_CLIENT_USER');
+  if (names === undefined && !container.isBitnami) return [];
+  const words = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
+  const passwords = words(container.variable('KAFKA_CLIENT_PASSWORDS') ?? container.variable('KAFKA_CLIENT_PASSWORD') ?? 'bitnami');
+  const users = [
+    { name: container.variable('KAFKA_INTER_BROKER_USER'), password: container.variable('KAFKA_INTER_BROKER_PASSWORD') },
+    ...words(names ?? 'user').map((name, i) => ({ name, password: passwords[i] })),
+  ];
+  return users.flatMap(({ name, password }) => (name === undefined || password === undefined ? [] : { name, password }));
+}
+
+/** The users that bitnami's image stores for the SCRAM mechanisms of a broker's listeners. */
+export function scramUsersOfImage(container: Container, overrides: Readonly<Record<string, string>>): ScramUser[] {
+  const enabled = Object.entries(overrides).flatMap(([name, value]) =>
+    name.endsWith('.sasl.enabled.mechanisms') ? listOf(value) : [],
+  );
+  return SCRAM_MECHANISMS.filter((mechanism) => enabled.includes(mechanism)).flatMap((mechanism) =>
+    bitnamiUsers(container).map((user) => ({ ...user, mechanism })),
+  );
+}
