@@ -124,7 +124,9 @@ async function storeUsers(
   writeState(both);
   await storeScramUsers(users, formerNames, random, (request) => {
     return new Promise((done, fail) =>
-      controller.alterUserScramCredentials(request, (result) => (result instanceof KafkaError ? fail : done)(result)),
+      controller.alterUserScramCredentials(request, (result) =>
+        result instanceof KafkaError ? fail(result) : done(result),
+      ),
     );
   });
   if (both.length > names.length) writeState(names);

@@ -1,9 +1,9 @@
 import type { Random } from '../base/random.ts';
 import { isSecretProperty } from '../configs/properties.ts';
-import { changedSecurity } from './security.ts';
 import type { ClusterSpec, NodeSpec } from './layout.ts';
 import { ClusterError } from './layout.ts';
 import { type ClusterPlan, checkOverrides, choosePorts } from './plan.ts';
+import { changedSecurity } from './security.ts';
 
 /** A cluster's new description, with a text for each change. */
 export interface ChangedSpec {
@@ -41,7 +41,10 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
   if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the page again' : 'no page any more'}`);
   const nodes = await movedNodes(spec, plan.port);
   if (nodes !== spec.nodes) changes.push(`the brokers are on ${portsOf(nodes)} (before: ${portsOf(spec.nodes)})`);
-  return { spec: { ...spec, nodes, replicationFactor, overrides: Object.fromEntries(properties), hasPage, security }, changes };
+  return {
+    spec: { ...spec, nodes, replicationFactor, overrides: Object.fromEntries(properties), hasPage, security },
+    changes,
+  };
 }
 
 function isBroker(node: NodeSpec): boolean {

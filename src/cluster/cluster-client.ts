@@ -13,7 +13,7 @@ export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIM
     'admin',
     new Map([
       [isBroker ? 'bootstrap.servers' : 'bootstrap.controllers', launcherAddress(node)],
-...launcherProperties(cluster),
+      ...launcherProperties(cluster),
       ['client.id', 'ottla-cluster'],
       ['request.timeout.ms', timeout],
       ['default.api.timeout.ms', timeout],

@@ -1,8 +1,10 @@
 import { realpathSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import type { FileSystem } from '../base/file-system.ts';
+import { OWNER_ONLY } from '../base/own-files.ts';
 import type { Random } from '../base/random.ts';
 import { unregisterBroker } from '../client/admin/cluster.ts';
+import { propertiesText } from '../configs/properties.ts';
 import { absentNodes, wayBack } from './absence.ts';
 import { changeSpec, movedPort } from './changes.ts';
 import { clientOf } from './cluster-client.ts';
@@ -14,10 +16,8 @@ import { claimPorts, isFree, nextFreePort } from './ports.ts';
 import { waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { prepareFolder, withSecurity } from './security.ts';
-import { storeUsers } from './users.ts';
-import { propertiesText } from '../configs/properties.ts';
-import { OWNER_ONLY } from '../base/own-files.ts';
 import { initialControllers, nodeProperties } from './server-properties.ts';
+import { storeUsers } from './users.ts';
 
 /** The services that a cluster uses. */
 export interface ClusterEnvironment {
@@ -157,7 +157,8 @@ export class Cluster {
     const { security } = this.#spec;
     if (security === undefined || security.users.length === 0) return;
     await storeUsers(this, security.users, security.droppedNames);
-    if (security.droppedNames.length > 0) this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [] } });
+    if (security.droppedNames.length > 0)
+      this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [] } });
   }
 
   /**
@@ -167,7 +168,11 @@ export class Cluster {
   async change(plan: ClusterPlan): Promise<readonly string[]> {
     const isRunning = this.runningIds().length > 0;
     const movesTo = movedPort(this.#spec, plan.port);
-    const { spec, changes } = await changeSpec(this.#spec, isRunning ? { ...plan, port: 0 } : plan, this.#environment.random);
+    const { spec, changes } = await changeSpec(
+      this.#spec,
+      isRunning ? { ...plan, port: 0 } : plan,
+      this.#environment.random,
+    );
     if (changes.length === 0 && movesTo === undefined) return [];
     if (isRunning) {
       throw new ClusterError(

@@ -3,7 +3,14 @@ import { join } from 'node:path';
 import { FileInUseError } from '../base/file-lock.ts';
 import type { FileSystem } from '../base/file-system.ts';
 import type { ErrorCause } from '../base/kafka-error.ts';
-import { DATA_DIR_FILES, OWNER_ONLY, type OwnFiles, removeDataDir, removeOwnFiles, SECURITY_FILES } from '../base/own-files.ts';
+import {
+  DATA_DIR_FILES,
+  OWNER_ONLY,
+  type OwnFiles,
+  removeDataDir,
+  removeOwnFiles,
+  SECURITY_FILES,
+} from '../base/own-files.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 
@@ -59,7 +66,13 @@ export interface ClusterSecurity extends SecurityChoice {
 }
 
 /** All ports on which a node listens. */
-export function portsOf({ port, extraPorts = [], registryPorts = {}, internalPort, controllerPort }: NodeSpec): number[] {
+export function portsOf({
+  port,
+  extraPorts = [],
+  registryPorts = {},
+  internalPort,
+  controllerPort,
+}: NodeSpec): number[] {
   return [port, ...extraPorts, ...Object.values(registryPorts), internalPort, controllerPort].filter(
     (candidate) => candidate !== undefined,
   );

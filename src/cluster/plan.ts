@@ -1,9 +1,9 @@
 import type { Random } from '../base/random.ts';
 import { randomUuid } from '../base/random.ts';
+import type { SecurityChoice } from '../security/setup/choice.ts';
 import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from './layout.ts';
 import { claimPorts } from './ports.ts';
 import { changedSecurity } from './security.ts';
-import type { SecurityChoice } from '../security/setup/choice.ts';
 
 /** The user's settings for a new cluster. */
 export interface ClusterPlan {

@@ -8,12 +8,12 @@ import { abandonedFolders, makeTemporaryFolder } from '../base/temporary-folder.
 import { createTopics } from '../client/admin/topic-changes.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import type { Access } from '../security/setup/client-settings.ts';
-import { clientOfAll } from './cluster-client.ts';
-import { userAccess } from './security.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
+import { clientOfAll } from './cluster-client.ts';
 import { ClusterError, type NodeRole } from './layout.ts';
 import type { NodeState } from './node-process.ts';
 import { ottlaCommand } from './ottla-command.ts';
+import { userAccess } from './security.ts';
 
 /** A topic that exists when the cluster is ready. */
 export interface ClusterTopic {
@@ -122,7 +122,10 @@ export interface LaunchedCluster {
  * Throws ClusterError with a readable message: an impossible number of nodes, a port in use, a node that ended (with
  * its last output), a topic that cannot be created.
  */
-export async function launchCluster(options: LaunchOptions = {}, security: Partial<SecurityChoice> = {}): Promise<LaunchedCluster & { readonly access: Access }> {
+export async function launchCluster(
+  options: LaunchOptions = {},
+  security: Partial<SecurityChoice> = {},
+): Promise<LaunchedCluster & { readonly access: Access }> {
   const environment: ClusterEnvironment = {
     fileSystem: nodeFileSystem,
     clock: systemClock,

@@ -14,7 +14,13 @@ import {
   type User,
 } from '../security/setup/choice.ts';
 import { type Access, clientProperties, OPEN_ACCESS, writeClientFiles } from '../security/setup/client-settings.ts';
-import { hostsOf, NODE_MECHANISMS, plainJaasConfig, securedProperties, storeProperties } from '../security/setup/node-properties.ts';
+import {
+  hostsOf,
+  NODE_MECHANISMS,
+  plainJaasConfig,
+  securedProperties,
+  storeProperties,
+} from '../security/setup/node-properties.ts';
 import type { Cluster, ClusterEnvironment } from './cluster.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, launcherAddress } from './layout.ts';
 import { CONTROLLER_LISTENER, INTERNAL_LISTENER } from './server-properties.ts';
@@ -38,13 +44,15 @@ export function changedSecurity(
   random: Random,
 ): { security: ClusterSecurity | undefined; changes: string[] } {
   if (Object.keys(wanted).length === 0) return { security: before, changes: [] };
-  if (before?.isInternal) throw new ClusterError('the users and certificates of this cluster come from its compose file');
+  if (before?.isInternal)
+    throw new ClusterError('the users and certificates of this cluster come from its compose file');
   const old = before ?? NO_SECURITY;
   const { users = old.users, tls = old.tls, acls = old.acls && users.length > 0 } = wanted;
   asClusterError(() => checkChoice({ users, tls, acls }));
   const names = users.map(({ name }) => name);
   const oldNames = old.users.map(({ name }) => name);
-  const isKept = ({ name, password }: User): boolean => users.some((user) => user.name === name && user.password === password);
+  const isKept = ({ name, password }: User): boolean =>
+    users.some((user) => user.name === name && user.password === password);
   const outdated = old.users.filter((user) => !isKept(user)).map(({ name }) => name);
   const changes = outdated.filter((name) => names.includes(name)).map((name) => `${name} has a new password`);
   if (names.join() !== oldNames.join()) {

@@ -57,7 +57,9 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
       .join(','),
     'controller.listener.names': CONTROLLER_LISTENER,
     'inter.broker.listener.name': spec.security?.isInternal ? INTERNAL_LISTENER : BROKER_LISTENER,
-    'listener.security.protocol.map': listeners.map(({ name, securityProtocol }) => `${name}:${securityProtocol}`).join(','),
+    'listener.security.protocol.map': listeners
+      .map(({ name, securityProtocol }) => `${name}:${securityProtocol}`)
+      .join(','),
     'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
     ...QUICK,
     'log.dirs': dataDir,

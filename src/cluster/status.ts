@@ -199,7 +199,10 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
 
 function withoutSecrets(node: NodeSpec): NodeSpec {
   if (node.overrides === undefined) return node;
-  return { ...node, overrides: Object.fromEntries(Object.entries(node.overrides).filter(([name]) => !isSecretProperty(name))) };
+  return {
+    ...node,
+    overrides: Object.fromEntries(Object.entries(node.overrides).filter(([name]) => !isSecretProperty(name))),
+  };
 }
 
 /** Returns a status with the present state of the processes. Nodes that were added later are left out. */

@@ -2,7 +2,10 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { requestOfController } from '../client/admin/controller-call.ts';
 import { ScramMechanism } from '../client/admin/scram.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { describeUserScramCredentialsRequest, describeUserScramCredentialsResponse } from '../protocol/messages/50-describe-user-scram-credentials.ts';
+import {
+  describeUserScramCredentialsRequest,
+  describeUserScramCredentialsResponse,
+} from '../protocol/messages/50-describe-user-scram-credentials.ts';
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
@@ -79,7 +82,9 @@ async function waitForBrokers(
         response: describeUserScramCredentialsResponse,
         body: () => ({ users: null }),
       });
-      const known = results.map(({ user, credentialInfos }) => [user, credentialInfos.map(({ mechanism }) => mechanism)] as const);
+      const known = results.map(
+        ({ user, credentialInfos }) => [user, credentialInfos.map(({ mechanism }) => mechanism)] as const,
+      );
       if (isRight(new Map(known))) break;
       if (clock.monotonicMs() > deadlineMs) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
       await client.sleep(POLL_MS);

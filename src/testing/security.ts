@@ -60,7 +60,10 @@ export function clientOptionsOf(bootstrapServers: string, access: Access, userNa
   const user = userName === undefined ? access.users[0] : access.users.find(({ name }) => name === userName);
   if (userName !== undefined && user === undefined) {
     const known = access.users.map(({ name }) => name).join(', ') || 'none';
-    throw new KafkaError('INVALID_REQUEST', `there is no user ${JSON.stringify(userName)}; the option users has ${known}`);
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `there is no user ${JSON.stringify(userName)}; the option users has ${known}`,
+    );
   }
   const own = { ...access, users: user === undefined ? [] : [user] };
   const { caFile, tls } = access;

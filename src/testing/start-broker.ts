@@ -9,13 +9,13 @@ import { makeBrokerFolder } from '../base/temporary-folder.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
-import { PageDoor } from '../page/door.ts';
 import type { SecuredBroker } from '../broker/own-security.ts';
+import { PageDoor } from '../page/door.ts';
 import { isSecured, NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
-import { choiceOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type FaultOptions, Faults } from './faults.ts';
 import { type ClearOptions, checkClear, wrongOption } from './options.ts';
+import { choiceOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
@@ -158,7 +158,8 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
       onFatal: options.onFatal ?? warnOfEnd,
     });
     const door = hasPage ? pageDoor(server, environmentOf(options, logger)) : undefined;
-    if (options.dataDir !== undefined) (await import('../broker/own-security.ts')).warnOfLostProtection(server, systemEnvironment);
+    if (options.dataDir !== undefined)
+      (await import('../broker/own-security.ts')).warnOfLostProtection(server, systemEnvironment);
     const access = secured?.accessOf(server) ?? OPEN_ACCESS;
     const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
     await writeFirstRecords(broker, options.topics);

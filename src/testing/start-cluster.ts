@@ -2,8 +2,8 @@ import { resolve } from 'node:path';
 import { ClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, type LaunchOptions, launchCluster } from '../cluster/running-cluster.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
-import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { wrongOption } from './options.ts';
+import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
@@ -45,7 +45,11 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   if (wrong !== undefined) throw new ClusterError(wrong);
   const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) }, choiceOf(options));
   const closeNodes = cluster.close.bind(cluster);
-  const { endCalls, ...helpers } = suiteHelpers('cluster', () => runningBrokers(cluster), () => cluster.access);
+  const { endCalls, ...helpers } = suiteHelpers(
+    'cluster',
+    () => runningBrokers(cluster),
+    () => cluster.access,
+  );
   const close = (): Promise<void> => {
     endCalls();
     return closeNodes();

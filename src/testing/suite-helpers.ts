@@ -3,12 +3,12 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { KafkaClient } from '../client/index.ts';
 import { Producer } from '../client/producer.ts';
 import { type Access, clientProperties } from '../security/setup/client-settings.ts';
-import { type ClientOptions, clientOptionsOf } from './security.ts';
 import { clearRecords } from './clear.ts';
 import { type GroupExpectation, groupStanding, isExpected, standingText } from './group-standing.ts';
 import { type ClearOptions, checkClear, checkOptions } from './options.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from './records.ts';
 import { encodeRecords } from './schemas.ts';
+import { type ClientOptions, clientOptionsOf } from './security.ts';
 import { TopicReader } from './topic-reader.ts';
 
 /** The time limit of a wait. */

@@ -63,7 +63,6 @@ services:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka:29092,PLAINTEXT_HOST://localhost:9092
       KAFKA_NUM_PARTITIONS: ${partitions}
       KAFKA_INTER_BROKER_PROTOCOL_VERSION: '3.4'
-      KAFKA_AUTHORIZER_CLASS_NAME: kafka.security.authorizer.AclAuthorizer
   init:
     image: apache/kafka:4.0.0
     command: kafka-topics.sh --create --bootstrap-server kafka:29092 --topic of-init --partitions 4
@@ -215,7 +214,7 @@ test('a SASL/PLAIN listener accepts the users in the file and nobody else', asyn
   };
   const more = `, volumes: ["./jaas.conf:/etc/kafka/jaas.conf"], environment: ${JSON.stringify(variables)}`;
   write('shop/compose.yml', broker('kafka', port, more));
-  expect((await compose('up', '-d')).stderr).toContain('users of the file log in on SASL_PLAINTEXT');
+  expect(await output('up', '-d')).toContain(`localhost:${port} with SASL_PLAINTEXT`);
   const list = async (password: string) => {
     const settings = `sasl.jaas.config=${login} username="alice" password="${password}";`;
     write('client.properties', `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n${settings}\n`);

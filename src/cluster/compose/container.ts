@@ -41,7 +41,9 @@ export class Container {
     const mounted = parseProperties(this.read(...(named === undefined ? PROPERTIES_FILES : [named])) ?? '');
     // A file that protects the broker must count, or the broker would be open.
     const protects = [...mounted].some(([name, value]) =>
-      name === 'authorizer.class.name' ? value !== '' : /^(?:advertised\.)?listener/.test(name) && /SSL|SASL/.test(value),
+      name === 'authorizer.class.name'
+        ? value !== ''
+        : /^(?:advertised\.)?listener/.test(name) && /SSL|SASL/.test(value),
     );
     this.properties = new Map([...(protects ? mounted : []), ...propertiesOf(service)]);
   }
@@ -90,7 +92,9 @@ export class Container {
   ofListener(listenerName: string): Map<string, string> {
     const exact = `listener.name.${listenerName.toLowerCase()}.`;
     const own = [exact.replaceAll(/[_-]/g, '.'), exact].flatMap((prefix) =>
-      [...this.properties].flatMap(([name, value]) => (name.startsWith(prefix) ? [[name.slice(prefix.length), value] as const] : [])),
+      [...this.properties].flatMap(([name, value]) =>
+        name.startsWith(prefix) ? [[name.slice(prefix.length), value] as const] : [],
+      ),
     );
     return new Map(own);
   }

@@ -16,7 +16,9 @@ export function tlsSettings(container: Container, listener: ClientListener): Map
   const clientAuth = container.variable(`KAFKA_TLS_${listener.name}_CLIENT_AUTH`);
   if (clientAuth !== undefined) common.set('ssl.client.auth', clientAuth);
   const settings = new Map(
-    [...common, ...container.ofListener(listener.name)].filter(([name, value]) => name.startsWith('ssl.') && value.trim() !== ''),
+    [...common, ...container.ofListener(listener.name)].filter(
+      ([name, value]) => name.startsWith('ssl.') && value.trim() !== '',
+    ),
   );
   const checksClients = /^(?:required|requested)$/i.test(settings.get('ssl.client.auth') ?? '');
   // The trust store is needed only for clients here: nodes reach each other on another listener.
@@ -72,7 +74,10 @@ function placeKeyStore(container: Container, settings: Map<string, string>): voi
     throw new CannotHonour('it has no key store (KAFKA_SSL_KEYSTORE_FILENAME or KAFKA_SSL_KEYSTORE_LOCATION)');
   if (location === undefined && settings.get('ssl.keystore.type') === 'PEM') {
     settings.set('ssl.keystore.key', container.require('key', ...inBitnami('kafka.keystore.key')));
-    settings.set('ssl.keystore.certificate.chain', container.require('certificate', ...inBitnami('kafka.keystore.pem')));
+    settings.set(
+      'ssl.keystore.certificate.chain',
+      container.require('certificate', ...inBitnami('kafka.keystore.pem')),
+    );
     return;
   }
   const paths = location === undefined ? inBitnami('kafka.keystore.jks') : placesOf(location);
@@ -85,7 +90,10 @@ function placeTrustStore(container: Container, settings: Map<string, string>): v
   if (location === undefined && !container.isBitnami)
     throw new CannotHonour('it asks clients for a certificate, but has no trust store');
   const usual = inBitnami(`kafka.truststore.${settings.get('ssl.truststore.type') === 'PEM' ? 'pem' : 'jks'}`);
-  settings.set('ssl.truststore.location', container.locate('trust store', ...(location === undefined ? usual : placesOf(location))));
+  settings.set(
+    'ssl.truststore.location',
+    container.locate('trust store', ...(location === undefined ? usual : placesOf(location))),
+  );
 }
 
 /** Bitnami's image copies the files of /bitnami/kafka/config to /opt/bitnami/kafka/config. */

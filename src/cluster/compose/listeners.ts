@@ -67,7 +67,14 @@ function clientListeners(
       const isInFile = endpoint !== undefined && hostNames.includes(endpoint.host);
       const addressInFile = isInFile ? `${endpoint.host}:${endpoint.port}` : undefined;
       const advertisedHost = endpoint?.host || undefined;
-      return { name, port, advertisedPort, securityProtocol: protocols.get(name) ?? name, advertisedHost, addressInFile };
+      return {
+        name,
+        port,
+        advertisedPort,
+        securityProtocol: protocols.get(name) ?? name,
+        advertisedHost,
+        addressInFile,
+      };
     });
   }
   const port = Number(properties.get('port') ?? environment['BROKER_PORT'] ?? DEFAULT_PORT);

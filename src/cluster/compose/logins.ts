@@ -80,7 +80,11 @@ function jaasConfigOf(container: Container, listener: ClientListener, mechanism:
   if (found !== undefined) return jaasConfigText(found);
   if (common.includes(module) && (mechanism !== 'PLAIN' || common.includes('user_'))) return common;
   const users = mechanism === 'PLAIN' && inFile === undefined ? bitnamiUsers(container) : [];
-  if (users.length > 0) return jaasConfig('plain.Plain', users.map(({ name, password }) => [`user_${name}`, password]));
+  if (users.length > 0)
+    return jaasConfig(
+      'plain.Plain',
+      users.map(({ name, password }) => [`user_${name}`, password]),
+    );
   throw new CannotHonour(`${mechanism} has no JAAS configuration in a variable or a mounted file`);
 }
 
@@ -110,12 +114,19 @@ function bitnamiUsers(container: Container): User[] {
   const names = container.variable('KAFKA_CLIENT_USERS') ?? container.variable('KAFKA_CLIENT_USER');
   if (names === undefined && !container.isBitnami) return [];
   const words = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
-  const passwords = words(container.variable('KAFKA_CLIENT_PASSWORDS') ?? container.variable('KAFKA_CLIENT_PASSWORD') ?? 'bitnami');
+  const passwords = words(
+    container.variable('KAFKA_CLIENT_PASSWORDS') ?? container.variable('KAFKA_CLIENT_PASSWORD') ?? 'bitnami',
+  );
   const users = [
-    { name: container.variable('KAFKA_INTER_BROKER_USER'), password: container.variable('KAFKA_INTER_BROKER_PASSWORD') },
+    {
+      name: container.variable('KAFKA_INTER_BROKER_USER'),
+      password: container.variable('KAFKA_INTER_BROKER_PASSWORD'),
+    },
     ...words(names ?? 'user').map((name, i) => ({ name, password: passwords[i] })),
   ];
-  return users.flatMap(({ name, password }) => (name === undefined || password === undefined ? [] : { name, password }));
+  return users.flatMap(({ name, password }) =>
+    name === undefined || password === undefined ? [] : { name, password },
+  );
 }
 
 /** The users that bitnami's image stores for the SCRAM mechanisms of a broker's listeners. */

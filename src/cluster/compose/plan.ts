@@ -1,21 +1,27 @@
 import type { Random } from '../../base/random.ts';
 import { randomUuid } from '../../base/random.ts';
 import { isUuid } from '../../base/uuid.ts';
-import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../layout.ts';
 import { makeNodePassword } from '../../security/setup/choice.ts';
+import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../layout.ts';
 import { makeNode } from '../plan.ts';
 import { Container } from './container.ts';
-import { scramUsersOfImage } from './logins.ts';
-import { type ServedListener, serveListeners } from './served-listeners.ts';
 import type { ComposeFile, ComposeService } from './file.ts';
 import { clustersOf, quorumOf } from './groups.ts';
 import { keepsData, nodeIdOf } from './images.ts';
 import { portsOf, type ServicePorts } from './listeners.ts';
+import { scramUsersOfImage } from './logins.ts';
 import { PortChoice } from './port-choice.ts';
 import { sortServices } from './remarks.ts';
 import { placeRegistries, remarksOnRegistries } from './schema-registry.ts';
 import { authorizerOf, isProtected, SECURITY_PROPERTY } from './security.ts';
-import { resultsOfCommand, topicsOfVariable, type WantedConfigs, type WantedGrant, type WantedTopic } from './topics.ts';
+import { type ServedListener, serveListeners } from './served-listeners.ts';
+import {
+  resultsOfCommand,
+  topicsOfVariable,
+  type WantedConfigs,
+  type WantedGrant,
+  type WantedTopic,
+} from './topics.ts';
 
 /** The way from a compose service's addresses to its broker on this machine. */
 export interface ServiceAddress {
@@ -184,7 +190,14 @@ async function planCluster<F extends FormerCluster>(
     const id = freeId(nodes, nodeIdOf(service, properties) ?? known);
     const old = former?.spec.nodes.find((node) => node.id === id && former.serviceNames.get(id) === service.name);
     const role = roleOf(properties, former === undefined ? nodes.length < votersOf(members) : isVoter(old));
-    const place = { id, role, old, listeners: listeners.get(member) ?? [], isSecured, authorizer: authorizers.get(member) };
+    const place = {
+      id,
+      role,
+      old,
+      listeners: listeners.get(member) ?? [],
+      isSecured,
+      authorizer: authorizers.get(member),
+    };
     const { node, address } = await planNode(member, place, ports, random);
     nodes.push(node);
     serviceNames.set(id, service.name);
@@ -202,7 +215,14 @@ async function planCluster<F extends FormerCluster>(
   const brokerCount = nodes.filter((node) => node.port !== undefined).length;
   return {
     former,
-    spec: { version: 1, clusterId, nodes, replicationFactor: 1, overrides: internalTopics(Math.min(3, brokerCount)), ...(security && { security }) },
+    spec: {
+      version: 1,
+      clusterId,
+      nodes,
+      replicationFactor: 1,
+      overrides: internalTopics(Math.min(3, brokerCount)),
+      ...(security && { security }),
+    },
     serviceNames,
     quorum: quorumOf(members.map(({ service }) => service)),
     addresses,
@@ -224,7 +244,16 @@ function securityOf(
     );
   }
   if (!isSecured) return undefined;
-  return before ?? { users: [], tls: true, acls: false, nodePassword: makeNodePassword(random), droppedNames: [], isInternal: true };
+  return (
+    before ?? {
+      users: [],
+      tls: true,
+      acls: false,
+      nodePassword: makeNodePassword(random),
+      droppedNames: [],
+      isInternal: true,
+    }
+  );
 }
 
 function propertiesOfAll(listeners: readonly ServedListener[]): Record<string, string> {
@@ -317,7 +346,9 @@ async function planNode(
   const known = old === undefined ? {} : { directoryId: old.directoryId, isInitialVoter: old.isInitialVoter };
   const rack = properties.get('broker.rack');
   const overrides = Object.fromEntries(
-    [...properties].filter(([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSERVED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name)),
+    [...properties].filter(
+      ([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSERVED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name),
+    ),
   );
   const byContainerPort = own.listeners.map(({ name, port }) => {
     const at = listeners.findIndex((listener) => listener.name === name);
@@ -338,7 +369,9 @@ async function planNode(
       hostNames: service.hostNames,
       ports: Object.fromEntries([[0, first ?? 0], ...controllers, ...byContainerPort]),
       inFile: own.listeners.flatMap(({ addressInFile }) => (addressInFile === undefined ? [] : [addressInFile])),
-      servedPorts: own.listeners.flatMap(({ name, port }) => (listeners.some((served) => served.name === name) ? port : [])),
+      servedPorts: own.listeners.flatMap(({ name, port }) =>
+        listeners.some((served) => served.name === name) ? port : [],
+      ),
     },
   };
 }

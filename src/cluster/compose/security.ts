@@ -11,7 +11,11 @@ import type { ClientListener } from './listeners.ts';
 import { loginSettings } from './logins.ts';
 
 /** Kafka's authorizers for ZooKeeper have the same rules as the one for KRaft. */
-const AUTHORIZERS = [STANDARD_AUTHORIZER, 'kafka.security.authorizer.AclAuthorizer', 'kafka.security.auth.SimpleAclAuthorizer'];
+const AUTHORIZERS = [
+  STANDARD_AUTHORIZER,
+  'kafka.security.authorizer.AclAuthorizer',
+  'kafka.security.auth.SimpleAclAuthorizer',
+];
 const PRINCIPAL_BUILDER = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder';
 
 /** Properties that are replaced by those of this module. */
@@ -34,7 +38,9 @@ export function protectionOf(container: Container, listener: ClientListener, ser
   if (!isProtected(listener)) return { properties: {}, leftOut: [] };
   if (!/^(?:SSL|SASL_SSL|SASL_PLAINTEXT)$/.test(securityProtocol))
     throw new CannotHonour('listener.security.protocol.map names no security protocol of Kafka for it');
-  const builder = container.ofListener(listener.name).get('principal.builder.class') ?? container.properties.get('principal.builder.class');
+  const builder =
+    container.ofListener(listener.name).get('principal.builder.class') ??
+    container.properties.get('principal.builder.class');
   if (builder && builder !== PRINCIPAL_BUILDER)
     throw new CannotHonour(`its users are named by the Java class ${builder}, which ottla cannot load`);
   const logins = securityProtocol.startsWith('SASL') ? loginSettings(container, listener) : undefined;

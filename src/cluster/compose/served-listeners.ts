@@ -49,11 +49,15 @@ export async function serveListeners(
         const keepsHost = wantsHost && (await isThisMachine(host));
         if (wantsHost && !keepsHost) {
           const remedy = `if its certificate does not name localhost, add "127.0.0.1 ${host}" to /etc/hosts and run up again`;
-          remarks.add(`${member.service.name}: the listener ${name} tells clients localhost and not ${host}; ${remedy}`);
+          remarks.add(
+            `${member.service.name}: the listener ${name} tells clients localhost and not ${host}; ${remedy}`,
+          );
         }
         for (const why of leftOut) remarks.add(`${services}: the listener ${name} lacks a mechanism: ${why}`);
         const protocol = isProtected(listener) ? securityProtocol : 'PLAINTEXT';
-        ofMembers.get(member)?.push({ name, securityProtocol: protocol, properties, ...(keepsHost ? { advertisedHost: host } : {}) });
+        ofMembers
+          .get(member)
+          ?.push({ name, securityProtocol: protocol, properties, ...(keepsHost ? { advertisedHost: host } : {}) });
       }
     } catch (error) {
       if (!(error instanceof CannotHonour)) throw error;

@@ -62,13 +62,15 @@ export interface CommandResults {
  * Finds `kafka-topics --create`, `kafka-configs --alter`, `kafka-acls --add` and `kafka-storage --add-scram` in a service's
  * command and its scripts. `readScript` takes the path inside the container.
  */
-export function resultsOfCommand({ name, command, environment }: ComposeService, readScript: ReadScript): CommandResults {
+export function resultsOfCommand(
+  { name, command, environment }: ComposeService,
+  readScript: ReadScript,
+): CommandResults {
   const commands = commandsOf(command, environment, readScript);
   const topics = commands.flatMap(topicOf);
   const configs = commands.flatMap(configsOf);
   const grants = commands.flatMap((words) => [...usersOf(words, name), ...aclsOf(words)]);
-  const isUnclear = (wanted: object): boolean =>
-    JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
+  const isUnclear = (wanted: object): boolean => JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
   return {
     topics: topics.filter((topic) => !isUnclear(topic)),
     configs: configs.filter((change) => !isUnclear(change)),
@@ -149,11 +151,13 @@ function configsOf(words: readonly string[]): WantedConfigs[] {
 function usersOf(words: readonly string[], service: string): WantedGrant[] {
   const configs = optionsOf(words, 'kafka-configs');
   const texts = configs?.get('add-config') ?? optionsOf(words, 'kafka-storage')?.get('add-scram') ?? [];
-  const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].map(([, mechanism = '', list = '']) => {
-    const fields = pairsOf(list.split(',').map((field) => field.trim().replace(/="(.*)"$/s, '=$1')));
-    const name = fields['name'] ?? (configs && firstOf(configs, 'user', 'entity-name'));
-    return { name: name ?? UNKNOWN, password: fields['password'] ?? UNKNOWN, mechanism };
-  });
+  const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].map(
+    ([, mechanism = '', list = '']) => {
+      const fields = pairsOf(list.split(',').map((field) => field.trim().replace(/="(.*)"$/s, '=$1')));
+      const name = fields['name'] ?? (configs && firstOf(configs, 'user', 'entity-name'));
+      return { name: name ?? UNKNOWN, password: fields['password'] ?? UNKNOWN, mechanism };
+    },
+  );
   const bootstrapServer = configs === undefined ? service : bootstrapServerOf(configs);
   return users.length === 0 ? [] : [{ users, aclArguments: [], bootstrapServer }];
 }
@@ -165,6 +169,8 @@ function aclsOf(words: readonly string[]): WantedGrant[] {
   if (options === undefined || !options.has('add')) return [];
   const aclArguments = [...options]
     .filter(([name]) => !CONNECTION_OPTION.test(name))
-    .flatMap(([name, values]) => (values.length === 0 ? [`--${name}`] : values.flatMap((value) => [`--${name}`, value])));
+    .flatMap(([name, values]) =>
+      values.length === 0 ? [`--${name}`] : values.flatMap((value) => [`--${name}`, value]),
+    );
   return [{ users: [], aclArguments, bootstrapServer: bootstrapServerOf(options) }];
 }

@@ -45,8 +45,13 @@ export function checkChoice({ users, acls }: SecurityChoice): void {
 }
 
 /** Writes a `sasl.jaas.config` with one login module of Kafka. */
-export function jaasConfig(module: 'plain.Plain' | 'scram.Scram', options: Iterable<readonly [string, string]>): string {
+export function jaasConfig(
+  module: 'plain.Plain' | 'scram.Scram',
+  options: Iterable<readonly [string, string]>,
+): string {
   const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
-  const pairs = [...options].map(([name, value]) => ` ${/^[\w.-]+$/.test(name) ? name : quoted(name)}=${quoted(value)}`);
+  const pairs = [...options].map(
+    ([name, value]) => ` ${/^[\w.-]+$/.test(name) ? name : quoted(name)}=${quoted(value)}`,
+  );
   return `org.apache.kafka.common.security.${module}LoginModule required${pairs.join('')};`;
 }

@@ -5,9 +5,9 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Access } from '../../security/setup/client-settings.ts';
-import { choiceOf } from '../security.ts';
 import type { FaultOptions } from '../faults.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
+import { choiceOf } from '../security.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 

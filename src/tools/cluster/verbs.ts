@@ -1,4 +1,6 @@
 /** The verbs of `ottla cluster`. Each returns its exit code and throws ClusterError when it fails. */
+
+import { KafkaError } from '../../base/kafka-error.ts';
 import { leftAlone } from '../../base/own-files.ts';
 import { wayBack } from '../../cluster/absence.ts';
 import { Cluster } from '../../cluster/cluster.ts';
@@ -7,7 +9,6 @@ import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
 import { delay } from '../../cluster/node-process.ts';
 import type { ClusterPlan } from '../../cluster/plan.ts';
 import { clusterStatus } from '../../cluster/status.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { type SecurityOptions, usersOf } from '../shared/options/security-options.ts';
 import { LiveView } from '../shared/terminal/live-view.ts';

@@ -38,7 +38,9 @@ export function loginOf(words: readonly string[], { context, service, cluster, i
   const named = at < 0 ? undefined : words[at + 1];
   const container = file?.services.find(({ name }) => name === service);
   const here = (path: string): string | undefined =>
-    [container && pathHere(container, path), resolve(io.cwd, path)].find((found) => found && nodeFileSystem.exists(found));
+    [container && pathHere(container, path), resolve(io.cwd, path)].find(
+      (found) => found && nodeFileSystem.exists(found),
+    );
   const path = named && here(named);
   const isSecured = cluster.spec.security !== undefined;
   const hasLogin = path !== undefined || words.some((word) => word.startsWith('security.protocol='));

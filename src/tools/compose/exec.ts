@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { basename } from 'node:path';
-import { launcherServers } from '../../cluster/security.ts';
-import { CONFIG_OPTION, type Login, loginOf } from './exec-login.ts';
 import { commandsOf } from '../../cluster/compose/shell.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
+import { launcherServers } from '../../cluster/security.ts';
 import { type ComposeContext, nodesOf } from './context.ts';
+import { CONFIG_OPTION, type Login, loginOf } from './exec-login.ts';
 import { addressHere, type ProjectCluster } from './project.ts';
 
 /** Options of Kafka's tools that take the addresses of brokers. */
@@ -26,12 +26,15 @@ export async function exec(context: ComposeContext, service: string, command: re
   const { io } = context;
   const local = addressHere('localhost', clusters, service);
   const words = splitOptions(args);
-  const target = addressHere(words[words.findIndex((word) => ADDRESS_OPTION.test(word)) + 1]?.split(',')[0] ?? '', clusters, service);
+  const [address] = words.find((_, i) => ADDRESS_OPTION.test(words[i - 1] ?? ''))?.split(',') ?? [];
+  const target = address === undefined ? undefined : addressHere(address, clusters, service);
   const { cluster } = target ?? local ?? running;
   const login = loginOf(words, { context, service, cluster, isServed: target?.isServed ?? true });
   const env = {
     ...io.env,
-    OTTLA_BOOTSTRAP_SERVERS: login.isOwn ? (local?.address ?? cluster.bootstrapServers) : (local?.internal ?? launcherServers(cluster.spec)),
+    OTTLA_BOOTSTRAP_SERVERS: login.isOwn
+      ? (local?.address ?? cluster.bootstrapServers)
+      : (local?.internal ?? launcherServers(cluster.spec)),
     OTTLA_COMMAND_CONFIG: login.commandConfig,
   };
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
@@ -67,7 +70,9 @@ function toolOf(words: readonly string[], service: string): { name: string; args
 function splitOptions(args: readonly string[]): string[] {
   return args.flatMap((arg) => {
     const [, option = '', value = ''] = /^(--?[\w.-]+)=(.*)$/s.exec(arg) ?? [];
-    return [ADDRESS_OPTION, ZOOKEEPER_OPTION, CONFIG_OPTION].some((known) => known.test(option)) ? [option, value] : [arg];
+    return [ADDRESS_OPTION, ZOOKEEPER_OPTION, CONFIG_OPTION].some((known) => known.test(option))
+      ? [option, value]
+      : [arg];
   });
 }
 

@@ -18,7 +18,9 @@ export async function createGrants(
   if (running.length === 0) return grants.length === 0 ? [] : ['users and ACLs were not created: no broker runs'];
   const problems: string[] = [];
   for (const { cluster } of running) {
-    const own = grants.filter(({ bootstrapServer }) => (addressHere(bootstrapServer, running) ?? running[0])?.cluster === cluster);
+    const own = grants.filter(
+      ({ bootstrapServer }) => (addressHere(bootstrapServer, running) ?? running[0])?.cluster === cluster,
+    );
     const users = own.flatMap((grant) => grant.users);
     if (users.length > 0) await storeUsers(cluster, users, []);
     for (const { aclArguments } of own) {

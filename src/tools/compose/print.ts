@@ -20,7 +20,9 @@ export function startedLines(found: ProjectCluster, wasRunning: boolean): string
     const { listeners = [] } = found.cluster.node(id);
     const addresses = addressesOf(found, id).map((address, i) => {
       const { securityProtocol = 'PLAINTEXT', advertisedHost = 'localhost' } = listeners[i] ?? {};
-      return securityProtocol === 'PLAINTEXT' ? address : `${address.replace('localhost', advertisedHost)} with ${securityProtocol}`;
+      return securityProtocol === 'PLAINTEXT'
+        ? address
+        : `${address.replace('localhost', advertisedHost)} with ${securityProtocol}`;
     });
     if (addresses.length === 0) return [];
     const known = inFile.length === 0 ? '' : ` (${inFile.join(', ')} in the file)`;

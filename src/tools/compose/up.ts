@@ -1,5 +1,4 @@
 import { lookup } from 'node:dns/promises';
-import { createGrants } from './grants.ts';
 import { nodeFileSystem } from '../../base/file-system.ts';
 import { type PlannedCluster, planCompose } from '../../cluster/compose/plan.ts';
 import { selectServices } from '../../cluster/compose/selection.ts';
@@ -9,6 +8,7 @@ import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
 import { allNodes, type ComposeContext, holderOf, nodesOf, orphansOf, portsInUse, registriesOf } from './context.ts';
+import { createGrants } from './grants.ts';
 import { followUntilInterrupted } from './logs.ts';
 import { startedLines } from './print.ts';
 import type { ProjectCluster } from './project.ts';

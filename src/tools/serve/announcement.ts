@@ -1,8 +1,8 @@
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { Access } from '../../security/setup/client-settings.ts';
-import { exportLine, otherClientsText, protectionJson, protectionText } from '../shared/admin/way-in.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';
+import { exportLine, otherClientsText, protectionJson, protectionText } from '../shared/admin/way-in.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { ownName } from './own-name.ts';
 import type { ServedPage } from './page.ts';

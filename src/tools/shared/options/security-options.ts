@@ -54,7 +54,10 @@ export async function usersOf({ user: given = [] }: SecurityOptions, io: ToolIo)
   for (const [i, text] of (given.length > 0 ? given : inVariable).entries()) {
     const at = text.indexOf(':');
     if (at < 0 && given.length === 0)
-      throw new KafkaError('INVALID_CONFIG', `${USERS_VARIABLE} must be name:password,...; entry ${i + 1} has no colon`);
+      throw new KafkaError(
+        'INVALID_CONFIG',
+        `${USERS_VARIABLE} must be name:password,...; entry ${i + 1} has no colon`,
+      );
     const name = (at < 0 ? text : text.slice(0, at)).trim();
     users.push({ name, password: at < 0 ? await passwordOf(name, i, io) : text.slice(at + 1) });
   }
