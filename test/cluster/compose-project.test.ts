@@ -86,7 +86,6 @@ test('up lists what it does not do and can be repeated; a changed file keeps the
     0,
     [
       'ottla compose: not run, because ottla runs only Kafka brokers: ui',
-      'ottla compose: kafka: ACLs are not checked',
       'ottla compose: kafka: Kafka 4.4 does not know, and ignores: inter.broker.protocol.version',
     ],
   ]);

@@ -2,7 +2,7 @@ import { pbkdf2Sync } from 'node:crypto';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { errorNameOf } from '../../protocol/error-codes.ts';
-import type { AlterUserScramCredentialsRequest } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
+import type { AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponseInput } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import type { User } from './choice.ts';
 
 /** Kafka's default. */
@@ -19,10 +19,6 @@ export interface ScramUser extends User {
   readonly mechanism?: string;
 }
 
-interface ScramResponse {
-  readonly results?: readonly { user?: string; errorCode?: number; errorMessage?: string | null }[] | undefined;
-}
-
 /**
  * Gives users their passwords in the metadata log, and removes the users of `formerNames` who are no longer among them.
  * Other users stay. Throws KafkaError when the controller refuses.
@@ -31,7 +27,7 @@ export async function storeScramUsers(
   users: readonly ScramUser[],
   formerNames: readonly string[],
   random: Random,
-  alter: (request: AlterUserScramCredentialsRequest) => Promise<ScramResponse>,
+  alter: (request: AlterUserScramCredentialsRequest) => Promise<AlterUserScramCredentialsResponseInput>,
 ): Promise<void> {
   const dropped = formerNames.filter((former) => users.every(({ name }) => name !== former));
   const untagged = { unknownTaggedFields: undefined };
