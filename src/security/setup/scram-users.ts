@@ -2,7 +2,10 @@ import { pbkdf2Sync } from 'node:crypto';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { errorNameOf } from '../../protocol/error-codes.ts';
-import type { AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponseInput } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
+import type {
+  AlterUserScramCredentialsRequest,
+  AlterUserScramCredentialsResponseInput,
+} from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import type { User } from './choice.ts';
 
 /** Kafka's default. */
