@@ -20,6 +20,7 @@ import { type NodeContext, NodeParts } from './node-parts.ts';
 import { tlsListenersOf } from './node-routes.ts';
 import { newQuorum } from './open-metadata-log.ts';
 import { createInitialTopics } from './partitions/topic-creation.ts';
+import { ownConnection } from './requests/broker-channel.ts';
 import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
@@ -165,6 +166,8 @@ export class BrokerServer {
       replicaManager,
       listeners,
       authorizer: this.#parts.authorizer,
+      brokerRoute: this.#parts.network.brokerRoute,
+      ownConnection: (clientId: string) => ownConnection(clientId, { ...this.#context, ...this.node }),
       shareDelivery: this.#parts.shareDelivery,
       groups: groups.coordinator,
       transactions: this.#parts.transactions.coordinator,

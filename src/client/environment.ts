@@ -1,7 +1,9 @@
+import type { Duplex } from 'node:stream';
 import { type Clock, systemClock } from '../base/clock.ts';
 import type { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
+import type { NodeRoute } from '../network/node-network.ts';
 
 /** An event of a client's connection to a node. */
 export interface NodeNews {
@@ -34,6 +36,17 @@ export interface ClientEnvironment {
   readonly javaOptions?: string | undefined;
   /** Returns another address for a node, when this process knows a better one than the node advertises. */
   readonly addressOf?: (node: NodeAddress) => NodeAddress;
+  /** Set when the client is a part of a broker. It then needs no security settings of its own. */
+  readonly host?: HostBroker;
+}
+
+/** The broker in whose process a client runs. */
+export interface HostBroker {
+  readonly nodeId: number;
+  /** Connects to this broker, which also stands for the bootstrap address. */
+  connect(): Duplex;
+  /** The protection of this broker's connections to the others. */
+  readonly route: NodeRoute;
 }
 
 export interface NodeAddress {

@@ -1,4 +1,5 @@
 import { connect as connectTcp, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { KafkaError } from '../base/kafka-error.ts';
 import { Connection, type Node } from '../network/connection.ts';
 import { closedError, disconnectError, isRetriable } from '../network/errors.ts';
@@ -37,7 +38,13 @@ export async function openConnection(
   environment: ClientEnvironment,
   attempt: Attempt,
 ): Promise<Connection> {
-  const opened = await connectToAny(node, config, environment, attempt);
+  const { host } = environment;
+  const isHost = host !== undefined && (node.id < 0 || node.id === host.nodeId);
+  const opened = isHost
+    ? { socket: host.connect(), address: 'this broker' }
+    : await connectToAny(node, config, environment, attempt);
+  const ownLogin = config.securityProtocol.startsWith('SASL') ? config.values : undefined;
+  const login = isHost ? undefined : (host?.route.login ?? ownLogin);
   attempt.onTaken();
   const connection = new Connection({
     node,
@@ -50,9 +57,9 @@ export async function openConnection(
       const { requestTimeoutMs } = config;
       negotiateVersions(connection, requestTimeoutMs, (error) => (error === undefined ? resolve() : reject(error)));
     });
-    if (config.securityProtocol.startsWith('SASL')) {
+    if (login !== undefined) {
       const { authenticate } = await import('../network/sasl.ts');
-      await authenticate(connection, config.values, config.requestTimeoutMs, environment);
+      await authenticate(connection, login, config.requestTimeoutMs, environment);
     }
   } catch (error) {
     if (attempt.signal.aborted) connection.close(closedError());
@@ -88,7 +95,7 @@ function warnOfTermination(node: Node, address: string, config: ClientConfig, en
 }
 
 interface OpenedSocket {
-  readonly socket: Socket;
+  readonly socket: Duplex;
   /** The address as Java prints it. */
   readonly address: string;
 }
@@ -107,6 +114,9 @@ async function connectToAny(
     let socket: Socket | undefined;
     try {
       socket = await connectTo({ host, port, signal }, config, environment, setupTimeoutMs);
+      const connected = socket;
+      const withTls = environment.host?.route.withTls;
+      if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
       if (!config.securityProtocol.endsWith('SSL')) return { socket, address };
       const { startTls } = await import('../network/tls.ts');
       return { socket: await startTls(socket, node.host, config.values, setupTimeoutMs, environment.clock), address };

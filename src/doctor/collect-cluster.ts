@@ -136,7 +136,10 @@ function quorumFacts({ leaderId, voters }: QuorumInfo): QuorumFacts {
 }
 
 /** Asks only for topics where the config can matter: those that more than one replica must have, or that lack replicas. */
-async function collectMinInsync(client: KafkaClient, topics: Iterable<TopicFacts>): Promise<Map<string, number>> {
+async function collectMinInsync(
+  client: KafkaClient,
+  topics: Iterable<TopicFacts>,
+): Promise<Pick<ClusterFacts, 'minInsyncReplicas' | 'hasHiddenConfigs'>> {
   const isThin = ({ partitions }: TopicFacts) =>
     partitions.some(({ isr, replicas }) => isr.length < replicas.length || replicas.length === 1);
   const names: string[] = [];
@@ -146,9 +149,11 @@ async function collectMinInsync(client: KafkaClient, topics: Iterable<TopicFacts
   const resources = names.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
   const options = { timeoutMs: SILENCE_MS, names: ['min.insync.replicas'] };
   const described = names.length === 0 ? [] : ((await ifAnswered(describeConfigs(client, resources, options))) ?? []);
-  return new Map(
+  const minInsyncReplicas = new Map(
     described.flatMap(({ resource, entries }) => entries.map(({ value }) => [resource.name, Number(value)] as const)),
   );
+  const hasHiddenConfigs = described.some(({ error }) => error?.errorName === 'TOPIC_AUTHORIZATION_FAILED');
+  return { minInsyncReplicas, hasHiddenConfigs };
 }
 
 /**
@@ -159,7 +164,7 @@ export async function collectCluster(client: KafkaClient, inside?: InsideFacts):
   const nodes = inside?.nodes() ?? (await collectNodes(client));
   const topics = inside?.topics() ?? (await collectTopics(client));
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
-  const [{ logDirs, silent }, firstLook, minInsyncReplicas] = await Promise.all([
+  const [{ logDirs, silent }, firstLook, configs] = await Promise.all([
     collectLogDirs(client, alive),
     collectQuorum(client, alive),
     collectMinInsync(client, topics.values()),
@@ -170,5 +175,5 @@ export async function collectCluster(client: KafkaClient, inside?: InsideFacts):
   const { quorum, keptBy } = isDoubtful ? await collectQuorum(client, answering, SECOND_LOOK_MS) : firstLook;
   // A frozen broker takes any question and does not answer, so it tells nothing about the controllers.
   const hasNoLeader = quorum === undefined && keptBy.some((id) => !silent.has(id));
-  return { nodes, topics, logDirs, silent, quorum: hasNoLeader ? { leader: undefined } : quorum, minInsyncReplicas };
+  return { nodes, topics, logDirs, silent, quorum: hasNoLeader ? { leader: undefined } : quorum, ...configs };
 }

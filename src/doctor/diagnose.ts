@@ -7,6 +7,7 @@ import { collectCluster, collectTopics, QUESTION_MS } from './collect-cluster.ts
 import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';
 import { collectPendingOffsets, collectTransactions } from './collect-transactions.ts';
 import type { ClusterFacts, Facts, GroupFacts, InsideFacts } from './facts.ts';
+import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from './hidden.ts';
 import { GroupProgress } from './progress.ts';
 import { CLIENT_RULES, clientTroubles } from './rules/clients.ts';
 import * as clusterRules from './rules/cluster.ts';
@@ -163,7 +164,21 @@ export class Doctor {
       await client.sleep(0);
       sliceEndMs = this.#nowMs() + SLICE_MS;
     }
-    return { findings: sorted(condensed(findings)), checked: healthyStates(facts, untrue), facts };
+    const hidden = await this.#hidden(facts, groupIds);
+    const seen =
+      hidden === undefined
+        ? findings
+        : [...(await withoutHiddenTopics(client, findings, cluster)), hiddenFinding(hidden, facts.terminal)];
+    return { findings: sorted(condensed(seen)), checked: healthyStates(facts, untrue, hidden), facts };
+  }
+
+  /** Inside a broker the doctor sees everything. */
+  async #hidden({ cluster, groups, inside }: Facts, groupIds: readonly string[]): Promise<Hidden | undefined> {
+    if (inside !== undefined) return undefined;
+    const described = new Set(groups.map(({ groupId }) => groupId));
+    // Questions about groups would wait for the brokers that do not answer.
+    const missing = cluster.silent.size > 0 ? [] : groupIds.filter((groupId) => !described.has(groupId));
+    return collectHidden(this.#client, cluster, missing);
   }
 
   /** The findings about one group, the most likely reason first; a note says when all is well. Empty when there is no such group. */
@@ -183,7 +198,8 @@ export class Doctor {
     if (topics === undefined || (known === undefined && isDoubtful)) topics = await collectTopics(client);
     const group = { ...found, newestRecordMs: await newestRecordMs(client, found) };
     const cluster = { ...UNKNOWN_CLUSTER, topics };
-    return sorted(findingsOf(group, await this.#facts(cluster, [group])));
+    const findings = findingsOf(group, await this.#facts(cluster, [group]));
+    return sorted(known === undefined ? await withoutHiddenTopics(client, findings, cluster) : findings);
   }
 
   #nowMs(): number {
@@ -234,16 +250,19 @@ export class Doctor {
 }
 
 /** The healthy states that are known to be true. */
-function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>): string[] {
+function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>, hidden: Hidden | undefined): string[] {
   const { quorum, logDirs, silent } = cluster;
+  const seesTopics = hidden === undefined || (!hidden.isCluster && hidden.topicCount === 0);
   const isKnown = (rule: ClusterRule): boolean => {
     if (rule === clusterRules.disks) return logDirs !== undefined;
-    if (METADATA_RULES.has(rule)) return quorum === undefined || quorum.leader !== undefined;
+    if (rule === clusterRules.tooFewInSync && hidden?.hasConfigs === true) return false;
+    if (METADATA_RULES.has(rule)) return seesTopics && (quorum === undefined || quorum.leader !== undefined);
     return rule === clusterRules.missingBrokers || quorum?.leader !== undefined;
   };
   const states = CLUSTER_RULES.flatMap(([healthy, rule]) => (isKnown(rule) ? healthy : []));
   // The groups of a broker that does not answer are not known.
-  if (silent.size === 0) states.push(...GROUP_RULES.map(([healthy]) => healthy));
+  if (silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0)
+    states.push(...GROUP_RULES.map(([healthy]) => healthy));
   if (inside !== undefined) states.push(...Object.values(CLIENT_RULES));
   return states.filter((state) => !untrue.has(state) && (inside !== undefined || !INSIDE_STATES.has(state)));
 }

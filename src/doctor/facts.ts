@@ -56,6 +56,8 @@ export interface ClusterFacts {
   readonly topics: ReadonlyMap<string, TopicFacts>;
   /** `min.insync.replicas` of the topics that have few replicas in sync. */
   readonly minInsyncReplicas: ReadonlyMap<string, number>;
+  /** True when the user may not read that config of some topics. */
+  readonly hasHiddenConfigs?: boolean;
   readonly logDirs: readonly LogDirFacts[] | undefined;
   /** The brokers that count as alive, but did not answer. */
   readonly silent: ReadonlySet<number>;
@@ -185,7 +187,13 @@ export interface QuotaFacts {
 export interface ClientTroubleFacts {
   readonly kind: string;
   readonly clientId: string;
-  readonly subject: { readonly topic?: string; readonly group?: string; readonly quota?: QuotaFacts };
+  readonly subject: {
+    readonly topic?: string;
+    readonly group?: string;
+    readonly quota?: QuotaFacts;
+    /** The permission that the client lacks, by the names in `protocol/acls.ts`. */
+    readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
+  };
   /** Without its first capital letter and its full stop. */
   readonly sentence: string;
   readonly firstMs: number;

@@ -5,6 +5,7 @@ import { listGroups } from '../client/admin/groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import type { Facts } from './facts.ts';
+import { refusedGroups, refusedTopics } from './hidden.ts';
 import type { Finding } from './types.ts';
 import { commandLine, nameText } from './words.ts';
 
@@ -20,9 +21,23 @@ function noSuch(kind: 'group' | 'topic', name: string, names: Iterable<string>, 
   };
 }
 
-export function unknownTopic(topic: string | undefined, facts: Facts): Finding[] {
+function notAllowed(kind: 'group' | 'topic', name: string, { terminal }: Facts): Finding {
+  const grant = ['--add', '--allow-principal', 'User:NAME', '--operation', 'Describe', `--${kind}`, name];
+  return {
+    rule: `${kind}-not-examined`,
+    severity: 'problem',
+    about: {},
+    sentence: `This user may not describe ${kind} ${nameText(name)}, so the doctor cannot examine it. An administrator allows it with this command, with your user for NAME.`,
+    evidence: [],
+    command: commandLine(terminal, 'acls', ...grant),
+  };
+}
+
+export async function unknownTopic(client: KafkaClient, topic: string | undefined, facts: Facts): Promise<Finding[]> {
   const { topics } = facts.cluster;
-  return topic === undefined || topics.has(topic) ? [] : [noSuch('topic', topic, topics.keys(), facts)];
+  if (topic === undefined || topics.has(topic)) return [];
+  const isRefused = (await refusedTopics(client, [topic])).size > 0;
+  return [isRefused ? notAllowed('topic', topic, facts) : noSuch('topic', topic, topics.keys(), facts)];
 }
 
 export async function unknownGroup(client: KafkaClient, groupId: string | undefined, facts: Facts): Promise<Finding[]> {
@@ -35,6 +50,7 @@ export async function unknownGroup(client: KafkaClient, groupId: string | undefi
     const command = commandLine(facts.terminal, 'doctor');
     return [{ rule: 'group-not-examined', severity: 'problem', about: {}, sentence, evidence: [], command }];
   }
+  if ((await refusedGroups(client, [groupId])).length > 0) return [notAllowed('group', groupId, facts)];
   const groupIds = listing.groups.map((group) => group.groupId);
   // The doctor has no rules for some groups that exist, such as those of Kafka Connect.
   return groupIds.includes(groupId) ? [] : [noSuch('group', groupId, groupIds, facts)];

@@ -62,6 +62,11 @@ export function shellLine(command: string, ...words: readonly string[]): string 
   return [command, ...words.map(shellWord)].join(' ');
 }
 
+/** The options with which a tool reaches the cluster, quoted for a shell. */
+export function connectOptions({ bootstrapServers, options = [] }: Terminal): string {
+  return shellLine('--bootstrap-server', bootstrapServers, ...options);
+}
+
 /** A line to paste into a terminal that runs one of Kafka's tools. */
 export function commandLine(
   { command, bootstrapServers, options = [] }: Terminal,

@@ -30,10 +30,19 @@ export async function bearerMessage(
       if (name !== 'auth' && /^[A-Za-z]+$/.test(name) && /^[!-~ \t\r\n]+$/.test(value)) return `${name}=${value}\x01`;
       throw configError(`Extension ${name} is invalid: its name must be letters and not auth, and its value ASCII`);
     });
-  const token = isUnsecured
-    ? unsecuredToken(options, clock.nowMs())
-    : await providerToken(settings, options, clock, signal);
+  const token = await bearerToken(settings, options, clock, signal);
   return Buffer.from(`n,,\x01auth=Bearer ${token}\x01${extensions.join('')}\x01`);
+}
+
+/** The token of a client. Rejects with KafkaError. */
+export async function bearerToken(
+  settings: Settings,
+  options: Options,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<string> {
+  if (settings.string(ENDPOINT) === '') return unsecuredToken(options, clock.nowMs());
+  return providerToken(settings, options, clock, signal);
 }
 
 /** Makes the next login ask the provider again. */

@@ -76,7 +76,12 @@ export class NodeNetwork {
    * @param reusesMemory true when responses are valid only until `done` returns
    */
   link(clientId: string, destination: () => NodeAddress | undefined, reusesMemory = false): NodeLink {
-    return this.#link(this.#options.routes?.broker ?? {}, { clientId, destination, reusesMemory });
+    return this.#link(this.brokerRoute, { clientId, destination, reusesMemory });
+  }
+
+  /** The protection of this node's connections to brokers. */
+  get brokerRoute(): NodeRoute {
+    return this.#options.routes?.broker ?? {};
   }
 
   /** Creates a link to one controller, like {@link link}. */

@@ -88,7 +88,8 @@ export async function authenticate(
   );
 }
 
-function loginOptions(settings: Settings, mechanism: string, javaOptions: string | undefined) {
+/** The options of a client's login module. */
+export function loginOptions(settings: Settings, mechanism: string, javaOptions: string | undefined) {
   const text = settings.string('sasl.jaas.config');
   if (text !== '') return parseJaasConfig(text).options;
   const file = readJaasFile(javaOptions);

@@ -31,6 +31,8 @@ export interface Hello {
   readonly hasSchemas: boolean;
   /** The command that runs ottla in a terminal: `ottla` or `npx ottla`. */
   readonly command: string;
+  /** The options with which a tool reaches the cluster: `--bootstrap-server`, and `--command-config` if it is secured. */
+  readonly connectOptions: string;
   /** The pages of the other brokers of the cluster, when ottla started them. Some things only a broker itself knows. */
   readonly otherPages: readonly { readonly nodeId: number; readonly url: string }[];
   /** Three commands that put the first records there, to paste into a terminal. */
@@ -202,6 +204,8 @@ export interface ClientSummary {
   readonly softwareVersion: string;
   readonly address: string;
   readonly listener: string;
+  /** The name from the client's login or certificate; null when it has neither. */
+  readonly user: string | null;
   readonly connectedMs: number;
   readonly writes: readonly string[];
   readonly reads: readonly string[];

@@ -56,8 +56,6 @@ function load(name: string): Asset {
 /** Returns a file of the page. All screens have the same HTML file, which reads the address itself. */
 export function assetAnswer({ path, method, headers }: CheckedRequest): Answer | undefined {
   if (method !== 'GET' && method !== 'HEAD') return undefined;
-  // Clients of schema registries ask for `/` to see if somebody is there.
-  if (path === '/' && /schemaregistry|^application\/json/.test(headers.accept ?? '')) return undefined;
   const isScreen = SCREENS.has(path.split('/')[1] ?? '');
   const name = isScreen ? '/index.html' : path;
   const contentType = CONTENT_TYPES[name];

@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
+import type { Terminal } from '../doctor/words.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
 import type { Route } from './http/answer.ts';
 
@@ -13,6 +14,8 @@ export interface PageContext {
   readonly logger: Logger;
   /** The address that users see and that clients connect to. */
   readonly bootstrapServers: string;
+  /** The way to the cluster for the commands that the page offers. */
+  readonly terminal: Terminal;
   /** The settings of clients of the Kafka that the page shows, with `bootstrap.servers` and `client.id`. */
   readonly clientProperties: ReadonlyMap<string, string>;
   readonly clientEnvironment: ClientEnvironment;

@@ -51,10 +51,10 @@ class Practice {
   }
 
   async doctor(): Promise<Doctor> {
-    const { broker, command, bootstrapServers } = this.#context;
+    const { broker, terminal } = this.#context;
     const client = await this.#context.admin();
     this.#doctor ??= new Doctor(client, {
-      terminal: { command, bootstrapServers },
+      terminal,
       inside: broker === undefined ? undefined : insideFacts(broker, this.#context),
     });
     return this.#doctor;

@@ -1,7 +1,8 @@
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import type { ConnectionInfo, ListenerInfo } from '../broker/listeners/connection-info.ts';
-import { PAGE_IS_OFF } from './http/security.ts';
+import { isLoopback, PAGE_IS_OFF } from './http/security.ts';
 import type { Page, PageOptions } from './index.ts';
 
 export interface DoorOptions extends Omit<PageOptions, 'broker' | 'clientProperties' | 'version' | 'command'> {
@@ -15,6 +16,7 @@ export interface DoorOptions extends Omit<PageOptions, 'broker' | 'clientPropert
 export class PageDoor {
   readonly #options: DoorOptions;
   readonly #broker: BrokerServer;
+  readonly #otherPorts = new Set<number | undefined>();
   #page: Promise<Page> | undefined;
   #isClosed = false;
 
@@ -24,30 +26,47 @@ export class PageDoor {
   }
 
   /**
-   * Serves the HTTP clients of a broker's listeners, unless the listener is protected or others can reach it. Programs on this
-   * machine always get health and metrics, because container health checks need them.
+   * Serves the HTTP clients of a broker's listeners, unless other machines can reach the listener. Programs on this machine can
+   * always ask for health and metrics, because container health checks need them.
    */
-  readonly accept = (connection: Duplex, { listener, remoteAddress }: ConnectionInfo): void => {
-    if (this.serves(listener)) this.serve(connection);
-    else if (listener.securityProtocol.startsWith('SASL')) {
-      refuse(connection, 'There is no page on a listener that asks for a login.');
-    } else if (isLoopback(remoteAddress)) this.serve(connection, true);
+  readonly accept = (connection: Duplex, info: ConnectionInfo): void => {
+    const isOtherPort = this.#otherPorts.has(info.localPort);
+    if (isOtherPort || this.serves(info.listener)) this.#serve(connection, info);
+    else if (isLoopback(info.remoteAddress)) this.#serve(connection, info, true);
     else refuse(connection, PAGE_IS_OFF);
   };
 
-  /** True when HTTP clients of a listener get the page. */
+  /** True when HTTP clients of a listener get the page. With SASL_SSL each of them logs in, and nobody else can read the password. */
   serves({ type, securityProtocol, boundHost }: ListenerInfo): boolean {
-    return (
-      type === 'broker' &&
-      !securityProtocol.startsWith('SASL') &&
-      (this.#options.isForEverybody || isLoopback(boundHost))
-    );
+    const isAllowed = this.#options.isForEverybody || isLoopback(boundHost) || securityProtocol === 'SASL_SSL';
+    return type === 'broker' && isAllowed;
   }
 
-  /** Serves an HTTP connection; `isStatusOnly` = only health and metrics. */
-  serve(connection: Duplex, isStatusOnly = false): void {
+  /**
+   * The listener whose protection a port of its own has, such as that of the schema registry: one with a login, else one with TLS.
+   * The listener between brokers comes last, because it may know other users.
+   */
+  get protectingListener(): ListenerInfo | undefined {
+    const { listeners, interBrokerListenerName } = this.#broker.node;
+    const rankOf = ({ name, securityProtocol }: ListenerInfo): number =>
+      securityProtocol === 'PLAINTEXT'
+        ? 4
+        : (name === interBrokerListenerName ? 2 : 0) + (securityProtocol === 'SSL' ? 1 : 0);
+    return listeners.filter(({ type }) => type === 'broker').sort((a, b) => rankOf(a) - rankOf(b))[0];
+  }
+
+  /** Serves a connection to a port that is only for HTTP. The socket must be paused. */
+  acceptOnOtherPort(socket: Socket): void {
+    const listener = this.protectingListener;
+    this.#otherPorts.add(socket.localPort);
+    if (listener === undefined) socket.destroy();
+    else this.#broker.internals.listeners.acceptHttp(listener.name, socket);
+  }
+
+  /** Serves an HTTP connection, with the logins and permissions of its listener; `isStatusOnly` = only health and metrics. */
+  #serve(connection: Duplex, { listener, principal, remoteAddress }: ConnectionInfo, isStatusOnly = false): void {
     this.#load().then(
-      (page) => page.accept(connection, isStatusOnly),
+      (page) => page.accept(connection, { listener, principal, remoteAddress, isStatusOnly }),
       (error: unknown) => {
         this.#options.logger.error('the page cannot be loaded', error);
         connection.destroy();
@@ -66,9 +85,14 @@ export class PageDoor {
   #load(): Promise<Page> {
     this.#page ??= import('./index.ts').then(({ Page: LoadedPage }) => {
       if (this.#isClosed) throw new Error('the broker is stopping');
-      const { version, command } = this.#options;
+      const { version, command, allowedHosts } = this.#options;
+      // Other brokers, and browsers that check a certificate, use these names.
+      const advertised = this.#broker.node.listeners.flatMap((listener) =>
+        listener.securityProtocol === 'PLAINTEXT' ? [] : (listener.advertised?.host ?? []),
+      );
       return new LoadedPage({
         ...this.#options,
+        allowedHosts: [...allowedHosts, ...advertised],
         version: version(),
         command: command(),
         broker: this.#broker,
@@ -76,10 +100,6 @@ export class PageDoor {
     });
     return this.#page;
   }
-}
-
-function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }
 
 function refuse(connection: Duplex, reason: string): void {

@@ -1,7 +1,9 @@
 import { describeCluster } from '../client/admin/cluster.ts';
 import { listTopics } from '../client/admin/topics.ts';
+import { connectOptions } from '../doctor/words.ts';
 import type { Hello } from './api.ts';
 import type { PageContext, PagePart } from './context.ts';
+import { schemeOf } from './http/security.ts';
 
 /** The first answer: who is there? */
 export const hello: PagePart = (context) => [
@@ -20,6 +22,7 @@ async function describeUs(context: PageContext): Promise<Hello> {
     hasFaults: clusterDirectory !== undefined,
     hasSchemas: broker !== undefined || (await hasSchemasTopic(context)),
     command: context.command,
+    connectOptions: connectOptions(context.terminal),
     otherPages: otherPages(context),
     firstCommands: firstCommands(context),
   };
@@ -34,17 +37,18 @@ async function hasSchemasTopic(context: PageContext): Promise<boolean> {
 export function otherPages({ broker, clusterDirectory }: PageContext): Hello['otherPages'] {
   if (broker === undefined || clusterDirectory === undefined) return [];
   const { listeners, nodeId } = broker.node;
-  const name = listeners.find(({ type }) => type === 'broker')?.name;
+  const first = listeners.find(({ type }) => type === 'broker');
   return [...broker.internals.loader.image.brokers.values()].flatMap((other) => {
-    const address = other.listeners.find((listener) => listener.name === name);
+    const address = other.listeners.find((listener) => listener.name === first?.name);
     const isOther = other.id !== nodeId && address !== undefined;
-    return isOther ? [{ nodeId: other.id, url: `http://${address.host}:${address.port}` }] : [];
+    return isOther ? [{ nodeId: other.id, url: `${schemeOf(first)}://${address.host}:${address.port}` }] : [];
   });
 }
 
-function firstCommands({ command, bootstrapServers }: PageContext): string[] {
+function firstCommands({ command, bootstrapServers, terminal }: PageContext): string[] {
   // The tools find a broker at the usual port by themselves.
-  const server = /:9092$/.test(bootstrapServers) ? '' : ` --bootstrap-server ${bootstrapServers}`;
+  const isFound = /:9092$/.test(bootstrapServers) && terminal.options?.length === 0;
+  const server = isFound ? '' : ` ${connectOptions(terminal)}`;
   return [
     `${command} topics${server} --create --topic first-topic --partitions 3`,
     `${command} produce${server} first-topic`,

@@ -3,9 +3,11 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
+import { Guard } from './access/guard.ts';
+import { areaOf } from './access/rules.ts';
 import { assetAnswer } from './assets.ts';
 import type { Answer } from './http/answer.ts';
-import { type CheckedRequest, HttpServer } from './http/server.ts';
+import { type CheckedRequest, HttpServer, type Peer } from './http/server.ts';
 import type { Site } from './site.ts';
 
 export interface PageOptions {
@@ -20,6 +22,8 @@ export interface PageOptions {
   /** The version of ottla, and the command that runs it in a terminal of the user: `ottla` or `npx ottla`. */
   readonly version: string;
   readonly command: string;
+  /** The file with the client settings for the commands that the page offers. */
+  readonly commandConfig?: string | undefined;
   /** Host names that browsers may use for this server, beside those of this machine. */
   readonly allowedHosts: readonly string[];
 }
@@ -34,19 +38,21 @@ export class Page {
   #site: Promise<Site> | undefined;
 
   constructor(options: PageOptions) {
-    const { clock, logger, allowedHosts } = options;
+    const { clock, logger, allowedHosts, broker } = options;
+    const guard = broker === undefined ? undefined : new Guard(broker, options);
     this.#options = options;
     this.#server = new HttpServer({
       clock,
       logger,
       allowedHosts: new Set(allowedHosts.map((name) => name.toLowerCase())),
+      admit: (request, peer) => guard?.admit(request, peer),
       handle: (request) => this.#handle(request),
     });
   }
 
-  /** Serves an HTTP connection; `isStatusOnly` = only health and metrics. */
-  accept(connection: Duplex, isStatusOnly = false): void {
-    this.#server.accept(connection, isStatusOnly);
+  /** Serves an HTTP connection. The page of a broker refuses a connection without a `peer`. */
+  accept(connection: Duplex, peer?: Peer): void {
+    this.#server.accept(connection, peer);
   }
 
   close(): void {
@@ -58,7 +64,7 @@ export class Page {
   }
 
   async #handle(request: CheckedRequest): Promise<Answer | undefined> {
-    const asset = assetAnswer(request);
+    const asset = areaOf(request) === 'page' ? assetAnswer(request) : undefined;
     if (asset === undefined) return (await this.#loadSite()).answer(request);
     // The answer goes out first.
     if (this.#site === undefined) this.#options.clock.schedule(0, () => void this.#loadSite().catch(() => {}), true);

@@ -1,9 +1,10 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
 import { describeCluster } from '../client/admin/cluster.ts';
-import type { NodeAddress } from '../client/environment.ts';
 import { KafkaClient } from '../client/index.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
+import { terminalOf } from './access/guard.ts';
+import { ownEnvironment, ownProperties } from './access/own-client.ts';
+import { areaOf } from './access/rules.ts';
 import { clients } from './clients/clients.ts';
 import { activeController } from './cluster/active-controller.ts';
 import { cluster } from './cluster/cluster.ts';
@@ -49,8 +50,9 @@ export class Site {
       clock,
       random,
       logger: { info: () => {}, warn: () => {}, error: () => {} },
-      ...(broker === undefined ? {} : { addressOf: (node: NodeAddress) => localAddress(node, broker) }),
+      ...(broker === undefined ? {} : ownEnvironment(broker, CLIENT_ID, clock)),
     };
+    const terminal = terminalOf(options);
     this.#context = {
       clock,
       random,
@@ -58,7 +60,8 @@ export class Site {
       broker,
       clientProperties,
       clientEnvironment,
-      bootstrapServers: broker?.bootstrapServers ?? clientProperties.get('bootstrap.servers') ?? '',
+      bootstrapServers: terminal.bootstrapServers,
+      terminal,
       clusterDirectory: options.clusterDirectory,
       version: options.version,
       command: options.command,
@@ -142,9 +145,11 @@ export class Site {
   }
 
   async #find(request: CheckedRequest): Promise<Answer | undefined> {
+    // A user of the registry never reaches a route of the page.
+    if (areaOf(request) === 'registry') return registryAnswer(request, this.#context);
     const found = this.#router.find(request.method, request.path);
     if (found !== undefined) return found.route.handle({ ...request, params: found.params });
-    return (await registryAnswer(request, this.#context)) ?? unknownPath(request.path);
+    return unknownPath(request.path);
   }
 }
 
@@ -153,31 +158,4 @@ function unknownPath(path: string): Answer | undefined {
   if (path.startsWith('/_/')) return undefined;
   const content = JSON.stringify({ error_code: 404, message: 'HTTP 404 Not Found' });
   return { status: 404, content, contentType: 'application/vnd.schemaregistry.v1+json' };
-}
-
-/** The address of a listener for clients in the broker's own process. It works whatever the broker advertises. */
-function addressHere(
-  broker: BrokerServer,
-  { name, boundHost }: BrokerServer['node']['listeners'][number],
-): NodeAddress {
-  const isSpecial = ['', '0.0.0.0', '::', 'localhost'].includes(boundHost);
-  return { host: isSpecial ? '127.0.0.1' : boundHost, port: broker.port(name) };
-}
-
-/** The settings of the page's own clients. They use the listener on which brokers reach each other. */
-function ownProperties(broker: BrokerServer): Map<string, string> {
-  const { listeners, interBrokerListenerName } = broker.node;
-  const listener = listeners.find(({ name }) => name === interBrokerListenerName);
-  const { host, port } =
-    listener === undefined ? { host: '127.0.0.1', port: broker.port() } : addressHere(broker, listener);
-  return new Map([['bootstrap.servers', `${host.includes(':') ? `[${host}]` : host}:${port}`]]);
-}
-
-/** Replaces the address that this broker advertises. */
-function localAddress(node: NodeAddress, broker: BrokerServer): NodeAddress {
-  const own = broker.node.listeners.find(
-    ({ name, type, advertised }) =>
-      type === 'broker' && advertised?.host === node.host && (advertised.port || broker.port(name)) === node.port,
-  );
-  return own === undefined ? node : addressHere(broker, own);
 }

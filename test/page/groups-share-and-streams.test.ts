@@ -1,5 +1,7 @@
 /** Goal: share groups and streams groups are shown like consumer groups: on their own page, at their topics and in the metrics. */
+
 import { afterEach, describe, expect, test } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
 import type { Broker } from '../../src/index.ts';
 import type { GroupDetail, GroupsEvent, TopicDetail } from '../../src/page/api.ts';
 import { askForDeliveries, explainDeliveries } from '../../src/page/groups/share-deliveries.ts';
@@ -111,7 +113,7 @@ describe('a share group', () => {
   });
 
   test('has locks that name a member as the table of members does', async () => {
-    const found = await askForDeliveries([(await withQueue()).bootstrapServers], 'jobs');
+    const found = await askForDeliveries([{ address: await withQueue(), route: {}, clock: systemClock }], 'jobs');
     const members = ['a', 'b'].map((memberId) => ({ memberId, clientId: 'worker' }));
     expect(explainDeliveries(found, members).rows.at(-1)?.state).toMatch(/^locked by worker a, /);
   });

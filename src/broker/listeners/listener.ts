@@ -121,6 +121,7 @@ export interface ListenerOptions {
 }
 
 const MAX_IDLE_SWEEP_MS = 30_000;
+const refuseFrame: FrameHandler = (_frame, _connection, sink) => sink.disconnect('this port serves only HTTP');
 
 /** Java shows an IPv4 peer of a dual-stack socket by its IPv4 address; group descriptions contain this form. */
 function plainAddress(address: string | undefined): string {
@@ -137,6 +138,7 @@ export class Listener {
   readonly #options: ListenerOptions;
   readonly #servers: ListeningServer[] = [];
   readonly #connections = new Set<Connection>();
+  readonly #httpPorts = new Set<number | undefined>();
   #port = 0;
   #connectionCount = 0;
   #sweepTimer: Timer | undefined;
@@ -229,6 +231,12 @@ export class Listener {
     this.#held.push(socket);
   }
 
+  /** Takes an HTTP client that has connected to another port. It gets the TLS, the users and the limits of this listener. */
+  acceptHttp(socket: AcceptedStream): void {
+    this.#httpPorts.add(socket.localPort);
+    this.#arrive(socket);
+  }
+
   #arrive(socket: AcceptedStream): void {
     const { throttle } = this.#options;
     if (throttle === undefined) this.#accept(socket);
@@ -266,7 +274,9 @@ export class Listener {
       maxRequestBytes: this.#options.quotas.limits.maxRequestBytes,
       memory: this.#options.memory,
       turns: this.#options.turns,
-      handleFrame: guard?.handleFrame ?? this.#options.handleFrame,
+      handleFrame: this.#httpPorts.has(info.localPort)
+        ? refuseFrame
+        : (guard?.handleFrame ?? this.#options.handleFrame),
       httpDoor: this.#options.httpDoor,
       troubles: this.#options.troubles,
       clock: this.#options.clock,

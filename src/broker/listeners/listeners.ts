@@ -16,7 +16,7 @@ import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts
 import type { ListenerConfig } from './listener-config.ts';
 import { checkCredentials, type ListenerLogins } from './listener-logins.ts';
 import { NetworkMemory } from './network-memory.ts';
-import type { ListenFunction } from './tcp-server.ts';
+import type { AcceptedStream, ListenFunction } from './tcp-server.ts';
 import type { TlsDoor } from './tls-door.ts';
 import { Turns } from './turns.ts';
 
@@ -203,6 +203,11 @@ export class Listeners {
    */
   checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void {
     checkCredentials(this.#options.logins.get(listenerName), credentials, this.#options.clock, done);
+  }
+
+  /** See {@link Listener.acceptHttp}. */
+  acceptHttp(listenerName: string, socket: AcceptedStream): void {
+    this.#listeners.find(({ info }) => info.name === listenerName)?.acceptHttp(socket);
   }
 
   open(type: ListenerType): void {

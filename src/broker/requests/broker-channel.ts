@@ -116,7 +116,11 @@ export class BrokerChannel {
   }
 }
 
-function ownConnection(clientId: string, { clock, interBrokerListenerName }: BrokerChannelOptions): ConnectionInfo {
+/** The connection of a request that a broker sends to itself. */
+export function ownConnection(
+  clientId: string,
+  { clock, interBrokerListenerName }: Pick<BrokerChannelOptions, 'clock' | 'interBrokerListenerName'>,
+): ConnectionInfo {
   return {
     id: clientId,
     localAddress: '127.0.0.1',

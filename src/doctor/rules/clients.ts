@@ -1,7 +1,7 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
-import type { Facts } from '../facts.ts';
+import type { ClientTroubleFacts, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, counted, durationText } from '../words.ts';
+import { commandLine, counted, durationText, type Terminal } from '../words.ts';
 import { raiseQuotaCommand } from './quotas.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
@@ -10,6 +10,8 @@ const RECENT_MS = 300_000;
 /** A client that still looks for a topic asks several times a minute. */
 const RECENT_SEARCH_MS = 60_000;
 const LOOP_COUNT = 3;
+/** The client id of `ottla doctor`. It asks for things that it may not see or that do not exist, and says so itself. */
+export const DOCTOR_CLIENT_ID = 'ottla-doctor';
 
 /** Rules that need the broker's own memory, with their healthy state. */
 export const CLIENT_RULES: Readonly<Record<string, string>> = {
@@ -19,6 +21,7 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
   'needless-login': 'no client logs in where there are no logins',
   'wrong-mechanism': 'clients log in with a mechanism that their listener has',
   'wrong-password': 'no client has a wrong password',
+  'not-allowed': 'no client is refused for a missing permission',
   'unknown-topic': 'no client looks for a topic that does not exist',
   'other-broker-expected': 'each address leads to the broker that clients expect',
   throttled: 'no quota slows a client down',
@@ -30,7 +33,10 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
 /** The troubles that still last. */
 export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside }: Facts): Generator<Finding> {
   for (const { kind, subject, sentence, clientId, firstMs, lastMs, count } of inside?.troubles() ?? []) {
-    const { topic, group, quota } = subject;
+    const { denied, quota } = subject;
+    const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
+    const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
+    if (clientId === DOCTOR_CLIENT_ID && (kind === 'not-allowed' || kind === 'unknown-topic')) continue;
     const isSearch = kind === 'unknown-topic' && topic !== undefined;
     if (nowMs - lastMs > (isSearch ? RECENT_SEARCH_MS : RECENT_MS)) continue;
     if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;
@@ -52,8 +58,38 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
         isSearch && !isInternal && similar === undefined
           ? commandLine(terminal, 'topics', '--create', '--topic', topic)
           : quota === undefined
-            ? null
+            ? grantCommand(denied, terminal)
             : raiseQuotaCommand(terminal, quota),
     };
   }
+}
+
+/** The options of kafka-acls that name a resource. */
+const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
+  TOPIC: '--topic',
+  GROUP: '--group',
+  TRANSACTIONAL_ID: '--transactional-id',
+  DELEGATION_TOKEN: '--delegation-token',
+  USER: '--user-principal',
+};
+
+/** The command that grants a missing permission. */
+function grantCommand(denied: ClientTroubleFacts['subject']['denied'], terminal: Terminal): string | null {
+  if (denied === undefined) return null;
+  const { principal, operation, resourceType, name } = denied;
+  // A client chooses the name. In an ACL, `*` would grant every resource.
+  if (name === '*' || name === '') return null;
+  const option = RESOURCE_OPTIONS[resourceType];
+  const resource = option === undefined ? ['--cluster'] : name.startsWith('-') ? [`${option}=${name}`] : [option, name];
+  const operationName = operation.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase());
+  return commandLine(
+    terminal,
+    'acls',
+    '--add',
+    '--allow-principal',
+    principal,
+    '--operation',
+    operationName,
+    ...resource,
+  );
 }

@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import { ANONYMOUS } from '../../security/principal.ts';
 import type { ClientSummary } from '../api.ts';
 import type { Wiretap } from './wiretap.ts';
 
@@ -83,6 +84,7 @@ function summaryOf(info: ConnectionInfo, tap: Wiretap, written: WrittenTopics, n
     softwareVersion: info.clientSoftwareVersion.slice(0, 100),
     address: `${remoteAddress}:${info.remotePort}`,
     listener: info.listener.name,
+    user: info.principal.name === ANONYMOUS.name ? null : info.principal.name.slice(0, 300),
     connectedMs: info.connectedMs,
     writes: firstOf(written.get(info) ?? []),
     reads: firstOf(reads),

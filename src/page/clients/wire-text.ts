@@ -8,7 +8,7 @@ const MAX_TEXT_LENGTH = 300;
 /** The number of values in one message. The rest is left out. */
 const MAX_VALUES = 400;
 /** Configs whose values are secrets, such as `ssl.keystore.password`. */
-const SECRET_CONFIG = /password|secret|jaas|credential|token|\.key$/i;
+const SECRET_CONFIG = /password|passphrase|secret|jaas|credential|token|certificate|\.key$/i;
 
 /**
  * Turns a decoded message into a short JSON value. Bytes are only described: they are records, passwords and tokens, or data of

@@ -6,6 +6,7 @@ import { ottlaCommand } from '../../cluster/ottla-command.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { HttpError, type PageRequest } from '../http/answer.ts';
+import { schemeOf } from '../http/security.ts';
 import { Slices } from '../slices.ts';
 
 type Action = NodeCommand['action'];
@@ -25,6 +26,7 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
   const cluster = findCluster(context);
   if (cluster === undefined) return view;
   const slices = new Slices(context.clock);
+  const scheme = schemeOf(context.broker?.node.listeners.find(({ type }) => type === 'broker'));
   const nodes: ClusterNode[] = [];
   for (const node of view.nodes) {
     const spec = cluster.nodes.find(({ id }) => id === node.id);
@@ -39,7 +41,7 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
         ...node,
         isActiveController,
         process,
-        page: spec.port === undefined ? null : `http://${spec.host}:${spec.port}`,
+        page: spec.port === undefined ? null : `${scheme}://${spec.host}:${spec.port}`,
       });
     }
     if (slices.isOver) await slices.rest();

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
 import { partitionName } from '../../client/index.ts';
+import { interBrokerAddress } from '../access/own-client.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';
@@ -54,9 +55,13 @@ export async function readGroup(
 async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<GroupDetail['deliveries']> {
   if (context.broker === undefined || facts.shareLags === undefined) return null;
   const { groupId } = facts.listing;
-  const addresses = otherPages(context).map(({ url }) => url.replace('http://', ''));
-  const others = await askForDeliveries(addresses, groupId);
-  const own = context.broker.internals.shareDelivery.describe(groupId);
+  const { broker, clock } = context;
+  const pages = otherPages(context).flatMap(({ nodeId }) => {
+    const address = interBrokerAddress(broker, nodeId);
+    return address === undefined ? [] : [{ address, route: broker.internals.brokerRoute, clock }];
+  });
+  const others = await askForDeliveries(pages, groupId);
+  const own = broker.internals.shareDelivery.describe(groupId);
   return explainDeliveries([...own, ...others], facts.description?.members ?? []);
 }
 

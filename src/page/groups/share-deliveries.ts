@@ -3,7 +3,7 @@
 import { partitionName } from '../../client/types.ts';
 import { count, counted, durationText, nameText } from '../../doctor/words.ts';
 import type { ExplainedDeliveries, PartitionDeliveries } from '../api.ts';
-import { askPage } from '../http/ask-page.ts';
+import { askPage, type OtherPage } from '../http/ask-page.ts';
 import { byPartition } from './group-facts.ts';
 import { memberName } from './member-name.ts';
 
@@ -12,11 +12,11 @@ type Members = readonly { readonly memberId: string; readonly clientId: string }
 /** A frozen broker must not hold up the answers of the others. */
 const PATIENCE_MS = 1000;
 
-/** Asks ottla's brokers at these addresses. The partitions of a broker that does not answer are missing. */
-export async function askForDeliveries(addresses: readonly string[], groupId: string): Promise<PartitionDeliveries[]> {
+/** Asks ottla's brokers. The partitions of a broker that does not answer are missing. */
+export async function askForDeliveries(pages: readonly OtherPage[], groupId: string): Promise<PartitionDeliveries[]> {
   const path = `/_/groups/${encodeURIComponent(groupId)}/deliveries`;
-  const answers = await Promise.all(addresses.map((address) => askPage(address, path, PATIENCE_MS)));
-  return answers.flatMap((answer) => (Array.isArray(answer) ? (answer as PartitionDeliveries[]) : []));
+  const answers = await Promise.all(pages.map((page) => askPage(page, path, PATIENCE_MS)));
+  return answers.flatMap(({ json }) => (Array.isArray(json) ? (json as PartitionDeliveries[]) : []));
 }
 
 export function explainDeliveries(found: readonly PartitionDeliveries[], members: Members): ExplainedDeliveries {

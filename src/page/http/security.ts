@@ -1,6 +1,6 @@
 /**
  * Decides which requests the page answers. The dangerous client of a local server is the user's own browser, which sends
- * requests for every website that is open. Requests of programs pass: whoever reaches the port can also speak Kafka to it.
+ * requests for every website that is open. Requests of programs pass here; logins and permissions are in `access/`.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
@@ -35,6 +35,7 @@ export interface RequestHead {
 export function refusalOf(
   { method, path, headers }: RequestHead,
   allowedHosts: ReadonlySet<string>,
+  scheme: 'http' | 'https',
 ): string | undefined {
   const host = hostName(headers.host);
   if (host === undefined) return 'the Host header is missing or malformed';
@@ -48,8 +49,17 @@ export function refusalOf(
     return site === 'same-origin' || site === 'none' ? undefined : 'requests of other websites are refused';
   }
   const { origin } = headers;
-  if (origin === undefined || origin.toLowerCase() === `http://${headers.host?.toLowerCase()}`) return undefined;
+  if (origin === undefined || origin.toLowerCase() === `${scheme}://${headers.host?.toLowerCase()}`) return undefined;
   return 'requests of other websites are refused';
+}
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
+}
+
+/** The scheme of the addresses on a listener. */
+export function schemeOf(listener: { readonly securityProtocol: string } | undefined): 'http' | 'https' {
+  return listener?.securityProtocol.endsWith('SSL') === true ? 'https' : 'http';
 }
 
 /** The refusal on a port that other machines can reach. */

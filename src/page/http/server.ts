@@ -2,9 +2,12 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import { RECHECK_MS } from '../access/logins.ts';
+import { areaOf } from '../access/rules.ts';
 import { type Answer, type Download, HttpError, type PageRequest, statusOf } from './answer.ts';
 import { ResponseEvents } from './event-stream.ts';
-import { PAGE_IS_OFF, refusalOf, SECURITY_HEADERS } from './security.ts';
+import { type RequestHead, refusalOf, SECURITY_HEADERS, schemeOf } from './security.ts';
 
 /** A request must be complete within this time, so that slow clients do not hold connections. */
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -12,8 +15,12 @@ const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const MAX_HEADER_BYTES = 32 * 1024;
 const MAX_CONNECTIONS = 256;
 const MAX_EVENT_STREAMS = 64;
-/** Addresses that only tell how the broker is. */
-const STATUS_PATHS: ReadonlySet<string> = new Set(['/healthz', '/readyz', '/metrics']);
+
+/** The client of a broker's listener. */
+export interface Peer extends Pick<ConnectionInfo, 'listener' | 'principal' | 'remoteAddress'> {
+  /** True when the client may only get health and metrics. */
+  readonly isStatusOnly: boolean;
+}
 
 /** A request that passed the checks, with its path and query. */
 export interface CheckedRequest extends Omit<PageRequest, 'params'> {
@@ -29,6 +36,8 @@ export interface HttpServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly allowedHosts: ReadonlySet<string>;
+  /** Throws {@link HttpError} when a client may not send a request. Called again and again while a response lasts. */
+  readonly admit: (request: RequestHead, peer: Peer | undefined) => Promise<void> | undefined;
   readonly handle: RequestHandler;
 }
 
@@ -37,8 +46,9 @@ export class HttpServer {
   readonly #options: HttpServerOptions;
   readonly #server: Server;
   readonly #connections = new Set<Duplex>();
-  /** The connections that get only {@link STATUS_PATHS}. */
-  readonly #statusOnly = new WeakSet<Duplex>();
+  readonly #peers = new WeakMap<Duplex, Peer>();
+  /** The connections that have not been let in yet, the oldest first. They give way when there are too many. */
+  readonly #strangers = new Set<Duplex>();
   /** The timers of the connections that have not sent a request yet. */
   readonly #silent = new WeakMap<Duplex, Timer>();
   #eventStreams = 0;
@@ -54,18 +64,29 @@ export class HttpServer {
     });
   }
 
-  /** Serves a connection; `isStatusOnly` = only health and metrics. */
-  accept(connection: Duplex, isStatusOnly: boolean): void {
-    if (isStatusOnly) this.#statusOnly.add(connection);
+  accept(connection: Duplex, peer: Peer | undefined): void {
+    if (connection.destroyed) return;
+    if (peer !== undefined) this.#peers.set(connection, peer);
     connection.on('error', () => {});
+    const [stranger] = this.#strangers;
+    if (stranger !== undefined && this.#connections.size >= MAX_CONNECTIONS) {
+      this.#forget(stranger);
+      stranger.destroy();
+    }
     if (this.#connections.size >= MAX_CONNECTIONS) {
       connection.end('HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\n');
       return;
     }
     this.#connections.add(connection);
-    connection.once('close', () => this.#connections.delete(connection));
+    this.#strangers.add(connection);
+    connection.once('close', () => this.#forget(connection));
     this.#server.emit('connection', connection);
     this.#limitTime(connection);
+  }
+
+  #forget(connection: Duplex): void {
+    this.#connections.delete(connection);
+    this.#strangers.delete(connection);
   }
 
   /** Closes all connections. */
@@ -88,9 +109,15 @@ export class HttpServer {
       if (value !== undefined) response.setHeader(name, value);
     const queryAt = url.indexOf('?');
     const path = queryAt < 0 ? url : url.slice(0, queryAt);
-    const refusal = refusalOf({ method, path, headers }, this.#options.allowedHosts);
+    const head = { method, path, headers };
+    const peer = this.#peers.get(request.socket);
+    const refusal = refusalOf(head, this.#options.allowedHosts, schemeOf(peer?.listener));
     if (refusal !== undefined) throw new HttpError(403, refusal);
-    if (this.#statusOnly.has(request.socket) && !STATUS_PATHS.has(path)) throw new HttpError(403, PAGE_IS_OFF);
+    await this.#options.admit(head, peer);
+    // The client may have gone during its login. Then no event would end its work.
+    if (request.socket.destroyed) return;
+    if (areaOf(head) !== 'health') this.#strangers.delete(request.socket);
+    this.#admitAgain(head, peer, response);
     const answer = await this.#options.handle({
       method,
       path,
@@ -102,6 +129,21 @@ export class HttpServer {
     });
     if (answer === undefined) throw new HttpError(404, `there is nothing at ${path.slice(0, 200)}`);
     await this.#send(answer, response, method === 'HEAD');
+  }
+
+  /** Ends a long response, such as an event stream, when its user is no longer let in. */
+  #admitAgain(head: RequestHead, peer: Peer | undefined, response: ServerResponse): void {
+    const { clock, admit } = this.#options;
+    let timer: Timer | undefined;
+    const check = async (): Promise<void> => {
+      await admit(head, peer);
+      if (!response.destroyed && !response.writableEnded) schedule();
+    };
+    const schedule = (): void => {
+      timer = clock.schedule(RECHECK_MS, () => void check().catch(() => response.destroy()), true);
+    };
+    schedule();
+    response.once('close', () => timer?.cancel());
   }
 
   async #send(answer: Answer, response: ServerResponse, isHead: boolean): Promise<void> {
@@ -134,16 +176,19 @@ export class HttpServer {
       return;
     }
     // The rest of a refused body is not read.
-    if (!request.complete) response.shouldKeepAlive = false;
+    if (!request.complete || status === 401 || status === 429) response.shouldKeepAlive = false;
+    const isForPerson = request.headers.accept?.startsWith('text/html') === true;
     response.writeHead(status ?? 500, {
-      'Content-Type': 'application/json; charset=utf-8',
+      'Content-Type': `${isForPerson ? 'text/plain' : 'application/json'}; charset=utf-8`,
       'Cache-Control': 'no-store',
+      ...(error instanceof HttpError ? error.headers : {}),
     });
     const isExpected = status !== undefined && error instanceof Error;
     const text = isExpected ? error.message : 'an unexpected error; the log of the broker has details';
     // Clients of schema registries read these two fields.
     const isOfPage = request.url?.startsWith('/_/') === true;
-    response.end(JSON.stringify(isOfPage ? { error: text } : { error_code: status ?? 500, message: text }));
+    const json = isOfPage ? { error: text } : { error_code: status ?? 500, message: text };
+    response.end(isForPerson ? `${text}\n` : JSON.stringify(json));
   }
 }
 

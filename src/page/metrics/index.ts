@@ -1,4 +1,5 @@
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import { isSecured } from '../access/guard.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { type Answer, HttpError } from '../http/answer.ts';
 import { Slices } from '../slices.ts';
@@ -44,9 +45,9 @@ export const metrics: PagePart = (context) => {
 
 function healthAnswer(broker: BrokerServer | undefined): Answer {
   const trouble = broker === undefined ? undefined : troubleOf(broker);
-  return trouble === undefined
-    ? { content: 'ok\n', contentType: TEXT }
-    : { content: `${trouble}\n`, contentType: TEXT, status: 503 };
+  if (broker === undefined || trouble === undefined) return { content: 'ok\n', contentType: TEXT };
+  // Everybody may ask, so a secured broker does not tell the reason.
+  return { content: `${isSecured(broker) ? 'not ready' : trouble}\n`, contentType: TEXT, status: 503 };
 }
 
 /** Collects the metrics of a broker. */

@@ -170,16 +170,16 @@ export async function readersOf(
 }
 
 /** A line for a terminal that writes the same record again. */
-export function commandFor(record: LogRecord, command: string, server: string): string {
+export function commandFor(record: LogRecord, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
   const parts = [key, value, ...headers.map((header) => header.value)];
   const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && !/[\t\r\n\0]/.test(bytes.toString())));
   const hasPlainHeaders = headers.every(
     (header) => !/[:,\t\r\n]/.test(`${header.key}${header.value?.toString() ?? ''}`),
   );
-  const connect = `--bootstrap-server ${server} --topic ${quoted(topic)}`;
+  const connect = `${connectOptions} --topic ${quoted(topic)}`;
   if (!isLine || !hasPlainHeaders || value === null) {
-    return `printf '%s\\n' ${quoted(recordToJson(record))} | ${command} produce --bootstrap-server ${server} --input json`;
+    return `printf '%s\\n' ${quoted(recordToJson(record))} | ${command} produce ${connectOptions} --input json`;
   }
   const columns = [value.toString()];
   const options: string[] = [];

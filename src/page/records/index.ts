@@ -1,3 +1,4 @@
+import { connectOptions } from '../../doctor/words.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
@@ -122,11 +123,11 @@ class RecordRoutes {
   async #describe({ params }: PageRequest): Promise<Answer> {
     const { topic, partition, offset } = placeIn(params);
     const { log, ...found } = await this.#find(topic, partition, offset);
-    const { command, bootstrapServers } = this.#context;
+    const { command, terminal } = this.#context;
     const detail: RecordDetail = {
       ...(await describeRecord(log, found, this.#decoding)),
       ...writerOf(this.#context, topic, partition, offset),
-      command: commandFor(found.record, command, bootstrapServers),
+      command: commandFor(found.record, command, connectOptions(terminal)),
     };
     return { json: detail };
   }

@@ -1,9 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
+import type { NodeNews } from '../../client/environment.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { Doctor, type Examination, INSIDE_RULES, INSIDE_STATES, sorted } from '../../doctor/diagnose.ts';
 import { type GroupFacts, MIN_PAUSE_MS, nextRecords } from '../../doctor/facts.ts';
+import { DOCTOR_CLIENT_ID } from '../../doctor/rules/clients.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { unknownGroup, unknownTopic } from '../../doctor/unknown-names.ts';
 import { chooseAddress } from '../shared/admin/default-address.ts';
@@ -12,7 +14,7 @@ import { printJson } from '../shared/json-output.ts';
 import { readCommandConfig } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { DoctorCommandOptions } from './command.ts';
-import { insideFindings } from './inside.ts';
+import { CLIENTS_NOT_EXAMINED, insideFindings } from './inside.ts';
 import { printFindings } from './print.ts';
 
 /** A broker answers within milliseconds. */
@@ -29,16 +31,20 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     else await printFindings(findings, checked, io);
   };
   const properties = readCommandConfig(commandConfig, io);
-  properties.set('bootstrap.servers', addresses).set('client.id', 'ottla-doctor');
+  properties.set('bootstrap.servers', addresses).set('client.id', DOCTOR_CLIENT_ID);
   for (const name of ['default.api.timeout.ms', 'request.timeout.ms']) {
     if (!properties.has(name)) properties.set(name, TIMEOUT_MS);
   }
   let client: KafkaClient | undefined;
+  const hungUp = new Set<string>();
   try {
     // A client would go on trying for a while.
     if (!(await isAnyListening(addresses))) throw new KafkaError('NETWORK_EXCEPTION');
     const { clock, random } = io;
-    client = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
+    const nodeNews = ({ host, port, isBroker }: NodeNews): void => {
+      if (isBroker === true) hungUp.add(`${host}:${port}`);
+    };
+    client = await KafkaClient.create('admin', properties, { clock, random, logger: { ...silentLogger, nodeNews } });
     const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
     const terminal = { command: 'ottla', bootstrapServers: addresses, options: more };
     // Both wait a while when a broker does not answer.
@@ -49,8 +55,9 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     const findings = withInside(examination.findings, inside?.findings ?? []);
     const shown = sorted([
       ...(await unknownGroup(client, options.group, examination.facts)),
-      ...unknownTopic(options.topic, examination.facts),
-      ...findings.filter((finding) => isWanted(finding, options, examination)),
+      ...(await unknownTopic(client, options.topic, examination.facts)),
+      ...findings.filter((finding) => finding.rule === 'not-examined' || isWanted(finding, options, examination)),
+      ...(inside?.findings ?? []).filter(({ rule }) => rule === CLIENTS_NOT_EXAMINED),
     ]);
     await print(shown, [
       ...examination.checked,
@@ -60,7 +67,8 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     const { unreachable } = await import('./unreachable.ts');
-    await print(await unreachable(addresses, error, io), []);
+    const securityProtocol = client?.config.securityProtocol ?? 'PLAINTEXT';
+    await print(await unreachable(addresses, { error, securityProtocol, hungUp }, io), []);
     return UNREACHABLE;
   } finally {
     client?.close();

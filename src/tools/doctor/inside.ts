@@ -1,10 +1,15 @@
 import { describeCluster } from '../../client/admin/cluster.ts';
+import { parseHostPort } from '../../client/bootstrap.ts';
 import type { KafkaClient } from '../../client/index.ts';
+import type { Finding } from '../../doctor/types.ts';
+import type { NodeRoute } from '../../network/node-network.ts';
 import type { Diagnosis } from '../../page/api.ts';
-import { askPage } from '../../page/http/ask-page.ts';
+import { askPage, type OtherPage } from '../../page/http/ask-page.ts';
+import { PAGE_IS_OFF } from '../../page/http/security.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
+export const CLIENTS_NOT_EXAMINED = 'clients-not-examined';
 const PATIENCE_MS = 10_000;
 /** A broker knows its own groups at once. A frozen one must not hold up the tool that only adds a sentence to its table. */
 const GROUP_PATIENCE_MS = 1000;
@@ -19,13 +24,15 @@ export async function insideFindings(
   io: ToolIo,
   groupId?: string,
 ): Promise<Diagnosis | undefined> {
-  const addresses = await localBrokers(client, io);
+  const pages = await localBrokers(client, io);
   const [path, timeoutMs] =
     groupId === undefined
       ? ['/_/doctor?now', PATIENCE_MS]
       : [`/_/doctor/groups/${encodeURIComponent(groupId)}`, GROUP_PATIENCE_MS];
-  const answers = await Promise.all(addresses.map((address) => askPage(address, path, timeoutMs)));
-  const diagnoses = answers.filter(isDiagnosis);
+  const answers = await Promise.all(pages.map((page) => askPage(page, path, timeoutMs)));
+  const diagnoses = answers.map(({ json }) => json).filter(isDiagnosis);
+  const refusal = answers.find(({ status, error }) => [401, 403, 429].includes(status) && error !== PAGE_IS_OFF);
+  if (refusal !== undefined) diagnoses.push({ findings: [notExamined(refusal.error ?? '')], checked: [] });
   if (diagnoses.length === 0) return undefined;
   return {
     findings: diagnoses.flatMap(({ findings }) => findings),
@@ -33,11 +40,42 @@ export async function insideFindings(
   };
 }
 
-/** The addresses of the cluster's brokers that ottla runs on this machine. */
-export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<string[]> {
-  const { clusterId } = await describeCluster(client);
-  const nodes = runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
-  return nodes.map(({ bootstrapServers }) => bootstrapServers);
+function notExamined(reason: string): Finding {
+  return {
+    rule: CLIENTS_NOT_EXAMINED,
+    severity: 'warning',
+    about: {},
+    sentence: 'A broker has refused to tell the troubles of its clients, so the doctor has not examined them.',
+    // The first sentence names the user. The others are for a person in a browser.
+    evidence: [reason.includes('super.users') ? 'only the users in super.users may see them' : reason],
+    command: null,
+  };
+}
+
+/** The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client. */
+export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<OtherPage[]> {
+  const { clusterId, nodes } = await describeCluster(client);
+  const running = runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  if (running.length === 0) return [];
+  const route = await routeOf(client);
+  return running.flatMap(({ nodeId, bootstrapServers }) => {
+    // Credentials go only to the listener that the client uses.
+    const isPlain = client.config.securityProtocol === 'PLAINTEXT';
+    const address = isPlain ? parseHostPort(bootstrapServers) : nodes.find(({ id }) => id === nodeId);
+    return address === undefined
+      ? []
+      : [{ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }];
+  });
+}
+
+async function routeOf({ config: { securityProtocol, values } }: KafkaClient): Promise<NodeRoute> {
+  const login = securityProtocol.startsWith('SASL') ? { login: values } : {};
+  if (!securityProtocol.endsWith('SSL')) return login;
+  const { connectOver, tlsOptions } = await import('../../network/tls.ts');
+  return {
+    ...login,
+    withTls: (connector) => (host, port) => connectOver(connector(host, port), host, tlsOptions(values)),
+  };
 }
 
 function isDiagnosis(answer: unknown): answer is Diagnosis {

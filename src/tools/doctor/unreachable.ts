@@ -7,16 +7,26 @@ import { protocolAt } from '../shared/admin/port-protocol.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { mismatchOf, refusalOf } from './refused.ts';
 
 const LOCAL = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 
-/** Explains why no broker answers at these addresses: one finding for each address. */
-export async function unreachable(addresses: string, error: unknown, io: ToolIo): Promise<Finding[]> {
-  const texts = addresses.split(',').map((address) => address.trim());
-  return Promise.all(texts.map((address) => examineAddress(address, error, io)));
+/** The doctor's attempt to connect. */
+export interface FailedAttempt {
+  readonly error: unknown;
+  readonly securityProtocol: string;
+  /** The addresses that answered like a broker and then hung up, as `host:port`. */
+  readonly hungUp: ReadonlySet<string>;
 }
 
-async function examineAddress(address: string, error: unknown, io: ToolIo): Promise<Finding> {
+/** Explains why no broker answers at these addresses: one finding for each address. */
+export async function unreachable(addresses: string, attempt: FailedAttempt, io: ToolIo): Promise<Finding[]> {
+  const texts = addresses.split(',').map((address) => address.trim());
+  return Promise.all(texts.map((address) => examineAddress(address, attempt, io)));
+}
+
+async function examineAddress(address: string, attempt: FailedAttempt, io: ToolIo): Promise<Finding> {
+  const { error } = attempt;
   const finding = (
     rule: string,
     sentence: string,
@@ -43,11 +53,13 @@ async function examineAddress(address: string, error: unknown, io: ToolIo): Prom
     return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, elsewhere);
   }
   const protocol = await protocolAt(host, port, io.clock);
-  if (protocol === 'TLS') {
-    const sentence = `${address} speaks TLS. Put security.protocol=SSL (or SASL_SSL) into a file and name it with --command-config.`;
-    return finding('tls-port', sentence);
-  }
   const reason = javaMessageOf(error);
+  const asksForLogin = attempt.hungUp.has(`${host}:${port}`);
+  const isPlain = protocol !== 'TLS' && !asksForLogin && !isSilence(error);
+  const refusal =
+    refusalOf(address, error, isPlain) ??
+    mismatchOf(address, attempt.securityProtocol, { isTls: protocol === 'TLS', isPlain, asksForLogin });
+  if (refusal !== undefined) return finding(...refusal, null, refusal[0] === 'wrong-mechanism' ? [reason] : []);
   if (protocol === 'HTTP' && !/SASL|authenticat/i.test(reason)) {
     return finding('http-port', `${address} is an HTTP server, and not a Kafka broker.`);
   }

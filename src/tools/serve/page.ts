@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.ts';
 import { packageVersion } from '../../base/package-version.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import { PageDoor } from '../../page/door.ts';
+import { schemeOf } from '../../page/http/security.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { ownName } from './own-name.ts';
 import type { ServeOptions } from './properties.ts';
@@ -40,7 +41,7 @@ export class ServedPage {
     const { boundHost, name } = listener;
     const isLocal = boundHost === '' || /^(?:0\.0\.0\.0|::1?|127\.\d+\.\d+\.\d+|localhost)$/.test(boundHost);
     const host = isLocal ? 'localhost' : boundHost.includes(':') ? `[${boundHost}]` : boundHost;
-    return `http://${host}:${this.#broker.port(name)}`;
+    return `${schemeOf(listener)}://${host}:${this.#broker.port(name)}`;
   }
 
   /** Opens the ports of `--schema-registry`. Throws KafkaError NETWORK_EXCEPTION when one is in use. */
@@ -50,7 +51,7 @@ export class ServedPage {
 
   async #openRegistryPort(port: number): Promise<void> {
     const { host = '127.0.0.1' } = this.#options;
-    const server = createServer((socket) => this.#door.serve(socket));
+    const server = createServer({ pauseOnConnect: true }, (socket) => this.#door.acceptOnOtherPort(socket));
     this.#registries.push(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (error: NodeJS.ErrnoException) => {
@@ -62,7 +63,8 @@ export class ServedPage {
     });
     const address = server.address();
     const bound = typeof address === 'object' && address !== null ? address.port : port;
-    this.registryUrls.push(`http://${host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host}:${bound}`);
+    const scheme = schemeOf(this.#door.protectingListener);
+    this.registryUrls.push(`${scheme}://${host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host}:${bound}`);
   }
 
   close(): void {

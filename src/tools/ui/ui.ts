@@ -1,5 +1,7 @@
 import { createServer, type Server } from 'node:net';
+import { resolve as resolvePath } from 'node:path';
 import { packageVersion } from '../../base/package-version.ts';
+import { isLoopback, schemeOf } from '../../page/http/security.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import { clientProperties, refusal } from '../shared/records/topic-client.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -21,6 +23,7 @@ const MORE_PORTS = 20;
 /** Serves the page for another Kafka until it is interrupted. */
 export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const properties = await clientProperties(COMMAND, options, io);
+  checkHost(options.host, properties);
   const { Page } = await import('../../page/index.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
   const page = new Page({
@@ -32,6 +35,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
       error: (message, cause) => warn(cause === undefined ? message : `${message}: ${cause}`),
     },
     clientProperties: properties,
+    commandConfig: options.commandConfig === undefined ? undefined : resolvePath(io.cwd, options.commandConfig),
     allowedHosts: options.allowedHost,
     version: packageVersion(),
     command: 'ottla',
@@ -44,7 +48,8 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
     ({ bootstrapServers }) => bootstrapServers === properties.get('bootstrap.servers'),
   );
   if (own !== undefined && io.terminal.stderr) {
-    warn(`this broker has its own page, which shows more: http://${own.bootstrapServers}`);
+    const scheme = schemeOf({ securityProtocol: properties.get('security.protocol')?.toUpperCase() ?? '' });
+    warn(`this broker has its own page, which shows more: ${scheme}://${own.bootstrapServers}`);
   }
   await new Promise<void>((resolve) => {
     const unhook = io.onInterrupt(() => {
@@ -55,6 +60,16 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   server.close();
   page.close();
   return 0;
+}
+
+/** The page asks for no login, so it must not lend the user's password or certificate to other machines. */
+function checkHost(host: string, properties: ReadonlyMap<string, string>): void {
+  const hasLogin = /^\s*SASL/i.test(properties.get('security.protocol') ?? '');
+  const hasCertificate = properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key');
+  if (isLoopback(host) || !(hasLogin || hasCertificate)) return;
+  const why = `everybody who reaches it could use the cluster with your ${hasLogin ? 'login' : 'certificate'}`;
+  const advice = 'Leave out --host; from another machine, use a tunnel: ssh -L 8080:localhost:8080 THIS-MACHINE';
+  throw refusal(COMMAND, `the page cannot listen on ${host}: ${why}. ${advice}`);
 }
 
 /** Takes the port of the command line, or the first free one from the usual port on. */

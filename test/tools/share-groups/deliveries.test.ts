@@ -1,5 +1,7 @@
 /** Goal: kafka-share-groups tells a person and a program what is locked, delivered how often, and waiting; a pipe gets Kafka's text. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { systemClock } from '../../../src/base/clock.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { askForDeliveries, explainDeliveries } from '../../../src/page/groups/share-deliveries.ts';
 import { tool } from '../../../src/tools/share-groups/command.ts';
@@ -55,7 +57,7 @@ test("a pipe, and a broker that is not known as ottla's, show only the lag", asy
 });
 
 test('a full window names the record that holds it up', async () => {
-  const found = await askForDeliveries([broker.bootstrapServers], 'jobs');
+  const found = await askForDeliveries([{ address: broker, route: {}, clock: systemClock }], 'jobs');
   expect(
     explainDeliveries(
       found.map((partition) => ({ ...partition, isFull: true })),

@@ -126,7 +126,7 @@ function fits(request: WireRequest, text: string): boolean {
 }
 
 function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
-  const { address, listener, connectedMs, writes, reads, groups } = client;
+  const { address, listener, user, connectedMs, writes, reads, groups } = client;
   const library = libraryText(client);
   const links = (label: string, screen: string, names: readonly string[]): JSX.Element | null =>
     names.length === 0 ? null : (
@@ -146,6 +146,7 @@ function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
         {library === '' ? 'A library that does not tell its name' : library}, at {address} on listener {listener},
         connected since {exactTime(connectedMs).slice(0, -4)}.
       </p>
+      {user !== null && <p>User {user}</p>}
       {links('Writes', 'topics', writes)}
       {links('Reads', 'topics', reads)}
       {links('Member of', 'groups', groups)}

@@ -96,11 +96,11 @@ function topicsText({ writes, reads }: ClientSummary): string {
 }
 
 function clientCells(client: ClientSummary): JSX.Element {
-  const { kind, groups, requestCount, errorCount, lastError, connectedMs, address } = client;
+  const { kind, user, groups, requestCount, errorCount, lastError, connectedMs, address } = client;
   return (
     <>
       <span title={address}>
-        {clientName(client)}{' '}
+        {clientName(client)} {user !== null && <span class="faint">as {user} </span>}
         {kind !== 'client' && <span class="faint">{kind === 'page' ? 'this page' : 'a broker'}</span>}
       </span>
       <span class="faint wide">{libraryText(client)}</span>

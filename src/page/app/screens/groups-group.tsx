@@ -92,7 +92,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
 
 /** Share and streams groups have tools of their own. */
 function OtherTool({ group, hello }: { readonly group: GroupDetail; readonly hello: Hello }): JSX.Element {
-  const tool = `${hello.command} ${group.type.toLowerCase()}-groups --bootstrap-server ${hello.bootstrapServers}`;
+  const tool = `${hello.command} ${group.type.toLowerCase()}-groups ${hello.connectOptions}`;
   return (
     <>
       <p>The page could not get the details of this group. This command shows the reason:</p>

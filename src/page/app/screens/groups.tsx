@@ -106,7 +106,6 @@ export function stateText(group: GroupSummary): string {
 
 function NoGroups({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
   if (!isEmpty) return <p class="empty">No group has this in its name or topics.</p>;
-  const server = `--bootstrap-server ${hello.bootstrapServers}`;
   return (
     <div class="empty">
       <h1>There are no groups yet</h1>
@@ -115,7 +114,7 @@ function NoGroups({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty:
         read. This starts one:
       </p>
       <Command
-        text={`${hello.command} console-consumer ${server} --topic first-topic --from-beginning --group first-group`}
+        text={`${hello.command} console-consumer ${hello.connectOptions} --topic first-topic --from-beginning --group first-group`}
       />
     </div>
   );

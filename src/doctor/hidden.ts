@@ -1,0 +1,125 @@
+/** Kafka leaves out what a user may not see. The doctor must not take that for health, or for a topic that does not exist. */
+import { KafkaError } from '../base/kafka-error.ts';
+import { describeAcls } from '../client/admin/acls.ts';
+import { describeLogDirs } from '../client/admin/cluster.ts';
+import { describeConsumerGroups } from '../client/admin/groups.ts';
+import type { KafkaClient } from '../client/index.ts';
+import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../protocol/acls.ts';
+import { ErrorCode } from '../protocol/error-codes.ts';
+import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
+import { ifAnswered, QUESTION_MS, succeeded } from './collect-cluster.ts';
+import type { ClusterFacts } from './facts.ts';
+import type { Finding } from './types.ts';
+import { commandLine, counted, type Terminal } from './words.ts';
+
+const OPTIONS = { timeoutMs: QUESTION_MS };
+const CLUSTER_ACLS = {
+  resourceType: AclResource.CLUSTER,
+  resourceName: CLUSTER_NAME,
+  patternType: AclPattern.LITERAL,
+  principal: null,
+  host: null,
+  operation: AclOperation.ANY,
+  permissionType: AclPermission.ANY,
+};
+
+/** The parts of a cluster that the doctor's user may not describe. */
+export interface Hidden {
+  /** Without DESCRIBE on the cluster, disks and controllers are hidden, and so is the number of hidden topics and groups. */
+  readonly isCluster: boolean;
+  readonly topicCount: number;
+  readonly groupCount: number;
+  /** True when the configs of some topics are hidden. */
+  readonly hasConfigs: boolean;
+}
+
+/** The names that the user may not describe. Kafka does not tell such a user whether the topics exist. */
+export async function refusedTopics(client: KafkaClient, names: readonly string[]): Promise<Set<string>> {
+  if (names.length === 0) return new Set();
+  const response = await ifAnswered(
+    client.request({
+      ...OPTIONS,
+      name: 'describeTopics',
+      node: 'any',
+      request: metadataRequest,
+      response: metadataResponse,
+      minVersion: 4,
+      body: () => ({ topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }),
+    }),
+  );
+  const refused = response?.topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  return new Set(refused?.flatMap(({ name }) => name ?? []));
+}
+
+/** The groups that the user may not describe. */
+export async function refusedGroups(client: KafkaClient, groupIds: readonly string[]): Promise<string[]> {
+  if (groupIds.length === 0) return [];
+  const described = await ifAnswered(describeConsumerGroups(client, groupIds, OPTIONS));
+  // A group is also refused when its members read a hidden topic.
+  return groupIds.filter((groupId) => {
+    const result = described?.get(groupId);
+    return result instanceof KafkaError && result.errorName.endsWith('_AUTHORIZATION_FAILED');
+  });
+}
+
+/**
+ * Finds out what the user may not see; undefined when nothing is hidden.
+ * @param missingGroupIds the groups that were asked for and not described
+ */
+export async function collectHidden(
+  client: KafkaClient,
+  { nodes, topics, silent, hasHiddenConfigs }: ClusterFacts,
+  missingGroupIds: readonly string[],
+): Promise<Hidden | undefined> {
+  const answering = [...nodes.values()].flatMap(({ id, isFenced }) => (isFenced || silent.has(id) ? [] : id));
+  const refusal = await describeAcls(client, CLUSTER_ACLS, OPTIONS).then(
+    () => undefined,
+    (error: unknown) => (error instanceof KafkaError ? error.errorName : Promise.reject(error)),
+  );
+  const isCluster = refusal === 'CLUSTER_AUTHORIZATION_FAILED';
+  // The cluster has no authorizer, or it does not tell.
+  if (refusal !== undefined && !isCluster) return undefined;
+  // The folders of the brokers list all topics.
+  const dirs = isCluster ? [] : [...succeeded(await describeLogDirs(client, answering, OPTIONS)).values()].flat();
+  const stored = new Set(dirs.flatMap(({ replicas }) => [...replicas.keys()]));
+  const unlisted = [...stored].filter((name) => !topics.has(name));
+  const topicCount = (await refusedTopics(client, unlisted)).size;
+  const groupCount = (await refusedGroups(client, missingGroupIds)).length;
+  const hasConfigs = hasHiddenConfigs === true;
+  return isCluster || hasConfigs || topicCount + groupCount > 0
+    ? { isCluster, topicCount, groupCount, hasConfigs }
+    : undefined;
+}
+
+/** Says what was not examined, and which permissions are missing. */
+export function hiddenFinding({ isCluster, topicCount, groupCount, hasConfigs }: Hidden, terminal: Terminal): Finding {
+  const evidence = [
+    isCluster && 'the disks, the controllers, and the list of all topics and groups (DESCRIBE on the cluster)',
+    topicCount > 0 && `${counted(topicCount, 'topic')} (DESCRIBE)`,
+    groupCount > 0 && `${counted(groupCount, 'group')} (DESCRIBE)`,
+    hasConfigs && 'min.insync.replicas of some topics (DESCRIBE_CONFIGS)',
+  ].filter((text) => text !== false);
+  const operations = ['--operation', 'Describe', '--operation', 'DescribeConfigs'];
+  const resources = ['--cluster', '--topic', '*', '--group', '*'];
+  return {
+    rule: 'not-examined',
+    severity: 'warning',
+    about: {},
+    sentence:
+      'This user may not see the whole cluster, so the doctor cannot tell whether all is well. Run the doctor as a super user, or ask an administrator for this command, with your user for NAME.',
+    evidence: evidence.map((text, i) => (i === 0 ? `not seen: ${text}` : text)),
+    command: commandLine(terminal, 'acls', '--add', '--allow-principal', 'User:NAME', ...operations, ...resources),
+  };
+}
+
+/** Removes the findings which say that a topic does not exist when it is only hidden. */
+export async function withoutHiddenTopics(
+  client: KafkaClient,
+  findings: readonly Finding[],
+  { topics }: Pick<ClusterFacts, 'topics'>,
+): Promise<Finding[]> {
+  const named = new Set(findings.flatMap(({ about }) => about.topic ?? []));
+  const missing = [...named].filter((name) => !topics.has(name));
+  const refused = await refusedTopics(client, missing);
+  return findings.filter(({ about }) => about.topic === undefined || !refused.has(about.topic));
+}

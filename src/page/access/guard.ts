@@ -1,0 +1,86 @@
+import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { Terminal } from '../../doctor/words.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
+import type { Credentials } from '../../security/sasl/mechanism.ts';
+import { HttpError } from '../http/answer.ts';
+import { PAGE_IS_OFF, type RequestHead } from '../http/security.ts';
+import type { Peer } from '../http/server.ts';
+import type { PageOptions } from '../index.ts';
+import { credentialsOf, type LoginPeer, Logins } from './logins.ts';
+import { areaOf, denialOf } from './rules.ts';
+
+const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
+
+/** True when clients of a broker need a login, TLS or permissions on any of its listeners. */
+export function isSecured({ node, internals }: BrokerServer): boolean {
+  const isProtected = node.listeners.some(
+    ({ type, securityProtocol }) => type === 'broker' && securityProtocol !== 'PLAINTEXT',
+  );
+  return isProtected || internals.authorizer !== undefined;
+}
+
+/** The way to the cluster for the commands that the page offers. */
+export function terminalOf({ broker, command, commandConfig, clientProperties }: PageOptions): Terminal {
+  const listener = broker?.node.listeners.find(({ type }) => type === 'broker');
+  const needsSettings = listener !== undefined && listener.securityProtocol !== 'PLAINTEXT';
+  const file = commandConfig ?? (needsSettings ? 'client.properties' : undefined);
+  return {
+    command,
+    bootstrapServers: broker?.bootstrapServers ?? clientProperties?.get('bootstrap.servers') ?? '',
+    options: file === undefined ? [] : ['--command-config', file],
+  };
+}
+
+/**
+ * Stands before everything that a broker answers by HTTP. Behind it, the page and the registry work with the rights of the broker
+ * itself. It finds the user as the listener does for Kafka's clients, and then applies `rules.ts`.
+ */
+export class Guard {
+  readonly #broker: BrokerServer;
+  readonly #options: PageOptions;
+  readonly #logins: Logins;
+
+  constructor(broker: BrokerServer, options: PageOptions) {
+    this.#broker = broker;
+    this.#options = options;
+    this.#logins = new Logins({ ...options, check: (...attempt) => this.#check(...attempt) });
+  }
+
+  /** Resolves when a request may be answered. Throws HttpError 401, 403 or 429. */
+  async admit(request: RequestHead, peer: Peer | undefined): Promise<void> {
+    const area = areaOf(request);
+    if (area === 'health') return;
+    if (peer === undefined || (peer.isStatusOnly && area !== 'metrics')) throw new HttpError(403, PAGE_IS_OFF);
+    const principal = peer.listener.securityProtocol.startsWith('SASL')
+      ? await this.#logIn(request, peer)
+      : peer.principal;
+    const { authorizer } = this.#broker.internals;
+    if (authorizer === undefined) return;
+    const caller = { principal, address: peer.remoteAddress };
+    const denial = denialOf(request, caller, authorizer, terminalOf(this.#options));
+    if (denial !== undefined) throw new HttpError(403, denial);
+  }
+
+  async #logIn({ headers }: RequestHead, peer: Peer): Promise<KafkaPrincipal> {
+    const credentials = credentialsOf(headers.authorization ?? '');
+    if (credentials === undefined) {
+      throw new HttpError(401, 'This broker asks for a login, with the same users as for Kafka clients.', CHALLENGE);
+    }
+    const principal = await this.#logins.userOf(peer, credentials);
+    if (principal !== undefined) return principal;
+    const text = 'token' in credentials ? 'The token is not accepted.' : 'The user name or the password is wrong.';
+    throw new HttpError(401, text, CHALLENGE);
+  }
+
+  #check({ listener, remoteAddress }: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+    return new Promise((resolve) => {
+      this.#broker.internals.listeners.checkCredentials(listener.name, credentials, (result) => {
+        const isRefused = result instanceof Error;
+        // The name is left out, because people type passwords into the wrong field.
+        if (isRefused)
+          this.#options.logger.info(`an HTTP client at ${remoteAddress} failed to log in on ${listener.name}`);
+        resolve(isRefused ? undefined : result);
+      });
+    });
+  }
+}

@@ -1,0 +1,77 @@
+import { Duplex } from 'node:stream';
+import type { Clock } from '../../base/clock.ts';
+import type { ConnectionInfo, PeerLink } from '../../broker/listeners/connection-info.ts';
+import type { Listeners } from '../../broker/listeners/listeners.ts';
+import { FrameSplitter } from '../../network/frame-splitter.ts';
+
+const MAX_FRAME_BYTES = 0x7fffffff;
+
+/**
+ * A client's connection to the broker in this process. It has no socket, so it needs neither a certificate nor a login. Like a
+ * listener, it handles one request at a time, each in its own turn.
+ */
+export class OwnStream extends Duplex {
+  readonly #listeners: Pick<Listeners, 'handleFrame'>;
+  readonly #info: ConnectionInfo;
+  readonly #clock: Clock;
+  readonly #frames: Buffer[] = [];
+  // The client uses its buffers again, and the broker changes batches in place.
+  readonly #splitter = new FrameSplitter(MAX_FRAME_BYTES, (frame) => this.#frames.push(Buffer.from(frame)));
+  readonly #closeListeners = new Set<() => void>();
+  readonly #link: PeerLink = {
+    isConnected: () => !this.destroyed,
+    onClose: (run) => {
+      if (this.destroyed) run();
+      else this.#closeListeners.add(run);
+      return () => this.#closeListeners.delete(run);
+    },
+  };
+  #isBusy = false;
+
+  constructor(listeners: Pick<Listeners, 'handleFrame'>, info: ConnectionInfo, clock: Clock) {
+    super();
+    this.#listeners = listeners;
+    this.#info = info;
+    this.#clock = clock;
+  }
+
+  override _read(): void {}
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
+    this.#splitter.push(chunk);
+    this.#next();
+    done();
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    for (const run of [...this.#closeListeners]) run();
+    this.#closeListeners.clear();
+    done(error);
+  }
+
+  #next(): void {
+    const frame = this.#isBusy ? undefined : this.#frames.shift();
+    if (frame === undefined) return;
+    this.#isBusy = true;
+    this.#clock.schedule(0, () => this.#handle(frame));
+  }
+
+  #handle(frame: Buffer): void {
+    if (this.destroyed) return;
+    // The client must not continue inside the handler that answers.
+    const finish = (response?: Buffer): void =>
+      void this.#clock.schedule(0, () => {
+        if (this.destroyed) return;
+        if (response !== undefined) this.push(response);
+        this.#isBusy = false;
+        this.#next();
+      });
+    const disconnect = (reason: string): void => void this.destroy(new Error(reason));
+    const sink = { send: (chunks: Uint8Array[]) => finish(Buffer.concat(chunks)), nothing: finish, disconnect };
+    try {
+      this.#listeners.handleFrame(frame, this.#info, sink, this.#link);
+    } catch (error) {
+      disconnect(String(error));
+    }
+  }
+}

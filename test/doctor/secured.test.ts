@@ -1,0 +1,174 @@
+/** Goal: the doctor says in plain words why it is not let in, and never calls healthy what its user may not see. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { createTopics } from '../../src/client/admin/topics.ts';
+import type { KafkaClient } from '../../src/client/index.ts';
+import { type Broker, startBroker } from '../../src/index.ts';
+import type { Diagnosis } from '../../src/page/api.ts';
+import { DAY_MS } from '../../src/security/certificates/certificates.ts';
+import { tool as acls } from '../../src/tools/acls/command.ts';
+import { tool } from '../../src/tools/doctor/command.ts';
+import { noteRunningNode } from '../../src/tools/shared/admin/running-nodes.ts';
+import { tool as ui } from '../../src/tools/ui/command.ts';
+import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import {
+  allow,
+  certificateOf,
+  clientOf,
+  keyStore,
+  loginOf,
+  plainUsers,
+  SECURED,
+  settingsFile,
+  TRUST,
+} from '../support/secured-http.ts';
+import { runCaptured } from '../support/tool-io.ts';
+import { until } from '../support/wait.ts';
+
+let folder: string;
+let broker: Broker;
+let admin: KafkaClient;
+const ports = { open: 0, login: 0, expired: 0, foreign: 0, mutual: 0 };
+const prefixed = (name: string, settings: Record<string, string>) =>
+  Object.fromEntries(Object.entries(settings).map(([key, value]) => [`listener.name.${name}.${key}`, value]));
+
+beforeAll(async () => {
+  folder = temporaryFolder();
+  const names = Object.keys(ports) as (keyof typeof ports)[];
+  for (const name of names) ports[name] = await freePort();
+  const config = {
+    ...SECURED,
+    listeners: [SECURED.listeners, ...names.map((name) => `${name.toUpperCase()}://localhost:${ports[name]}`)].join(
+      ',',
+    ),
+    'listener.security.protocol.map':
+      'CLIENTS:SASL_SSL,OPEN:PLAINTEXT,LOGIN:SASL_PLAINTEXT,EXPIRED:SSL,FOREIGN:SSL,MUTUAL:SSL',
+    ...plainUsers('LOGIN'),
+    ...prefixed('expired', keyStore(certificateOf('CN=old', { nowMs: Date.now() - 10 * DAY_MS, validDays: 2 }))),
+    ...prefixed('foreign', keyStore(certificateOf('CN=other', { hosts: ['kafka.example.com'] }))),
+    'listener.name.mutual.ssl.client.auth': 'required',
+  };
+  broker = await startBroker({ page: true, keepAlive: true, config });
+  admin = await clientOf(broker.bootstrapServers, loginOf('admin'));
+  await createTopics(
+    admin,
+    ['orders', 'salaries'].map((name) => ({ name, numPartitions: 1, replicationFactor: 1 })),
+  );
+  await alterConsumerGroupOffsets(admin, 'payroll', [{ topic: 'salaries', partition: 0, offset: 0 }]);
+  const { nodeId, clusterId, bootstrapServers } = broker;
+  noteRunningNode({ TMPDIR: folder }, { nodeId, clusterId, bootstrapServers, roles: ['broker'], startedAtMs: 0 });
+  // The first request loads the page, which takes seconds while tests compile it.
+  await fetch(`http://localhost:${ports.open}/healthz`);
+});
+afterAll(async () => {
+  admin.close();
+  await broker.close();
+  removeFolder(folder);
+});
+
+function run(settings: Record<string, string>, argv: readonly string[] = [], port = broker.port) {
+  const connection = ['--bootstrap-server', `localhost:${port}`, '--command-config', settingsFile(folder, settings)];
+  return runCaptured(tool, [...connection, ...argv], { env: { TMPDIR: folder } });
+}
+
+async function diagnose(user: string, ...argv: string[]): Promise<Diagnosis & { readonly rules: string[] }> {
+  const diagnosis: Diagnosis = JSON.parse((await run(loginOf(user), ['--output', 'json', ...argv])).stdout);
+  return { ...diagnosis, rules: diagnosis.findings.map(({ rule }) => rule) };
+}
+
+describe('a doctor that is let in', () => {
+  test('a super user gets the findings of the broker itself, over https with the same login', async () => {
+    const { code, stdout } = await run(loginOf('admin'));
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/All is well\. Checked:.*no client is refused for a missing permission/s);
+  });
+
+  test('a user without permissions is told what was not seen', async () => {
+    expect((await run(loginOf('eve'))).stdout).not.toContain('All is well');
+    const { rules, checked } = await diagnose('eve');
+    expect({ rules, checked }).toEqual({
+      rules: ['not-examined', 'clients-not-examined'],
+      checked: ['all brokers answer'],
+    });
+  });
+
+  test('a hidden topic or group is not said to be missing', async () => {
+    expect((await diagnose('eve', '--topic', 'salaries')).rules[0]).toBe('topic-not-examined');
+    expect((await diagnose('eve', '--group', 'payroll')).rules[0]).toBe('group-not-examined');
+  });
+
+  test('hidden topics and groups are counted, and the offered command opens them', async () => {
+    await allow(admin, 'bob', 'DESCRIBE', 'CLUSTER', 'kafka-cluster');
+    await allow(admin, 'bob', 'DESCRIBE', 'TOPIC', 'orders');
+    const { findings, checked } = await diagnose('bob');
+    expect(findings[0]?.evidence).toEqual([
+      'not seen: 2 topics (DESCRIBE)',
+      '1 group (DESCRIBE)',
+      'min.insync.replicas of some topics (DESCRIBE_CONFIGS)',
+    ]);
+    expect(checked).toContain('disks have space');
+    expect(checked).not.toContain('every partition has a leader');
+    await runAsAdmin(findings[0]?.command?.replace('NAME', 'bob'));
+    expect((await diagnose('bob')).rules).toEqual(['clients-not-examined']);
+  });
+
+  test('a refused client is named with the command that grants its permission', async () => {
+    const client = await clientOf(broker.bootstrapServers, { ...loginOf('eve'), 'client.id': 'billing' });
+    const create = async () =>
+      (await createTopics(client, [{ name: 'bills', numPartitions: 1, replicationFactor: 1 }])).get('bills');
+    expect(await create()).toMatchObject({ errorName: 'TOPIC_AUTHORIZATION_FAILED' });
+    const { findings } = await diagnose('admin');
+    expect(findings).toMatchObject([{ rule: 'not-allowed', about: { client: 'billing', topic: 'bills' } }]);
+    expect(findings[0]?.command).toMatch(/ acls .* --add --allow-principal User:eve --operation Create --topic bills$/);
+    await runAsAdmin(findings[0]?.command);
+    await until('eve may create the topic', async () => !((await create()) instanceof Error));
+    client.close();
+  });
+
+  async function runAsAdmin(command: string | null | undefined): Promise<void> {
+    const words = (command ?? '').replaceAll("'", '').split(' ');
+    const connection = [
+      '--bootstrap-server',
+      broker.bootstrapServers,
+      '--command-config',
+      settingsFile(folder, loginOf('admin')),
+    ];
+    expect((await runCaptured(acls, [...connection, ...words.slice(words.indexOf('--add'))])).code).toBe(0);
+  }
+});
+
+describe('a doctor that is not let in', () => {
+  const SSL = { 'security.protocol': 'SSL', ...TRUST };
+  const cases: readonly (readonly [rule: string, port: keyof typeof ports | 'clients', Record<string, string>])[] = [
+    ['tls-port', 'clients', {}],
+    ['missing-login', 'clients', SSL],
+    ['missing-login', 'login', {}],
+    ['wrong-password', 'clients', loginOf('bob', 'SASL_SSL', 'swordfish')],
+    ['wrong-mechanism', 'clients', { ...loginOf('bob'), 'sasl.mechanism': 'SCRAM-SHA-512' }],
+    ['needless-login', 'open', loginOf('bob', 'SASL_PLAINTEXT')],
+    ['needless-tls', 'open', SSL],
+    ['certificate-untrusted', 'clients', { 'security.protocol': 'SSL' }],
+    ['certificate-expired', 'expired', SSL],
+    ['certificate-of-other-host', 'foreign', SSL],
+    ['client-certificate', 'mutual', SSL],
+  ];
+
+  // Some of them end only with the doctor's time limit, so they wait together.
+  test.concurrent.for(cases)('%s on the listener %s', async ([rule, name, settings], { expect }) => {
+    const { code, stdout } = await run(settings, ['--output', 'json'], name === 'clients' ? broker.port : ports[name]);
+    expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 2, findings: [{ rule }], checked: [] });
+    expect(stdout).not.toMatch(/swordfish|-secret/);
+  });
+});
+
+test('ottla ui does not lend a login to other machines', async () => {
+  const connection = [
+    '--bootstrap-server',
+    broker.bootstrapServers,
+    '--command-config',
+    settingsFile(folder, loginOf('admin')),
+  ];
+  const { code, stderr } = await runCaptured(ui, [...connection, '--host', '0.0.0.0', '--port', '0']);
+  expect(code).not.toBe(0);
+  expect(stderr).toContain('everybody who reaches it could use the cluster with your login');
+});
