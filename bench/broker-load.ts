@@ -25,7 +25,7 @@ const SIZES = [
  * Both brokers have just-in-time compilers, which need some warm-up. A fetch returns about 1 MB, so a GB is about a
  * thousand calls.
  */
-const WARM_UP_ROUNDS = 3;
+export const WARM_UP_ROUNDS = 3;
 const ROUND_BYTES = 1e9;
 
 /**
@@ -42,7 +42,7 @@ function warmPageCache(folder: string, sizeBytes: number): void {
   rmSync(file);
 }
 
-function lines(recordBytes: number, sizeBytes: number): Buffer {
+export function lines(recordBytes: number, sizeBytes: number): Buffer {
   return Buffer.alloc(Math.floor(sizeBytes / recordBytes) * recordBytes, `${'r'.repeat(recordBytes - 1)}\n`);
 }
 
@@ -50,21 +50,22 @@ function lines(recordBytes: number, sizeBytes: number): Buffer {
  * Runs kcat as producer, then as consumer. Returns the broker's processor time in seconds per GB of payload, and the
  * throughput in MB/s.
  */
-async function load(broker: Broker, input: Buffer, topic: string) {
+export async function load(broker: Broker, input: Buffer, topic: string, target = ['-b', broker.bootstrap]) {
   const gigabytes = input.length / 1e9;
   warmPageCache(broker.folder, input.length);
   const cpuBefore = broker.cpuSeconds();
   const userBefore = broker.userSeconds();
   const started = performance.now();
-  const produced = await run('kcat', ['-P', '-b', broker.bootstrap, '-t', topic, '-p', '0'], {
+  const produced = await run('kcat', ['-P', ...target, '-t', topic, '-p', '0'], {
     input,
     timeoutMs: 300_000,
   });
   if (produced.code !== 0) throw new Error(`kcat could not produce: ${produced.stderr}`);
   const cpuProduced = broker.cpuSeconds();
   const producedAt = performance.now();
-  const count = ['-C', '-b', broker.bootstrap, '-t', topic, '-p', '0', '-e', '-q', '-f', ''];
-  await run('kcat', count, { timeoutMs: 300_000 });
+  const count = ['-C', ...target, '-t', topic, '-p', '0', '-e', '-q', '-f', ''];
+  const consumed = await run('kcat', count, { timeoutMs: 300_000 });
+  if (consumed.code !== 0) throw new Error(`kcat could not consume: ${consumed.stderr}`);
   return {
     produceCpu: (cpuProduced - cpuBefore) / gigabytes,
     consumeCpu: (broker.cpuSeconds() - cpuProduced) / gigabytes,
@@ -74,7 +75,7 @@ async function load(broker: Broker, input: Buffer, topic: string) {
   };
 }
 
-type Load = Awaited<ReturnType<typeof load>>;
+export type Load = Awaited<ReturnType<typeof load>>;
 
 export async function cpuPerGigabyte(runs: number): Promise<Row[]> {
   if (!isInstalled('kcat')) throw new Error('kcat is not installed');

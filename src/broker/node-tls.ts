@@ -12,7 +12,7 @@ import { tlsContext } from '../network/tls-context.ts';
 import { principalMapping } from '../security/certificate-users/principal-mapping.ts';
 import { alternativeNames, whyDistrusted } from '../security/certificate-users/trust.ts';
 import { subjectName } from '../security/certificate-users/x500-name.ts';
-import { readStores, type Stores } from '../security/key-stores/stores.ts';
+import { StoreReader, type Stores } from '../security/key-stores/stores.ts';
 import { listenerSettings } from './listeners/listener-settings.ts';
 import { TlsDoor } from './listeners/tls-door.ts';
 import type { NodeConfig } from './node-config.ts';
@@ -34,9 +34,10 @@ export class NodeTls {
   /** Reads all stores. Throws KafkaError INVALID_CONFIG. */
   constructor(listenerNames: Iterable<string>, options: NodeTlsOptions) {
     this.#options = options;
+    const reader = new StoreReader();
     for (const name of listenerNames) {
       try {
-        const listener = new ListenerTls(name, options);
+        const listener = new ListenerTls(name, reader, options);
         this.#listeners.set(name, listener);
         if (listener.isServed) this.doors.set(name, listener.makeDoor());
       } catch (error) {
@@ -108,17 +109,19 @@ class ListenerTls {
   /** False for the controller listener on a node that is only a broker. */
   readonly isServed: boolean;
   readonly #name: string;
+  readonly #reader: StoreReader;
   readonly #options: NodeTlsOptions;
   /** The configs at the start. Only the stores can change later, as in Kafka. */
   readonly #settings: Settings;
   readonly #clientAuth: string;
   #loaded: Loaded;
 
-  constructor(name: string, options: NodeTlsOptions) {
+  constructor(name: string, reader: StoreReader, options: NodeTlsOptions) {
     const { config, listeners, logger } = options;
     const protocol = listeners.find((listener) => listener.name === name)?.securityProtocol;
     this.isServed = protocol !== undefined;
     this.#name = name;
+    this.#reader = reader;
     this.#options = options;
     this.#settings = listenerSettings(config.withDynamic(new Map(), new Map()), name);
     const clientAuth = this.#settings.string('ssl.client.auth');
@@ -164,7 +167,7 @@ class ListenerTls {
   }
 
   load(config: BrokerConfig): Loaded {
-    const stores = readStores(listenerSettings(config, this.#name).string);
+    const stores = this.#reader.read(listenerSettings(config, this.#name).string, this.#sourceOf(config));
     if (this.isServed && stores.identity === undefined) {
       throw invalid(
         'TLS needs a key store; set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain',

@@ -32,6 +32,9 @@ export function principalMapping(rulesText: string): PrincipalMapping {
     if (rule === undefined || excess.trim() !== '') {
       throw invalid(rule ?? rest, 'which is neither DEFAULT nor RULE:pattern/replacement/ with L or U at the end');
     }
+    for (const [, name] of replacement.matchAll(/\$\{(\w+)\}/g)) {
+      if (!pattern?.includes(`(?<${name}>`)) throw invalid(rule, `whose pattern has no group ${name}`);
+    }
     if (pattern !== undefined) rules.push(ruleOf(compile(pattern), replacement, flag));
     else if (rule.startsWith('DEFAULT')) rules.push((subject) => subject);
     rest = rest.slice(rule.length);

@@ -1,6 +1,6 @@
 /** Key stores and trust stores by Kafka's `ssl.*` configs, with the rules of its DefaultSslEngineFactory. */
 
-import type { KeyObject, X509Certificate } from 'node:crypto';
+import { createHash, type KeyObject, type X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { SEQUENCE, storeError } from './der.ts';
@@ -28,12 +28,35 @@ type Configs = (name: string) => string;
 type StoreKind = 'ssl.keystore' | 'ssl.truststore';
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const MAX_REMEMBERED = 16;
 const JKS_MAGIC = 'feedfeed';
 const JCEKS_MAGIC = 'cececece';
 
 /** Reads both stores. Throws KafkaError INVALID_CONFIG with one sentence that says what is wrong. */
 export function readStores(configs: Configs): Stores {
   return { identity: readKeyStore(configs), trusted: readTrustStore(configs) };
+}
+
+/** Reads stores, and remembers the last ones: checking a password is slow on purpose, and the broker stands still meanwhile. */
+export class StoreReader {
+  readonly #remembered = new Map<string, Stores>();
+
+  /** Does the same as {@link readStores}. `source` must differ whenever the configs of the stores differ. */
+  read(configs: Configs, source: string): Stores {
+    const hash = createHash('sha256').update(source);
+    for (const location of [configs('ssl.keystore.location'), configs('ssl.truststore.location')]) {
+      try {
+        if (location !== '') hash.update(readFile(location));
+      } catch {
+        return readStores(configs);
+      }
+    }
+    const key = hash.digest('hex');
+    const stores = this.#remembered.get(key) ?? readStores(configs);
+    if (this.#remembered.size >= MAX_REMEMBERED) this.#remembered.clear();
+    this.#remembered.set(key, stores);
+    return stores;
+  }
 }
 
 function readKeyStore(configs: Configs): Identity | undefined {
