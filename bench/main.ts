@@ -18,6 +18,7 @@ import { failoverTimes } from './failover.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
+import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
 
@@ -30,6 +31,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   memory,
   tools: toolTime,
   cpu: cpuPerGigabyte,
+  tls: cpuPerGigabyteOverTls,
   throughput: clientThroughput,
   console: consoleTools,
   latency: endToEndLatency,

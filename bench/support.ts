@@ -80,17 +80,24 @@ async function answersMetadata(bootstrap: string): Promise<boolean> {
 /** Starts a broker on a folder (by default a new one), and waits until its Metadata response contains a broker. */
 export async function startBroker(
   system: System,
-  options: { folder?: string; overrides?: string[] } = {},
+  options: { folder?: string; overrides?: string[]; moreListeners?: string[] } = {},
 ): Promise<Broker> {
   const folder = options.folder ?? temporaryFolder();
   const port = await freePort();
-  const overrides = options.overrides ?? [];
   const bootstrap = `localhost:${port}`;
+  const { moreListeners } = options;
+  const controller = system === 'kafka' ? [`CONTROLLER://localhost:${port + 1}`] : [];
+  const listeners = [`PLAINTEXT://${bootstrap}`, ...(moreListeners ?? []), ...controller].join(',');
+  const address = moreListeners === undefined ? ['--host', 'localhost', '--port', String(port)] : [];
+  const overrides = [
+    ...(moreListeners === undefined ? [] : [`listeners=${listeners}`, `advertised.listeners=${listeners}`]),
+    ...(options.overrides ?? []),
+  ];
   const started = performance.now();
   const child =
     system === 'ottla'
       ? new BackgroundProcess(process.execPath, [
-          ...[join(repository, 'bin/ottla'), 'serve', '--host', 'localhost', '--port', String(port)],
+          ...[join(repository, 'bin/ottla'), 'serve', ...address],
           ...['--data-dir', join(folder, 'data'), ...overrides.flatMap((override) => ['--override', override])],
         ])
       : new BackgroundProcess(apacheKafka, [

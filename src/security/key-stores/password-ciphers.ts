@@ -1,4 +1,4 @@
-import { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
+import crypto, { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
 import { type Der, damaged, SEQUENCE, storeError } from './der.ts';
 import { decryptRc2 } from './rc2.ts';
 
@@ -112,8 +112,7 @@ export class PasswordCiphers {
     const input = Buffer.concat([repeated(salt), repeated(utf16(`${password}\0`))]);
     let derived = Buffer.alloc(0);
     while (derived.length < sizeBytes) {
-      let digest = Buffer.concat([Buffer.alloc(blockBytes, purpose), input]);
-      for (let i = this.#spend(iterations); i > 0; i--) digest = createHash(hash).update(digest).digest();
+      const digest = hashRepeatedly(hash, Buffer.concat([Buffer.alloc(blockBytes, purpose), input]), this.#spend(iterations));
       derived = Buffer.concat([derived, digest]);
       for (let start = 0; start < input.length; start += blockBytes) {
         for (let i = blockBytes - 1, carry = 1; i >= 0; i--, carry >>= 8) {
@@ -124,6 +123,14 @@ export class PasswordCiphers {
     }
     return derived.subarray(0, sizeBytes);
   }
+}
+
+// Java 8 asks for 350,000 rounds. crypto.hash (since Node.js 20.12) with text as its result takes a sixth of the time.
+function hashRepeatedly(hash: string, input: Buffer, count: number): Buffer {
+  const digest = createHash(hash).update(input).digest();
+  const hashOnce = crypto.hash ?? (() => createHash(hash).update(digest).digest('binary'));
+  for (let i = 1; i < count; i++) digest.write(hashOnce(hash, digest, 'binary'), 'binary');
+  return digest;
 }
 
 function decipher(cipher: string, key: Buffer, iv: Buffer, encrypted: Buffer): Buffer | undefined {

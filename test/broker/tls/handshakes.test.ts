@@ -4,10 +4,10 @@ import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { HANDSHAKE_TIMEOUT_MS } from '../../../src/broker/listeners/tls-door.ts';
-import type { BrokerServer } from '../../../src/broker/broker-server.ts';
-import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
+import type { BrokerServer } from '../../../src/broker/broker-server.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../../../src/broker/listeners/tls-door.ts';
+import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { until } from '../../support/wait.ts';
 import { authority, Log, serverKey, stores, tlsBrokers, tlsNode } from './harness.ts';
@@ -24,7 +24,8 @@ async function start(properties: Record<string, string> = {}) {
   const clock: Clock = {
     nowMs: () => systemClock.nowMs(),
     monotonicMs: () => systemClock.monotonicMs(),
-    schedule: (delayMs, run) => (isServing && delayMs === HANDSHAKE_TIMEOUT_MS ? limits : systemClock).schedule(delayMs, run),
+    schedule: (delayMs, run) =>
+      (isServing && delayMs === HANDSHAKE_TIMEOUT_MS ? limits : systemClock).schedule(delayMs, run),
   };
   let isServing = false;
   const log = new Log();
@@ -88,7 +89,11 @@ test('garbage, and hellos that are cut off or changed, end only their own connec
   const { broker, log, limits } = await start();
   const hello = await clientHello();
   const bystander = await brokers.connectTls(broker);
-  const inputs: Buffer[] = [Buffer.alloc(300_000, 0x16), Buffer.concat([hello, Buffer.alloc(70_000, 0x17)]), Buffer.concat([hello, hello])];
+  const inputs: Buffer[] = [
+    Buffer.alloc(300_000, 0x16),
+    Buffer.concat([hello, Buffer.alloc(70_000, 0x17)]),
+    Buffer.concat([hello, hello]),
+  ];
   for (let at = 0; at < hello.length; at += at < 12 ? 1 : 5) {
     inputs.push(hello.subarray(0, at), Buffer.from(hello).fill(at % 2 === 0 ? 0xff : 0, at, at + 1));
   }
@@ -109,7 +114,9 @@ test('garbage after the handshake closes the connection', async () => {
   const socket = await peer(broker);
   const tunnel = new Duplex({ read() {}, write: (chunk: Buffer, _, done) => socket.write(chunk, done) });
   socket.on('data', (chunk) => tunnel.push(chunk));
-  sockets.push(connectTls({ socket: tunnel, servername: 'localhost', ca: authority.certificate }).on('error', () => {}));
+  sockets.push(
+    connectTls({ socket: tunnel, servername: 'localhost', ca: authority.certificate }).on('error', () => {}),
+  );
   const count = (): number => [...broker.internals.listeners.connections()].length;
   await until('the handshake is done', () => count() === 1);
   socket.write(Buffer.concat([Buffer.from('1703030020', 'hex'), Buffer.alloc(32)]));

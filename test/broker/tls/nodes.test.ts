@@ -55,14 +55,25 @@ describe('between nodes', () => {
     const { connection } = await connectTls(leader, showing(serverKey), 'PLAINTEXT');
     await connection.send(createTopicsRequest, createTopicsResponse, 5, {
       timeoutMs: 30_000,
-      topics: [{ name: 't', numPartitions: -1, replicationFactor: -1, assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }] }],
+      topics: [
+        {
+          name: 't',
+          numPartitions: -1,
+          replicationFactor: -1,
+          assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }],
+        },
+      ],
     });
     await until('the follower fetches', () => usersOf(leader).includes('CN=two'));
     await produceBatch(connection, 't', 0, ['x'.repeat(500_000), 'y']);
-    await until('it has the records', () => [...follower.internals.logManager.logs()].some((one) => one.topic === 't' && one.logEndOffset === 2));
+    await until('it has the records', () =>
+      [...follower.internals.logManager.logs()].some((one) => one.topic === 't' && one.logEndOffset === 2),
+    );
 
     const admin = await connectTls(follower, showing(serverKey), 'PLAINTEXT');
-    expect(await alter(admin.connection, stores(certified('CN=new'), undefined, 'listener.name.plaintext.'), 2)).toBeNull();
+    expect(
+      await alter(admin.connection, stores(certified('CN=new'), undefined, 'listener.name.plaintext.'), 2),
+    ).toBeNull();
     await until('the stores are replaced', () => log.with('uses its new key store').length === 1);
     for (const open of [...leader.internals.listeners.connections()]) open.close();
     await until('the follower is back with its new name', () => usersOf(leader).includes('CN=new'));
@@ -76,14 +87,19 @@ describe('between nodes', () => {
     ['its listener may not speak TLS', { 'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT' }],
   ])('a broker that cannot reach the controller logs it once: %s', async (why, controllerConfigs) => {
     const log = new Log();
-    const planned = await plan([secured(1, 'controller', controllerConfigs), secured(2, 'broker', stores(serverKey), log)]);
+    const planned = await plan([
+      secured(1, 'controller', controllerConfigs),
+      secured(2, 'broker', stores(serverKey), log),
+    ]);
     const controller = await planned.start(1);
     planned.start(2).catch(() => {});
     await until('it has tried several times', () => {
       const attempts = controller.internals.listeners.troubles.all().reduce((sum, { count }) => sum + count, 0);
       return log.with(why).length > 0 && (attempts === 0 || attempts > 4);
     });
-    expect(log.with('TLS')).toEqual([expect.stringMatching(/^TLS to the listener CONTROLLER at localhost:\d+ fails: /)]);
+    expect(log.with('TLS')).toEqual([
+      expect.stringMatching(/^TLS to the listener CONTROLLER at localhost:\d+ fails: /),
+    ]);
   });
 
   test('an empty ssl.endpoint.identification.algorithm accepts any host name', async () => {
@@ -124,14 +140,21 @@ describe('new stores', () => {
     const renamed = stores(certified('CN=other'), undefined, PREFIX);
     const moved = stores(certified('CN=server', { hosts: ['kafka.example'] }), undefined, PREFIX);
     const strict = await connectTls((await start()).broker);
-    expect(await alter(strict.connection, renamed)).toContain('from CN=server to CN=other, and ssl.allow.dn.changes is false');
+    expect(await alter(strict.connection, renamed)).toContain(
+      'from CN=server to CN=other, and ssl.allow.dn.changes is false',
+    );
     expect(await alter(strict.connection, moved)).toContain('lacks DNS:localhost, and ssl.allow.san.changes is false');
-    const free = await connectTls((await start({ 'ssl.allow.dn.changes': 'true', 'ssl.allow.san.changes': 'true' })).broker);
+    const free = await connectTls(
+      (await start({ 'ssl.allow.dn.changes': 'true', 'ssl.allow.san.changes': 'true' })).broker,
+    );
     expect([await alter(free.connection, renamed), await alter(free.connection, moved)]).toEqual([null, null]);
   });
 
   test('brokers move to another authority in steps, and a restart ends at the last step', async () => {
-    const { broker, log, restart } = await start({ 'inter.broker.listener.name': 'SSL', 'ssl.client.auth': 'requested' });
+    const { broker, log, restart } = await start({
+      'inter.broker.listener.name': 'SSL',
+      'ssl.client.auth': 'requested',
+    });
     const { connection } = await connectTls(broker);
     const next = certified('CN=server', {}, otherAuthority);
     const both = authority.certificate + otherAuthority.certificate;

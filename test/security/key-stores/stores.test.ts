@@ -61,7 +61,10 @@ test.each([
   ['PKCS12 under the type JKS', keyStore('keytool.p12')],
   ['PKCS12 of OpenSSL', keyStore('openssl.p12', { 'keystore.type': 'pkcs12' })],
   ['PKCS12 of Java 8, with RC2 and 3DES', keyStore('java8.p12')],
-  ['a PEM file', { 'keystore.type': 'PEM', 'keystore.location': written('both.pem', `a remark\r\n${chain}${plainKey}`) }],
+  [
+    'a PEM file',
+    { 'keystore.type': 'PEM', 'keystore.location': written('both.pem', `a remark\r\n${chain}${plainKey}`) },
+  ],
   ['PEM whose line breaks became spaces', inline(plainKey.replaceAll('\n', ' '), chain.replaceAll('\n', ' '))],
   ['PEM whose line breaks are gone', inline(plainKey.replaceAll('\n', ''), chain.replaceAll('\n', ''))],
   ['PEM with a key in AES', inline(aesKey, chain, keyPassword)],
@@ -150,7 +153,10 @@ describe('damaged stores', () => {
     ['JKS', readFileSync(fixture('keytool.jks')), 'truststore', ''],
     ['PKCS12', sequence(pfx.child(0).bytes, pfx.child(1).bytes), 'keystore', 'store-secret'],
   ])('%s is read or refused, whatever is changed in it', (name, file, kind, password) => {
-    const configsOf = (bytes: Buffer) => ({ [`${kind}.location`]: written(name, bytes), [`${kind}.password`]: password });
+    const configsOf = (bytes: Buffer) => ({
+      [`${kind}.location`]: written(name, bytes),
+      [`${kind}.password`]: password,
+    });
     expect(() => read(configsOf(file))).not.toThrow();
     for (const bytes of mutations(file, 23)) expectReadOrRefused(configsOf(bytes));
   });
