@@ -21,12 +21,12 @@ const NO_PATH =
   'PKIX path building failed: sun.security.provider.certpath.SunCertPathBuilderException: unable to find valid certification path to requested target';
 
 /** The error when the TLS handshake fails because of the certificate, host name or protocol. A retry does not help. */
-function handshakeError(error: NodeJS.ErrnoException): ClientError {
+function handshakeError(error: NodeJS.ErrnoException, text = 'SSL handshake failed'): ClientError {
   const why = UNTRUSTED.has(error.code ?? '') ? NO_PATH : tlsReason(error);
   const failure = (exception: string, message: string, cause: Error) =>
     new ClientError(exception, 'SASL_AUTHENTICATION_FAILED', message, false, { cause });
   const cause = failure('javax.net.ssl.SSLHandshakeException', why, error);
-  return failure('org.apache.kafka.common.errors.SslAuthenticationException', 'SSL handshake failed', cause);
+  return failure('org.apache.kafka.common.errors.SslAuthenticationException', text, cause);
 }
 
 /**
@@ -76,7 +76,7 @@ export function startTls(
  */
 export function lateHandshakeError({ cause }: Error): ClientError | undefined {
   const isAlert = cause instanceof Error && / alert /.test(tlsReason(cause));
-  return isAlert ? handshakeError(cause) : undefined;
+  return isAlert ? handshakeError(cause, 'Failed to process post-handshake messages') : undefined;
 }
 
 /** A client reads its stores once, because checking their passwords is slow on purpose. */

@@ -112,7 +112,11 @@ export class PasswordCiphers {
     const input = Buffer.concat([repeated(salt), repeated(utf16(`${password}\0`))]);
     let derived = Buffer.alloc(0);
     while (derived.length < sizeBytes) {
-      const digest = hashRepeatedly(hash, Buffer.concat([Buffer.alloc(blockBytes, purpose), input]), this.#spend(iterations));
+      const digest = hashRepeatedly(
+        hash,
+        Buffer.concat([Buffer.alloc(blockBytes, purpose), input]),
+        this.#spend(iterations),
+      );
       derived = Buffer.concat([derived, digest]);
       for (let start = 0; start < input.length; start += blockBytes) {
         for (let i = blockBytes - 1, carry = 1; i >= 0; i--, carry >>= 8) {
