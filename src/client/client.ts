@@ -11,7 +11,7 @@ import {
   timeoutError,
 } from '../network/errors.ts';
 import type { VersionBounds } from '../network/node-versions.ts';
-import { errorNameOf } from '../protocol/error-codes.ts';
+import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { Decoded, DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import { ExponentialBackoff } from './backoff.ts';
@@ -91,6 +91,10 @@ export class KafkaClient {
     this.config = config;
     this.environment = environment;
     this.network = new Network(config, environment);
+    const { answered } = environment.logger;
+    if (answered !== undefined) {
+      this.network.onResponse = (apiName, request, response) => answered({ client: this, apiName, request, response });
+    }
     this.#timers = new ClientTimers(environment.clock);
     this.#bootstrap = bootstrap;
     this.#retryBackoff = new ExponentialBackoff(config.retryBackoffMs, config.retryBackoffMaxMs, environment.random);
@@ -345,6 +349,10 @@ export class KafkaClient {
     if (errors.length === 0) return;
     const text = `The metadata response from the cluster reported a recoverable issue with correlation id ${correlationId} : {${errors.join(', ')}}`;
     this.environment.logger.warn(this.config.logPrefix + text);
+    const denied = response.topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (denied.length === 0) return;
+    const names = denied.map(({ name }) => name).join(', ');
+    this.environment.logger.error(`${this.config.logPrefix}Topic authorization failed for topics [${names}]`);
   }
 
   /** Stores a Metadata response. After the first one the bootstrap connections serve the brokers with the same addresses. */

@@ -3,7 +3,11 @@ import { type Clock, systemClock } from '../base/clock.ts';
 import type { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
+<<<<<<< HEAD
 import type { NodeRoute } from '../network/node-network.ts';
+=======
+import type { KafkaClient } from './client.ts';
+>>>>>>> bd3f06f (Tools end at once at a listener with another security protocol, name missing permissions as Java's clients do, and advise people)
 
 /** An event of a client's connection to a node. */
 export interface NodeNews {
@@ -19,9 +23,19 @@ export interface NodeNews {
   readonly isBroker?: boolean;
 }
 
+/** A request of a client with its decoded response. */
+export interface Exchange {
+  readonly client: KafkaClient;
+  readonly apiName: string;
+  readonly request: object;
+  readonly response: object;
+}
+
 /** Receives the log lines of Kafka's clients. It may also receive connection events, to describe them in its own words. */
 export interface ClientLogger extends Logger {
   readonly nodeNews?: (news: NodeNews) => void;
+  /** Sees every response, to explain the refusals in it. */
+  readonly answered?: (exchange: Exchange) => void;
   /** Called when the client was closed. No more events follow. */
   readonly closed?: () => void;
 }

@@ -3,7 +3,7 @@ import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import type { Connection, Node } from '../network/connection.ts';
-import { ClientError, errorOf, isRetriable, namedError } from '../network/errors.ts';
+import { ClientError, errorOf, isRetriable } from '../network/errors.ts';
 import { type FetchPosition, FetchSession, type FetchTarget } from '../network/fetch-session.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
@@ -18,6 +18,7 @@ import {
 } from './fetch-partition.ts';
 import { type FetcherConfig, type FetcherOptions, fetcherConfig, fetcherDefinitions } from './fetcher-config.ts';
 import { PositionLookup } from './position-lookup.ts';
+import { checkTopicsAllowed, topicsDenied } from './refusals/denials.ts';
 import type { TopicPartition } from './types.ts';
 
 export type { RecordCursor } from '../records/record-cursor.ts';
@@ -373,7 +374,7 @@ export class Fetcher {
         return;
       case 'TOPIC_AUTHORIZATION_FAILED':
         environment.logger.warn(`${config.logPrefix}Not authorized to read from partition ${partition.name}.`);
-        this.#fail(namedError(error.errorName, `Not authorized to access topics: [${partition.topic}]`));
+        this.#fail(topicsDenied([partition.topic]));
         break;
       case 'UNKNOWN_TOPIC_OR_PARTITION': {
         const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
@@ -438,7 +439,10 @@ export class Fetcher {
         this.#fetch();
       });
     };
-    client.fetchMetadata(topics, deadlineMs, this.config.allowAutoCreateTopics).then(() => done(undefined), done);
+    client
+      .fetchMetadata(topics, deadlineMs, this.config.allowAutoCreateTopics)
+      .then(checkTopicsAllowed)
+      .then(done, done);
   }
 
   /** Closes the connections. A running poll returns. */

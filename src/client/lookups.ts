@@ -1,4 +1,4 @@
-import type { KafkaError } from '../base/kafka-error.ts';
+import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
 import { errorOf, isRetriable } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
@@ -45,6 +45,14 @@ export function lookUpLeaders(client: KafkaClient) {
 
 export const CoordinatorType = { GROUP: 0, TRANSACTION: 1 } as const;
 
+/** Gives a refused FindCoordinator the text of Kafka's admin client (CoordinatorStrategy.handleError). */
+function lookupError(error: KafkaError, key: string): KafkaError {
+  const isGroup = error.errorName === 'GROUP_AUTHORIZATION_FAILED';
+  if (!isGroup && error.errorName !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') return error;
+  const what = `${isGroup ? 'groupId' : 'transactionalId'} \`CoordinatorKey(idValue='${key}', type=${isGroup ? 'GROUP' : 'TRANSACTION'})\``;
+  return new KafkaError(error.errorName, `FindCoordinator request for ${what} failed due to authorization failure`);
+}
+
 /** Finds the coordinators of groups or transactional ids, with one request if the broker supports that (KIP-699). */
 export function lookUpCoordinators(keyType: number) {
   return async (keys: ReadonlyMap<string, string>, connection: Connection, timeoutMs: number): Promise<Places> => {
@@ -52,20 +60,20 @@ export function lookUpCoordinators(keyType: number) {
     const places: Places = new Map();
     const addPlace = (key: string, nodeId: number, error: KafkaError | undefined): void => {
       if (error === undefined) places.set(key, nodeId);
-      else if (!isRetriable(error)) places.set(key, error);
+      else if (!isRetriable(error)) places.set(key, lookupError(error, key));
     };
     if (version >= FIRST_VERSION_WITH_SEVERAL_KEYS) {
       const body = { keyType, coordinatorKeys: [...keys.keys()] };
       const response = await connection.send(findCoordinatorRequest, findCoordinatorResponse, body, { timeoutMs });
       for (const found of response.coordinators) {
-        addPlace(found.key, found.nodeId, errorOf(found.errorCode, found.errorMessage));
+        addPlace(found.key, found.nodeId, errorOf(found.errorCode, found.errorMessage || undefined));
       }
       return places;
     }
     for (const key of keys.keys()) {
       const body = version < FIRST_VERSION_WITH_KEY_TYPE ? { key } : { key, keyType };
       const response = await connection.send(findCoordinatorRequest, findCoordinatorResponse, body, { timeoutMs });
-      addPlace(key, response.nodeId, errorOf(response.errorCode, response.errorMessage));
+      addPlace(key, response.nodeId, errorOf(response.errorCode, response.errorMessage || undefined));
     }
     return places;
   };

@@ -4,7 +4,9 @@ import { closedError, disconnectError, finalError, PeerError } from '../network/
 import { ExponentialBackoff } from './backoff.ts';
 import type { ClientConfig } from './client-config.ts';
 import type { ClientEnvironment, NodeNews } from './environment.ts';
-import { openConnection } from './open-connection.ts';
+import { type Attempt, openConnection } from './open-connection.ts';
+
+type Suspicion = 'TLS' | 'login';
 
 /** The state of the connection to one node. */
 interface Link {
@@ -20,10 +22,14 @@ interface Link {
   lastError: KafkaError | undefined;
   /** True when the node has accepted the connection that is being opened. */
   isAccepted: boolean;
+  /** The security setting that may be the reason why the node has hung up. The next attempt examines it. */
+  suspicion?: Suspicion | undefined;
 }
 
 /** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
 export class Network {
+  /** Sees the responses on all connections that are opened afterwards. */
+  onResponse: Connection['onResponse'];
   readonly #config: ClientConfig;
   readonly #environment: ClientEnvironment;
   readonly #reconnectBackoff: ExponentialBackoff;
@@ -31,6 +37,8 @@ export class Network {
   readonly #links = new Map<number, Link>();
   /** Running attempts to connect. */
   readonly #attempts = new Set<AbortController>();
+  /** The suspicions that were wrong. Each is examined once; none is when a node has served the client. */
+  readonly #cleared = new Set<Suspicion>();
   #isClosed = false;
 
   constructor(config: ClientConfig, environment: ClientEnvironment) {
@@ -154,10 +162,12 @@ export class Network {
         this.#report(link.node, 'accepted');
       };
       const attempt = { setupTimeoutMs, onTaken, signal: abort.signal };
+      if (link.suspicion !== undefined) await unlessAborted(abort.signal, this.#examine(link, link.suspicion, attempt));
       const connection = await unlessAborted(
         abort.signal,
         openConnection(link.node, this.#config, this.#environment, attempt),
       );
+      connection.onResponse = this.onResponse;
       link.failures = 0;
       link.connection = connection;
       link.uselessSinceMs ??= startedMs;
@@ -169,6 +179,7 @@ export class Network {
     } catch (error) {
       this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
       link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
+      if (link.isAccepted || isLostHandshake(error)) this.#suspect(link, 'TLS', error);
       this.#backOff(link, error);
       throw error instanceof KafkaError ? error : disconnectError(String(error), error);
     } finally {
@@ -182,12 +193,38 @@ export class Network {
     if (link.connection !== connection) return;
     link.connection = undefined;
     if (connection.hasServed) link.uselessSinceMs = undefined;
-    else this.#report(link.node, 'failed', { error, isBroker: true });
+    else {
+      this.#report(link.node, 'failed', { error, isBroker: true });
+      this.#suspect(link, 'login', error);
+    }
     this.#backOff(link, error);
+  }
+
+  #suspect(link: Link, suspicion: Suspicion, error: unknown): void {
+    const hasHungUp = error instanceof PeerError ? error.kind === 'gone' : isLostHandshake(error);
+    if (hasHungUp && link.node.id < 0 && !this.#cleared.has(suspicion)) link.suspicion = suspicion;
+  }
+
+  /** Rejects when the listener has another security protocol than the client. */
+  async #examine(link: Link, suspicion: Suspicion, attempt: Attempt): Promise<void> {
+    const { missingLogin, tlsMismatch } = await import('./refusals/listener-probe.ts');
+    if (attempt.signal.aborted) return;
+    link.suspicion = undefined;
+    const [config, environment] = [this.#config, this.#environment];
+    const error =
+      suspicion === 'TLS'
+        ? await tlsMismatch(link.node, config, environment, attempt.signal)
+        : await missingLogin(await openConnection(link.node, config, environment, attempt), config, attempt.signal);
+    if (error === undefined) this.#cleared.add(suspicion);
+    else {
+      link.suspicion = suspicion;
+      throw error;
+    }
   }
 
   #report({ id, host, port }: Node, state: NodeNews['state'], more: Partial<NodeNews> = {}): void {
     if (this.#isClosed) return;
+    if (state === 'serving') this.#cleared.add('TLS').add('login');
     const isTls = this.#config.securityProtocol.endsWith('SSL');
     this.#environment.logger.nodeNews?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
   }
@@ -205,6 +242,10 @@ function unlessAborted<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
     signal.addEventListener('abort', () => reject(closedError()), { once: true });
     work.then(resolve, reject);
   });
+}
+
+function isLostHandshake(error: unknown): boolean {
+  return error instanceof KafkaError && error.message.endsWith('during the TLS handshake');
 }
 
 function isSamePlace(a: Node, b: Node): boolean {

@@ -4,6 +4,7 @@ import { listOffsets, OffsetSpec } from './admin/offsets.ts';
 import type { KafkaClient } from './client.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { FetcherConfig } from './fetcher-config.ts';
+import { withDeniedTopic } from './refusals/denials.ts';
 
 /** Finds the start offsets of partitions without a position, with ListOffsets. */
 export class PositionLookup {
@@ -61,7 +62,7 @@ export class PositionLookup {
     for (const { partition, generation } of queries) {
       const result = results.get(partition.name);
       if (result === undefined || partition.generation !== generation) continue;
-      if (result instanceof KafkaError) failure ??= result;
+      if (result instanceof KafkaError) failure ??= withDeniedTopic(result, partition.topic);
       else partition.seek(result.offset < 0 ? 'latest' : result.offset);
     }
     if (failure !== undefined) throw failure;

@@ -10,6 +10,7 @@ import type { KafkaClient } from './client.ts';
 import type { PartitionQueue, ProducerBatch, ProducerIdentity } from './producer-batch.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { MAX_INIT_PRODUCER_ID_VERSION, type ProducerTransactions } from './producer-transactions.ts';
+import { withDeniedTopic } from './refusals/denials.ts';
 
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
 
@@ -238,7 +239,7 @@ export class ProducerSender {
     const isDuplicate = errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER;
     const recordError = recordErrors.find((record) => record.batchIndexErrorMessage !== null);
     const error = isDuplicate ? undefined : errorOf(errorCode, recordError?.batchIndexErrorMessage ?? errorMessage);
-    if (error !== undefined) this.#handleFailure(batch, error);
+    if (error !== undefined) this.#handleFailure(batch, withDeniedTopic(error, batch.queue.topic));
     else this.#complete(batch, isDuplicate ? -1 : baseOffset, isDuplicate ? -1 : logAppendTimeMs);
   }
 

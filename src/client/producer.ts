@@ -12,6 +12,7 @@ import { PartitionQueue, ProducerBatch } from './producer-batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './producer-config.ts';
 import { closedForcefully, type Delivery, ProducerSender } from './producer-sender.ts';
 import { ProducerTransactions } from './producer-transactions.ts';
+import { withDeniedTopic } from './refusals/denials.ts';
 
 /** The result of one batch; all its records share it. */
 export interface BatchResult {
@@ -439,8 +440,5 @@ function wake(waiters: (() => void)[]): void {
 function topicError(error: KafkaError, topic: string): KafkaError {
   if (error.errorName === 'INVALID_TOPIC_EXCEPTION')
     return namedError('INVALID_TOPIC_EXCEPTION', `Invalid topics: [${topic}]`);
-  if (error.errorName === 'TOPIC_AUTHORIZATION_FAILED') {
-    return namedError('TOPIC_AUTHORIZATION_FAILED', `Not authorized to access topics: [${topic}]`);
-  }
-  return error;
+  return withDeniedTopic(error, topic);
 }

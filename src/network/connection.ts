@@ -77,6 +77,8 @@ export class Connection {
   onServed: () => void = () => {};
   /** Called once when the connection ends, with the reason. */
   onClose: (error: KafkaError) => void = () => {};
+  /** Sees each decoded response, with the body of its request or the function that has made that. */
+  onResponse: ((apiName: string, request: object, response: object) => void) | undefined;
   readonly #stream: Duplex;
   readonly #environment: ConnectionOptions['environment'];
   readonly #splitter: FrameSplitter;
@@ -186,6 +188,7 @@ export class Connection {
         this.onServed();
       }
       this.#throttle(decoded);
+      this.onResponse?.(request.name, body, decoded);
       done(undefined, decoded);
     });
   }

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { isRetriable, namedError, serverError } from '../../network/errors.ts';
+import { isRetriable, namedError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type JoinGroupResponse, joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts';
 import { heartbeatRequest, heartbeatResponse } from '../../protocol/messages/12-heartbeat.ts';
@@ -198,7 +198,7 @@ export class ClassicMember implements Membership {
         if (this.#isLeaving) throw namedError('UNKNOWN_MEMBER_ID');
         continue;
       }
-      if (response.errorCode !== ErrorCode.NONE) throw serverError(response.errorCode);
+      if (response.errorCode !== ErrorCode.NONE) throw this.#coordinator.errorFor(response.errorCode);
       this.#memberId = response.memberId;
       return response;
     }
@@ -218,7 +218,7 @@ export class ClassicMember implements Membership {
       protocolName: joined.protocolName,
       assignments,
     });
-    if (response.errorCode !== ErrorCode.NONE) throw serverError(response.errorCode);
+    if (response.errorCode !== ErrorCode.NONE) throw this.#coordinator.errorFor(response.errorCode);
     return decodeAssignment(response.assignment);
   }
 
@@ -248,6 +248,6 @@ export class ClassicMember implements Membership {
       groupInstanceId: this.#settings.groupInstanceId,
     });
     if (response.errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#mustRejoin = true;
-    else if (response.errorCode !== ErrorCode.NONE) throw serverError(response.errorCode);
+    else if (response.errorCode !== ErrorCode.NONE) throw this.#coordinator.errorFor(response.errorCode);
   }
 }

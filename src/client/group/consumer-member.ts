@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { randomUuid } from '../../base/random.ts';
-import { isRetriable, namedError, serverError } from '../../network/errors.ts';
+import { isRetriable, namedError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   type ConsumerGroupHeartbeatRequestInput,
@@ -203,7 +203,8 @@ export class ConsumerMember implements Membership {
       serverAssignor: isJoining ? remoteAssignor : null,
       topicPartitions: withOwned ? this.#ownedByTopicId() : null,
     });
-    if (response.errorCode !== ErrorCode.NONE) throw serverError(response.errorCode, response.errorMessage);
+    if (response.errorCode !== ErrorCode.NONE)
+      throw this.#coordinator.errorFor(response.errorCode, response.errorMessage);
     if (topics !== null) this.#sentTopics = topics.join();
     this.#epoch = response.memberEpoch;
     this.#intervalMs = response.heartbeatIntervalMs;

@@ -1,11 +1,13 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Connection, Node } from '../../network/connection.ts';
-import { errorOf, isRetriable } from '../../network/errors.ts';
+import { isRetriable, serverError } from '../../network/errors.ts';
 import type { VersionBounds } from '../../network/node-versions.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../protocol/messages/10-find-coordinator.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import type { KafkaClient } from '../client.ts';
 import { CoordinatorType, FIRST_VERSION_WITH_KEY_TYPE, FIRST_VERSION_WITH_SEVERAL_KEYS } from '../lookups.ts';
+import { withDeniedGroup } from '../refusals/denials.ts';
 
 /** Base of the ids of the separate connections to coordinators, as in Java's client: far from the ids of brokers. */
 const COORDINATOR_ID_BASE = 0x7fffffff;
@@ -69,6 +71,11 @@ export class Coordinator {
       if (isRetriable(error)) this.forget();
       throw error;
     }
+  }
+
+  /** The error for a code of the coordinator, with the text of Kafka's clients. */
+  errorFor(errorCode: number, message?: string | null): KafkaError {
+    return withDeniedGroup(serverError(errorCode, message || undefined), this.key);
   }
 
   /** Makes attempts for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
@@ -138,8 +145,7 @@ export class Coordinator {
       },
     });
     const found = response.coordinators[0] ?? response;
-    const error = errorOf(found.errorCode, found.errorMessage);
-    if (error !== undefined) throw error;
+    if (found.errorCode !== ErrorCode.NONE) throw this.errorFor(found.errorCode, found.errorMessage);
     return { id: found.nodeId, host: found.host, port: found.port, rack: null };
   }
 }

@@ -5,6 +5,7 @@ import { ErrorCode, errorNameOf } from '../../protocol/error-codes.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts';
 import type { KafkaClient } from '../client.ts';
+import { withDeniedTopic } from '../refusals/denials.ts';
 import { partitionName, type TopicPartition } from '../types.ts';
 import type { Coordinator } from './coordinator.ts';
 
@@ -69,7 +70,9 @@ export class GroupOffsets {
         NAMES_ONLY,
       );
       for (const topic of response.topics) {
-        for (const { errorCode } of topic.partitions) if (errorCode !== ErrorCode.NONE) throw serverError(errorCode);
+        for (const { errorCode } of topic.partitions) {
+          if (errorCode !== ErrorCode.NONE) throw withDeniedTopic(this.#coordinator.errorFor(errorCode), topic.name);
+        }
       }
     });
   }
@@ -105,10 +108,10 @@ export class GroupOffsets {
         bounds,
       );
       const group = response.groups[0] ?? response;
-      if (group.errorCode !== ErrorCode.NONE) throw serverError(group.errorCode);
+      if (group.errorCode !== ErrorCode.NONE) throw this.#coordinator.errorFor(group.errorCode);
       for (const topic of group.topics) {
         for (const { partitionIndex: partition, committedOffset: offset, ...rest } of topic.partitions) {
-          if (rest.errorCode !== ErrorCode.NONE) throw serverError(rest.errorCode);
+          if (rest.errorCode !== ErrorCode.NONE) throw withDeniedTopic(serverError(rest.errorCode), topic.name);
           const position = { topic: topic.name, partition, offset, leaderEpoch: rest.committedLeaderEpoch };
           if (offset >= 0) committed.set(partitionName(topic.name, partition), position);
         }

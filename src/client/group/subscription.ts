@@ -1,6 +1,7 @@
 import { errorOf, isRetriable, namedError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { KafkaClient } from '../client.ts';
+import { checkTopicsAllowed } from '../refusals/denials.ts';
 
 /** The topics that a consumer reads: a list of names, or a pattern that must match the whole name. */
 export type SubscriptionRequest =
@@ -80,11 +81,7 @@ export class Subscription {
       logger.error(`${logPrefix}Metadata response reported invalid topics ${list}`);
       throw namedError('INVALID_TOPIC_EXCEPTION', `Invalid topics: ${list}`);
     }
-    const forbidden = withError(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    if (forbidden.length > 0) {
-      logger.error(`${logPrefix}Topic authorization failed for topics [${forbidden.join(', ')}]`);
-      throw namedError('TOPIC_AUTHORIZATION_FAILED', `Not authorized to access topics: [${forbidden.join(', ')}]`);
-    }
+    checkTopicsAllowed({ topics });
     const missing = topics.filter((topic) => topic.errorCode !== ErrorCode.NONE);
     if (missing.length === 0) return;
     const texts = missing.map((topic) => `${topic.name}=${errorOf(topic.errorCode)?.errorName}`);

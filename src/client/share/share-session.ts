@@ -8,6 +8,7 @@ import { ErrorCode } from '../../protocol/error-codes.ts';
 import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts';
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts';
 import type { KafkaClient } from '../client.ts';
+import { withDeniedGroup, withDeniedTopic } from '../refusals/denials.ts';
 import type { TopicPartition } from '../types.ts';
 import { type Acknowledgement, AcknowledgeType, AcquiredRecords, type SharePartition } from './acquired-records.ts';
 import type { ShareConfig } from './share-config.ts';
@@ -183,8 +184,9 @@ export class ShareSession {
     for (const partition of assigned.values()) {
       const data = responseOf(response.responses, partition);
       if (data === undefined) continue;
-      if (data.errorCode !== ErrorCode.NONE) this.#backOff(serverError(data.errorCode, data.errorMessage));
-      else if (data.acquiredRecords.length > 0) {
+      if (data.errorCode !== ErrorCode.NONE) {
+        this.#backOff(withDeniedTopic(serverError(data.errorCode, data.errorMessage), partition.topic));
+      } else if (data.acquiredRecords.length > 0) {
         this.acquired.push(
           new AcquiredRecords(partition, data.records ?? EMPTY_BUFFER, data.acquiredRecords, config.checkCrcs),
         );
@@ -206,7 +208,9 @@ export class ShareSession {
   }
 
   #countResponse({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void {
-    if (errorCode !== ErrorCode.NONE) throw serverError(errorCode, errorMessage);
+    if (errorCode !== ErrorCode.NONE) {
+      throw withDeniedGroup(serverError(errorCode, errorMessage), this.#owner.config.groupId);
+    }
     this.#epoch = (this.#epoch % MAX_EPOCH) + 1;
   }
 

@@ -85,7 +85,12 @@ function isScram(name: string): name is keyof typeof ScramMechanism {
 
 function iterationsAndPassword(mechanism: string, text: string): { iterations: number; password: string } {
   const match = /^(?:iterations=(-?[0-9]*),)?password=(.*)$/s.exec(text);
-  if (match === null) throw illegalArgument(`Invalid credential property ${mechanism}=${text}`);
+  if (match === null) {
+    // Kafka repeats the text, which is likely to contain the password.
+    throw illegalArgument(
+      `Invalid credential property ${mechanism}=[hidden]; the form is [iterations=N,password=TEXT]`,
+    );
+  }
   const given = match[1];
   const iterations = given === undefined || given === '-1' ? DEFAULT_ITERATIONS : Number(given);
   if (iterations < MIN_ITERATIONS) {

@@ -1,6 +1,7 @@
 import { clusterNames } from '../shared/admin/names.ts';
 import { JavaException, javaMessageOf, javaTrace, reasonOf } from '../shared/java/errors.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
+import { withoutSecrets } from '../shared/refusals/without-secrets.ts';
 import { type Tool, ToolExit } from '../shared/tool.ts';
 import { checkLine } from './entities.ts';
 import { CONFIGS_OPTIONS } from './options.ts';
@@ -66,7 +67,7 @@ export const tool: Tool = {
     } catch (error) {
       if (error instanceof ToolExit) throw error;
       if (isPlain(error)) throw new ToolExit(1, { stderr: `${javaMessageOf(error)}\n` });
-      const args = argv.join(' ');
+      const args = argv.map(withoutSecrets).join(' ');
       throw new ToolExit(1, {
         stderr: `Error while executing config command with args '${args}'\n${javaTrace(error)}\n`,
         reason: reasonOf(error),

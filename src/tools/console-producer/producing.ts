@@ -5,6 +5,7 @@ import { JavaException } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
 import { allowLargeBatches } from '../shared/records/large-batches.ts';
 import { LineScanner } from '../shared/records/line-scanner.ts';
+import { printAdvice } from '../shared/refusals/advice.ts';
 import type { Progress } from '../shared/terminal/progress.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { LineMessageReader, LineRecord } from './line-message-reader.ts';
@@ -180,6 +181,7 @@ function logFailedRecord(io: ToolIo, topic: string, keyBytes: number, valueBytes
   const sizes = `key: ${sizeText(keyBytes)}, value: ${sizeText(valueBytes)}`;
   logLine(io, 'ERROR', `Error when sending message to topic ${topic} with ${sizes} with error:`, CALLBACK_LOGGER);
   io.stderr.write(`${exceptionName(error)}: ${error.message}\n`);
+  printAdvice(io);
 }
 
 /** Counts the delivered and lost records, and logs the lost ones. */

@@ -198,7 +198,11 @@ export async function setOffsets(
   planned: readonly PlannedOffset[],
 ) {
   const results = await alterConsumerGroupOffsets(client, group, planned, { timeoutMs });
-  for (const result of results.values()) if (result instanceof KafkaError) throw result;
+  const failed = [...results].filter(([, result]) => result instanceof KafkaError);
+  const error = failed[0]?.[1];
+  if (error === undefined) return;
+  const text = `Failed altering group offsets for the following partitions: [${failed.map(([name]) => name).join(', ')}]`;
+  throw error.errorName.endsWith('_AUTHORIZATION_FAILED') ? new KafkaError(error.errorName, text) : error;
 }
 
 async function scopeOf(context: GroupsContext, request: ResetRequest, group: string): Promise<TopicPartition[]> {

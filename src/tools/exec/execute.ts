@@ -50,7 +50,9 @@ export async function execute(command: readonly string[], options: ExecOptions, 
     const cluster = await startPrivateCluster({ ...options, topics }, io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return exitCodeOf(null, interrupted);
-      return await runCommand(command, { ...io.env, ...addressVariables(cluster.bootstrapServers) }, io);
+      // The settings for another cluster's login would not fit the fresh brokers.
+      const env = { ...io.env, OTTLA_COMMAND_CONFIG: undefined, ...addressVariables(cluster.bootstrapServers) };
+      return await runCommand(command, env, io);
     } finally {
       await cluster.close();
     }

@@ -5,7 +5,7 @@ import { partitionName } from '../../client/index.ts';
 import { exceptionName } from '../../network/errors.ts';
 import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { comparePartitions } from '../shared/admin/partitions.ts';
-import { numberFormat } from '../shared/java/errors.ts';
+import { executionException, numberFormat } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import { writeTable } from '../shared/terminal/terminal.ts';
@@ -143,7 +143,7 @@ async function describe(line: LogDirsLine, io: ToolIo): Promise<number> {
     if (isPlain) io.stdout.write('Querying brokers for log directories information\n');
     const brokers = new Map<number, readonly LogDirDescription[]>();
     for (const [id, dirs] of await describeLogDirs(admin, queried)) {
-      if (dirs instanceof KafkaError) throw dirs;
+      if (dirs instanceof KafkaError) throw executionException(dirs);
       brokers.set(id, dirs);
     }
     if (isPlain) io.stdout.write(`Received log directory information from brokers ${queried.join(',')}\n`);

@@ -6,6 +6,7 @@ import { illegalArgument } from '../shared/java/errors.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
 import { argumentRefusal } from '../shared/options/argparse-command.ts';
 import { readCommandConfig } from '../shared/options/command-config.ts';
+import { withoutSecrets } from '../shared/refusals/without-secrets.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
 
@@ -108,7 +109,7 @@ function readProperties(args: ParsedArguments, io: ToolIo): Properties {
   for (const text of args.valuesOf(propertyName)) {
     const [name, value, ...rest] = text.split('=');
     if (name === undefined || value === undefined || value === '' || rest.length > 0) {
-      throw illegalArgument(`Invalid property: ${text}`);
+      throw illegalArgument(`Invalid property: ${withoutSecrets(text)}`);
     }
     properties.set(name, value);
   }

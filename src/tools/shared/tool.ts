@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { asksForJson } from './json-answer.ts';
 import { plainError } from './plain-error.ts';
+import { printAdvice } from './refusals/advice.ts';
 
 /** An output stream of a tool. Small writes are collected. When the reader is gone, all further output is dropped. */
 export interface ToolOutput {
@@ -153,6 +154,7 @@ export class OldAddress extends ToolExit {
 export function sayFailure(io: ToolIo, reason: string): void {
   const prefix = `${io.calledAs}: `;
   io.stderr.write(`${prefix}${reason.startsWith(prefix) ? reason.slice(prefix.length) : reason}\n`);
+  printAdvice(io);
 }
 
 /** Returns a corrected command line after an error that ended a tool; undefined when there is none. */
@@ -190,17 +192,21 @@ async function runAsking(tool: Tool, argv: readonly string[], io: ToolIo): Promi
 /** Runs a tool. It prints the texts of a thrown {@link ToolExit} and returns its exit code. Other errors are passed on. */
 export async function runInProcess(tool: Tool, argv: readonly string[], io: ToolIo): Promise<number> {
   try {
-    return await runAsking(tool, argv, io);
+    const exitCode = await runAsking(tool, argv, io);
+    printAdvice(io);
+    return exitCode;
   } catch (error) {
     if (!(error instanceof ToolExit)) throw error;
     if (error.exitCode !== 0 && io.terminal.stderr) {
       if (!io.terminal.stdout && error.stdout !== '') io.stdout.write(error.stdout);
       const reason = error.reason ?? plainError(error.stdout + error.stderr);
       if (reason !== '') sayFailure(io, reason);
+      else printAdvice(io);
       return error.exitCode;
     }
     if (error.stdout !== '') io.stdout.write(error.stdout);
     if (error.stderr !== '') io.stderr.write(error.stderr);
+    printAdvice(io);
     return error.exitCode;
   }
 }

@@ -37,7 +37,7 @@ function randomSalt(random: Random): Buffer {
 
 function decodeBase64(text: string, what: string): Buffer {
   const isBase64 = /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.replace(/=+$/, '').length % 4 !== 1;
-  if (!isBase64) throw terse(`Failed to decode given ${what}: ${text}`);
+  if (!isBase64) throw terse(`Failed to decode given ${what}: ${what === 'salt' ? text : '[hidden]'}`);
   return Buffer.from(text, 'base64');
 }
 
@@ -45,7 +45,8 @@ function components(text: string): Map<string, string> {
   const parts = new Map<string, string>();
   for (const part of text.split(',')) {
     const at = part.indexOf('=');
-    if (at < 0) throw terse(`No equals sign found in SCRAM component: ${part}`);
+    // After a password, this may be the rest of a password with a comma.
+    if (at < 0) throw terse(`No equals sign found in SCRAM component: ${parts.has('password') ? '[hidden]' : part}`);
     const value = part.slice(at + 1);
     parts.set(part.slice(0, at), /^".*"$/s.test(value) ? value.slice(1, -1) : value);
   }

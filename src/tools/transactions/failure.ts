@@ -46,8 +46,10 @@ const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 export function coordinatorWording(api: 'DescribeTransactions' | 'InitProducerId', id: string): Wording {
-  return ({ errorName }) =>
-    `${api} request for transactionalId \`${id}\` failed ${REASONS[api]?.[errorName] ?? 'due to unexpected error'}`;
+  return ({ errorName, message }) =>
+    message.startsWith('FindCoordinator request')
+      ? message
+      : `${api} request for transactionalId \`${id}\` failed ${REASONS[api]?.[errorName] ?? 'due to unexpected error'}`;
 }
 
 /** Also logs the refusal, like Java's admin client. */

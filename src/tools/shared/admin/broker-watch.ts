@@ -1,6 +1,7 @@
 import type { Timer } from '../../../base/clock.ts';
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { NodeNews } from '../../../client/environment.ts';
+import { failedLoginText } from '../refusals/failed-login.ts';
 import type { ToolIo } from '../tool.ts';
 import { serveCommand } from './local-broker.ts';
 
@@ -47,7 +48,7 @@ export class BrokerWatch {
     else if (this.#isSettled) this.#failedLater(name, news);
     else {
       this.#begin();
-      if (protocolToldBy(news.error) !== undefined) this.#tellOrEnd();
+      if ((protocolToldBy(news.error) ?? failedLoginText(name, news.error)) !== undefined) this.#tellOrEnd();
     }
   };
 
@@ -73,7 +74,7 @@ export class BrokerWatch {
     if (isBootstrap && this.#lostBrokers.size > 0) return;
     this.#lostBrokers.add(name);
     const why = isUnknownHost(error) ? ': no host has that name' : '';
-    this.#printLine(`the broker at ${name} cannot be reached${why}; waiting for it`);
+    this.#printLine(failedLoginText(name, error) ?? `the broker at ${name} cannot be reached${why}; waiting for it`);
   }
 
   #printLine(text: string): void {
@@ -174,9 +175,12 @@ function textOf(address: Address): Finding {
   const { host, port, state, error, isBroker = false } = address;
   const { protocol = protocolToldBy(error) } = address;
   const name = nameOf(address);
+  const failedLogin = failedLoginText(name, error);
+  if (failedLogin !== undefined) return { text: failedLogin, hope: 'none' };
   if (protocol === 'HTTP') return { text: `${name} is an HTTP server, not a Kafka broker`, hope: 'none' };
   if (protocol === 'TLS') {
-    const advice = 'put security.protocol=SSL (or SASL_SSL) into a file and name it with --command-config';
+    const advice =
+      'put security.protocol=SSL (or SASL_SSL) into a file and name it with --command-config or OTTLA_COMMAND_CONFIG';
     return { text: `${name} speaks TLS: ${advice}`, hope: 'none' };
   }
   if (isBroker) {

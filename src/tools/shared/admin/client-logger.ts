@@ -1,5 +1,7 @@
-import type { ClientLogger } from '../../../client/environment.ts';
+import type { ClientLogger, Exchange } from '../../../client/environment.ts';
 import { logLine } from '../java/log-line.ts';
+import { addAdvice } from '../refusals/advice.ts';
+import { permissionAdvice } from '../refusals/missing-permissions.ts';
 import type { ToolIo } from '../tool.ts';
 import { BrokerWatch } from './broker-watch.ts';
 
@@ -7,12 +9,14 @@ import { BrokerWatch } from './broker-watch.ts';
 const LOGGERS: readonly (readonly [RegExp, string])[] = [
   [/^Couldn't resolve server/, 'org.apache.kafka.clients.ClientUtils'],
   [/Metadata response reported invalid topics/, 'org.apache.kafka.clients.Metadata'],
+  [/Topic authorization failed for topics/, 'org.apache.kafka.clients.Metadata'],
+  [/Not authorized to read from partition/, 'org.apache.kafka.clients.consumer.internals.FetchCollector'],
   [/invalid topic error for topic/, 'org.apache.kafka.clients.admin.internals.PartitionLeaderStrategy'],
 ];
 const NETWORK_CLIENT = 'org.apache.kafka.clients.NetworkClient';
 /** Warnings that come at every attempt. People get {@link BrokerWatch} and the tools' own messages instead. */
 const REPEATED =
-  /recoverable issue|could not be established|terminated during authentication|Bootstrap broker .* disconnected$/;
+  /recoverable issue|could not be established|terminated during authentication|failed authentication|Topic authorization failed|Not authorized to |Bootstrap broker .* disconnected$/;
 
 /**
  * Prints the warnings and errors of a client on stderr like Kafka's scripts do. At a terminal, one line about the broker replaces
@@ -28,7 +32,18 @@ export function clientLogger(io: ToolIo): ClientLogger {
     warn: (message) => log('WARN', message),
     error: (message) => log('ERROR', message),
   };
-  return io.terminal.stderr ? loggerForPeople(plain, new BrokerWatch(io)) : plain;
+  return io.terminal.stderr ? { ...loggerForPeople(plain, new BrokerWatch(io)), answered: adviser(io) } : plain;
+}
+
+/** Requests that tools send on their own. They do without the answer, so a refusal needs no advice. */
+const OPTIONAL_REQUESTS: ReadonlySet<string> = new Set(['ListPartitionReassignments', 'ListConfigResources']);
+
+function adviser(io: ToolIo): (exchange: Exchange) => void {
+  const isAskedFor = /reassign-partitions|client-metrics/.test(io.calledAs);
+  return (exchange) => {
+    if (OPTIONAL_REQUESTS.has(exchange.apiName) && !isAskedFor) return;
+    for (const text of permissionAdvice(exchange)) addAdvice(io, text);
+  };
 }
 
 function loggerForPeople(plain: ClientLogger, watch: BrokerWatch): ClientLogger {

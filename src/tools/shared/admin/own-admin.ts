@@ -5,6 +5,7 @@ import { javaMessageOf } from '../java/errors.ts';
 import { readCommandConfig } from '../options/command-config.ts';
 import { systemFailureOf } from '../system-failure.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
+import { clientLogger } from './client-logger.ts';
 import { chooseAddress } from './default-address.ts';
 import { isListening, serveCommand } from './local-broker.ts';
 
@@ -54,7 +55,7 @@ export async function withOwnAdmin<T>(
     admin = await KafkaClient.create('admin', properties, {
       clock: io.clock,
       random: io.random,
-      logger: silentLogger,
+      logger: io.terminal.stderr ? clientLogger(io) : silentLogger,
     });
     return await use(admin);
   } catch (error) {

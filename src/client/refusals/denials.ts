@@ -1,0 +1,28 @@
+/** The errors that Kafka's producers and consumers throw for a missing permission. They name the topic or the group. */
+
+import type { KafkaError } from '../../base/kafka-error.ts';
+import { namedError } from '../../network/errors.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+
+export function topicsDenied(topics: readonly (string | null)[]): KafkaError {
+  return namedError('TOPIC_AUTHORIZATION_FAILED', `Not authorized to access topics: [${topics.join(', ')}]`);
+}
+
+/** Adds the name of the topic to TOPIC_AUTHORIZATION_FAILED. Returns other errors unchanged. */
+export function withDeniedTopic(error: KafkaError, topic: string): KafkaError {
+  return error.errorName === 'TOPIC_AUTHORIZATION_FAILED' ? topicsDenied([topic]) : error;
+}
+
+/** Adds the name of the group to GROUP_AUTHORIZATION_FAILED. Returns other errors unchanged. */
+export function withDeniedGroup(error: KafkaError, groupId: string): KafkaError {
+  if (error.errorName !== 'GROUP_AUTHORIZATION_FAILED') return error;
+  return namedError(error.errorName, `Not authorized to access group: ${groupId}`);
+}
+
+/** Throws when a Metadata response refuses topics. */
+export function checkTopicsAllowed(metadata: {
+  readonly topics: readonly { readonly name: string | null; readonly errorCode: number }[];
+}): void {
+  const denied = metadata.topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  if (denied.length > 0) throw topicsDenied(denied.map(({ name }) => name));
+}

@@ -1,0 +1,97 @@
+/**
+ * Finds out why a listener hangs up. A listener with another security protocol than the client's does that without a word, and
+ * Kafka's clients then try again until their time is over. No probe sends a secret.
+ */
+import { connect as connectTcp, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { Clock } from '../../base/clock.ts';
+import { Connection, type Node, wrongAnswer } from '../../network/connection.ts';
+import { PeerError } from '../../network/errors.ts';
+import { negotiateVersions } from '../../network/negotiation.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
+import type { ClientConfig } from '../client-config.ts';
+import type { ClientEnvironment, NodeAddress } from '../environment.ts';
+
+const PATIENCE_MS = 3000;
+
+/** Resolves to the result that `listen` reports, or to false when the socket closes, or is closed after `timeoutMs`. */
+export function probeSocket(
+  socket: Socket,
+  clock: Clock,
+  timeoutMs: number,
+  listen: (found: (ok: boolean) => void) => void,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = clock.schedule(timeoutMs, () => socket.destroy());
+    socket.on('error', () => {});
+    socket.on('close', () => {
+      timer.cancel();
+      resolve(false);
+    });
+    listen((ok) => {
+      resolve(ok);
+      socket.destroy();
+    });
+  });
+}
+
+export function answersTls(
+  address: NodeAddress,
+  clock: Clock,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  // Any certificate is accepted: it proves that the port uses TLS, and no data is sent.
+  const socket = connectTls({ host: address.host, port: address.port, rejectUnauthorized: false });
+  signal?.addEventListener('abort', () => socket.destroy(), { once: true });
+  return probeSocket(socket, clock, timeoutMs, (found) => {
+    socket.once('secureConnect', () => found(true));
+    // A server that requires another TLS version or a client certificate answers with a TLS alert.
+    socket.on('error', (error: NodeJS.ErrnoException) => found(/_ALERT_/.test(error.code ?? '')));
+  });
+}
+
+/** The error for a node that hangs up before its first answer, if it uses TLS and the client does not, or the other way round. */
+export async function tlsMismatch(
+  node: Node,
+  config: ClientConfig,
+  environment: ClientEnvironment,
+  signal: AbortSignal,
+): Promise<PeerError | undefined> {
+  const { host, port } = environment.addressOf?.(node) ?? node;
+  if (!config.securityProtocol.endsWith('SSL')) {
+    const isTls = await answersTls({ host, port }, environment.clock, PATIENCE_MS, signal);
+    return isTls
+      ? wrongAnswer(node, 'it speaks TLS (security.protocol is SSL or SASL_SSL then)', undefined)
+      : undefined;
+  }
+  const socket = connectTcp({ host, port, signal });
+  const open = (receive: (chunk: Buffer) => void) => socket.on('data', receive);
+  const connection = new Connection({ node, clientId: config.clientId, environment, open });
+  const error = await new Promise((resolve) => negotiateVersions(connection, PATIENCE_MS, resolve));
+  connection.close();
+  if (error !== undefined) return undefined;
+  const protocol = config.securityProtocol === 'SSL' ? 'PLAINTEXT' : 'SASL_PLAINTEXT';
+  return new PeerError(
+    `${node.host}:${node.port} does not use TLS; it may need security.protocol=${protocol}`,
+    'wrong answer',
+  );
+}
+
+/** The error for a node that requires a login. Uses up the connection: only a listener with SASL names its mechanisms. */
+export async function missingLogin(
+  connection: Connection,
+  config: ClientConfig,
+  signal: AbortSignal,
+): Promise<PeerError | undefined> {
+  const { host, port } = connection.node;
+  signal.addEventListener('abort', () => connection.close(), { once: true });
+  const response = await connection
+    .send(saslHandshakeRequest, saslHandshakeResponse, { mechanism: 'PLAIN' }, { timeoutMs: PATIENCE_MS })
+    .catch(() => undefined);
+  connection.close();
+  if (response === undefined || response.errorCode === ErrorCode.ILLEGAL_SASL_STATE) return undefined;
+  const settings = `security.protocol=SASL_${config.securityProtocol}, sasl.mechanism=${response.mechanisms.join(' or ')}`;
+  return new PeerError(`${host}:${port} requires a login (${settings}, and sasl.jaas.config)`, 'wrong answer');
+}
