@@ -3,11 +3,8 @@ import { type Clock, systemClock } from '../base/clock.ts';
 import type { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
-<<<<<<< HEAD
 import type { NodeRoute } from '../network/node-network.ts';
-=======
 import type { KafkaClient } from './client.ts';
->>>>>>> bd3f06f (Tools end at once at a listener with another security protocol, name missing permissions as Java's clients do, and advise people)
 
 /** An event of a client's connection to a node. */
 export interface NodeNews {
