@@ -48,10 +48,35 @@ export interface AddressRange {
 
 /** Parses CIDR notation such as `10.0.0.0/8` or `2001:db8::/32`; undefined for any other text. */
 export function parseAddressRange(text: string): AddressRange | undefined {
-  const [, address = '', bits = ''] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
-  if (!isIPv4(address) && !isIPv6(address)) return undefined;
+  const range = readAddressRange(text);
+  return typeof range === 'string' ? undefined : range;
+}
+
+/** Parses CIDR notation as Kafka does. For any other text, returns the problem in the words of Kafka's response. */
+export function readAddressRange(text: string): AddressRange | string {
+  return text.includes(':') ? readIpv6Range(text) : readIpv4Range(text);
+}
+
+// Leading zeros are allowed, and the numbers stay decimal.
+function readIpv4Range(text: string): AddressRange | string {
+  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
+  if (match === null) return `Could not parse [${text}]`;
+  const bytes = match.slice(1, -1).map(Number);
+  const bits = Number(match.at(-1));
+  const tooLarge = bytes.find((byte) => byte > 255);
+  if (tooLarge !== undefined) return `Value [${tooLarge}] not in range [0,255]`;
+  return bits > 8 * IPV4_BYTES ? `Value [${bits}] not in range [0,32]` : { bytes: Buffer.from(bytes), bits };
+}
+
+function readIpv6Range(text: string): AddressRange | string {
+  const [, address, bits] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
+  if (address === undefined) return `Could not parse [${text}]`;
+  if (Number(bits) > 8 * IPV6_BYTES) return `Could not parse [${text}] - prefix length must be between 0 and 128`;
+  if (!isIPv6(address)) return `Could not parse [${address}]`;
   const bytes = addressBytes(address);
-  return Number(bits) > 8 * bytes.length ? undefined : { bytes, bits: Number(bits) };
+  // Java turns such an address into one of IPv4.
+  if (addressText(bytes)?.startsWith('0:0:0:0:0:ffff:')) return `Could not parse [${address}] - not an IPv6 address`;
+  return { bytes, bits: Number(bits) };
 }
 
 export function isInRange(address: Buffer, { bytes, bits }: AddressRange): boolean {

@@ -18,12 +18,21 @@ const DEFAULT_CONTROLLER_PORT = 9093;
  * The address of this node's controller. A single node needs no such listener, but its voter record has an address.
  * @param boundPort returns the port that a listener is bound to
  */
-function controllerEndpoint(node: NodeConfig, boundPort: (listenerName: string) => number): RaftEndpoint {
-  const { controllerListenerName: name, listeners } = node;
-  const listener = listeners.find((config) => config.name === name);
+function controllerEndpoint(
+  node: NodeConfig,
+  boundPort: (listenerName: string) => number,
+  name = node.controllerListenerName,
+): RaftEndpoint {
+  const listener = node.listeners.find((config) => config.name === name);
   const host = listener?.advertised?.host || listener?.boundHost || 'localhost';
   const port = listener?.advertised?.port || boundPort(name) || portBeside(node);
   return { name, host, port };
+}
+
+/** The addresses of all controller listeners, first the one that nodes use. */
+function controllerEndpoints(node: NodeConfig, boundPort: (listenerName: string) => number): RaftEndpoint[] {
+  const names = node.listeners.filter(({ type }) => type === 'controller').map(({ name }) => name);
+  return [...new Set([node.controllerListenerName, ...names])].map((name) => controllerEndpoint(node, boundPort, name));
 }
 
 /** The port after the broker's port, as in Kafka's own server.properties: 9092 and 9093. */
@@ -85,7 +94,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     canBecomeVoter: isController,
     bootstrapServers: node.quorumBootstrapServers,
     staticVoters: node.quorumVoters,
-    localListeners: isController ? [controllerEndpoint(node, portOf)] : [],
+    localListeners: isController ? controllerEndpoints(node, portOf) : [],
     listenerName: node.controllerListenerName,
     transport: new NetworkRaftTransport(node.nodeId, network, (known) => ({ ...known, ...moved.get(keyOf(known)) })),
     recoveryPoint: logManager.metadataRecoveryPoint,

@@ -122,7 +122,8 @@ export class GroupCoordinator {
       reply({ errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL });
       return;
     }
-    const refusal = this.#refusal(request.groupId);
+    const mayRead = context.access.may('READ', 'GROUP', request.groupId);
+    const refusal = mayRead ? this.#refusal(request.groupId) : ErrorCode.GROUP_AUTHORIZATION_FAILED;
     if (refusal !== undefined) reply({ errorCode: refusal });
     else this.runtime.onKey(request.groupId, reply, failure, (shard, answer) => syncGroup(shard, request, answer));
   }

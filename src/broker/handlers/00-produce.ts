@@ -27,7 +27,7 @@ import * as recordBatch from '../../records/record-batch.ts';
 import { RecordValidationError } from '../../records/record-errors.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { defineHandler, type Reply, type RequestContext } from '../requests/handler.ts';
-import { checked } from '../requests/needs.ts';
+import { type Access, checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { WriteToVerify } from '../requests/transaction-verifier.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
@@ -101,13 +101,15 @@ function failedAnswer(index: number, errorCode: number): MutableAnswer {
 }
 
 // firstBatchSize throws for an unknown batch format. The error then fails the whole request, not one partition.
-function transactionProducerOf(request: ProduceRequest): TransactionProducer | undefined {
+function transactionProducerOf(request: ProduceRequest, access: Access): TransactionProducer | undefined {
   let producer: TransactionProducer | undefined;
   for (const { partitionData } of request.topicData) {
     for (const { records } of partitionData) {
       if (records === null || firstBatchSize(records) < recordBatch.BATCH_HEADER_SIZE) continue;
-      if (!isInTransaction(records)) continue;
+      if (!recordBatch.isTransactional(records, 0)) continue;
       if (request.transactionalId === null) throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED');
+      if (producer === undefined) access.require('WRITE', 'TRANSACTIONAL_ID', request.transactionalId);
+      if (!isInTransaction(records)) continue;
       const producerId = recordBatch.producerId(records, 0);
       const producerEpoch = recordBatch.producerEpoch(records, 0);
       producer ??= { producerId, producerEpoch };
@@ -155,10 +157,7 @@ class ProduceCall {
   }
 
   run(): void {
-    const producer = transactionProducerOf(this.#request);
-    if (producer !== undefined) {
-      this.#context.access.require('WRITE', 'TRANSACTIONAL_ID', this.#request.transactionalId ?? '');
-    }
+    const producer = transactionProducerOf(this.#request, this.#context.access);
     for (const topic of this.#request.topicData) this.#appendTopic(topic);
     if (producer === undefined || this.#unverified === undefined) this.#appended();
     else this.#verifyAndAppend(producer, this.#unverified);

@@ -5,14 +5,13 @@
  * serves the metadata log.
  */
 
-import { ErrorCode } from '../../protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import { FetchCall } from './fetch-call.ts';
 import { raftContext } from './raft-context.ts';
 
-const FIRST_VERSION_WITH_ERROR_CODE = 7;
+const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 export const fetch = defineHandler({
   request: fetchRequest,
@@ -31,7 +30,7 @@ export const fetch = defineHandler({
   errorResponse: (error, request, context) => ({
     errorCode: error.code,
     responses:
-      context.apiVersion >= FIRST_VERSION_WITH_ERROR_CODE && error.code !== ErrorCode.NONE
+      context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS
         ? []
         : request.topics.map(({ topic, topicId, partitions }) => ({
             topic,

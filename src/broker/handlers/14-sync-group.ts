@@ -7,13 +7,13 @@
 
 import { syncGroupRequest, syncGroupResponse } from '../../protocol/messages/14-sync-group.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onGroup } from '../requests/needs.ts';
+import { checked } from '../requests/needs.ts';
 
 export const syncGroup = defineHandler({
   request: syncGroupRequest,
   response: syncGroupResponse,
   listeners: ['broker'],
-  needs: [onGroup('READ')],
+  needs: [checked('READ', 'GROUP')],
   handle: (services, request, context, reply) => services.groups.syncGroup(request, context, reply),
   errorResponse: (error) => ({ errorCode: error.code }),
 });

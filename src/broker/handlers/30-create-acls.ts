@@ -1,6 +1,7 @@
 /** CreateAcls, key 30, versions 1-3: each entry is created or refused separately. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
+import { hasUnknownElements } from '../../metadata/controller/acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../protocol/messages/30-create-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
@@ -12,6 +13,10 @@ export const createAcls = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle({ authorizer, controller }, request, _context, reply) {
+    if (request.creations.some(hasUnknownElements)) {
+      reply.disconnect('CreateAcls contains UNKNOWN elements');
+      return;
+    }
     if (authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
     controller.createAcls(request, reply);
   },

@@ -1,6 +1,7 @@
 /** DeleteAcls, key 31, versions 1-3: deletes the ACLs that match filters, and lists them. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
+import { hasUnknownElements } from '../../metadata/controller/acls.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../protocol/messages/31-delete-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
@@ -12,6 +13,10 @@ export const deleteAcls = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle({ authorizer, controller }, request, _context, reply) {
+    if (request.filters.some(hasUnknownElements)) {
+      reply.disconnect('DeleteAcls contains UNKNOWN elements');
+      return;
+    }
     if (authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
     controller.deleteAcls(request, reply);
   },

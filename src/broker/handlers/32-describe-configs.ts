@@ -25,6 +25,7 @@ import {
   RESOURCE_TOPIC,
 } from '../../metadata/metadata-image.ts';
 import { checkTopicName } from '../../metadata/topic-name.ts';
+import { errorInfo } from '../../protocol/error-codes.ts';
 import {
   type DescribeConfigsRequest,
   describeConfigsRequest,
@@ -33,7 +34,7 @@ import {
 import { defineHandler, handlerError } from '../requests/handler.ts';
 import { checked, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { configDenial } from './alter-configs.ts';
+import { configDenial, isConfigResourceType } from './alter-configs.ts';
 
 /** The configs of 10,000 topics. A request that names one broker many times could otherwise fill the memory. */
 const MAX_CONFIGS = 500_000;
@@ -57,6 +58,9 @@ export const describeConfigs = defineHandler({
     checked('DESCRIBE_CONFIGS', 'CLUSTER'),
   ],
   handle(services, request, { access }, reply) {
+    if (request.resources.some(({ resourceType }) => !isConfigResourceType(resourceType))) {
+      throw new KafkaError('INVALID_REQUEST', errorInfo('INVALID_REQUEST').message ?? undefined);
+    }
     let configCount = 0;
     const denialOf = (resource: Resource) => configDenial(access, 'DESCRIBE_CONFIGS', resource);
     const [allowed, refused] = split(request.resources, (resource) => denialOf(resource) === undefined);

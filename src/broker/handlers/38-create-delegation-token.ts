@@ -1,4 +1,5 @@
 /** CreateDelegationToken, key 38, versions 1-3 (KIP-48). From version 3 on, the token can be for another user (KIP-373). */
+import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   type CreateDelegationTokenResponseInput,
@@ -9,7 +10,7 @@ import { refusedToken, requestedOwner } from '../../security/delegation-tokens.t
 import { ANONYMOUS, principalText } from '../../security/principal.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { askController, isTokenRequestAllowed } from './token-requests.ts';
+import { askController, isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts';
 
 export const createDelegationToken = defineHandler({
   request: createDelegationTokenRequest,
@@ -21,7 +22,8 @@ export const createDelegationToken = defineHandler({
   handle(services, request, context, reply) {
     const { principal, access, listener } = context;
     const owner = requestedOwner(request, principal);
-    const refuse = (errorCode: number) => reply(refusedToken(errorCode, owner, principal));
+    const refuse = (errorCode: number) =>
+      reply(withRequesterIfKnown(refusedToken(errorCode, owner, principal), context));
     const isForOther = owner.type !== principal.type || owner.name !== principal.name;
     if (!isTokenRequestAllowed(context)) refuse(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
     else if (isForOther && !access.may('CREATE_TOKENS', 'USER', principalText(owner))) {
@@ -36,9 +38,10 @@ export const createDelegationToken = defineHandler({
         context,
         local: (controller, done) => controller.createToken(request, principal, done),
         remote: (response): CreateDelegationTokenResponseInput => response,
-        reply,
+        reply: (result) => reply(result instanceof KafkaError ? result : withRequesterIfKnown(result, context)),
       });
     }
   },
-  errorResponse: (error) => refusedToken(error.code, ANONYMOUS, ANONYMOUS),
+  errorResponse: (error, _request, context) =>
+    withRequesterIfKnown(refusedToken(error.code, ANONYMOUS, ANONYMOUS), context),
 });

@@ -10,7 +10,7 @@ import { recordedPrincipal, tokenHmac, tokenParties } from '../../security/deleg
 import { principalText } from '../../security/principal.ts';
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { isTokenRequestAllowed } from './token-requests.ts';
+import { isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts';
 
 /** The time to sign and encode one token. */
 const TOKEN_MS = 0.01;
@@ -31,7 +31,7 @@ export const describeDelegationToken = defineHandler({
     const tokens = [...services.image.security.delegationTokens.values()]
       .filter((token) => owners === null || usersOf(token).some((user) => requested.has(user)))
       .filter((token) => isVisible(token, context));
-    reply({ tokens: tokens.map((token) => describeToken(token, secretKey)) });
+    reply({ tokens: tokens.map((token) => withRequesterIfKnown(describeToken(token, secretKey), context)) });
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

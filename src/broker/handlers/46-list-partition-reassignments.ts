@@ -16,5 +16,12 @@ export const listPartitionReassignments = defineHandler({
   handle(services, request, _context, reply) {
     services.controller.listPartitionReassignments(request, reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message, topics: [] }),
+  errorResponse: (error, { topics }) => ({
+    errorCode: error.code,
+    errorMessage: error.message,
+    topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })),
+    })),
+  }),
 });

@@ -37,7 +37,11 @@ export const describeClientQuotas = defineHandler({
       })),
     });
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message, entries: null }),
+  errorResponse: (error) => ({
+    errorCode: error.code,
+    errorMessage: error.name === 'CLUSTER_AUTHORIZATION_FAILED' ? null : error.message,
+    entries: null,
+  }),
 });
 
 function checkComponents(components: readonly Component[]): void {

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { alterClientQuotasRequest, alterClientQuotasResponse } from '../../protocol/messages/49-alter-client-quotas.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const HOST_NAME = /^[\w.-]{1,253}$/;
@@ -23,7 +23,11 @@ export const alterClientQuotas = defineHandler({
     lookUp(services, hosts, (knownHosts) => services.controller.alterClientQuotas({ ...request, knownHosts }, reply));
   },
   errorResponse: (error, request) => ({
-    entries: request.entries.map(({ entity }) => ({ errorCode: error.code, errorMessage: error.message, entity })),
+    entries: request.entries.map(({ entity }) => ({
+      errorCode: error.code,
+      errorMessage: messageWithoutNeed(error),
+      entity,
+    })),
   }),
 });
 

@@ -26,7 +26,11 @@ export const describeUserScramCredentials = defineHandler({
       results: [...counts].map(([user, count]) => describeUser(user, count, known.get(user))),
     });
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
+  errorResponse: ({ code: errorCode }, { users }) => ({
+    errorCode,
+    errorMessage: null,
+    results: (users ?? []).map(() => ({ errorCode, errorMessage: null })),
+  }),
 });
 
 function namesOf(users: readonly { readonly name: string }[]): string[] {

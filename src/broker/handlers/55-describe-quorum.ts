@@ -2,7 +2,7 @@
 
 import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/messages/55-describe-quorum.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const describeQuorum = defineHandler({
@@ -14,5 +14,5 @@ export const describeQuorum = defineHandler({
   handle(services, request, context, reply) {
     services.raft.handleDescribeQuorum(request, raftContext(context), reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

@@ -12,7 +12,7 @@ export const allocateProducerIds = defineHandler({
   response: allocateProducerIdsResponse,
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
-
+  forwarded: true,
   handle(services, request, _context, reply) {
     services.controller.allocateProducerIds(request, reply);
   },

@@ -5,7 +5,7 @@ import {
   controllerRegistrationResponse,
 } from '../../protocol/messages/70-controller-registration.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
 
 export const controllerRegistration = defineHandler({
   request: controllerRegistrationRequest,
@@ -16,5 +16,5 @@ export const controllerRegistration = defineHandler({
   handle(services, request, _context, reply) {
     services.controller.registerController(request, reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

@@ -2,7 +2,7 @@
 
 import { addRaftVoterRequest, addRaftVoterResponse } from '../../protocol/messages/80-add-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const addRaftVoter = defineHandler({
@@ -14,5 +14,5 @@ export const addRaftVoter = defineHandler({
   handle(services, request, context, reply) {
     services.raft.handleAddRaftVoter(request, raftContext(context), reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

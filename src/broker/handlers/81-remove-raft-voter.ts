@@ -2,7 +2,7 @@
 
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../../protocol/messages/81-remove-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
 import { raftContext } from './raft-context.ts';
 
 export const removeRaftVoter = defineHandler({
@@ -14,5 +14,5 @@ export const removeRaftVoter = defineHandler({
   handle(services, request, context, reply) {
     services.raft.handleRemoveRaftVoter(request, raftContext(context), reply);
   },
-  errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
+  errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

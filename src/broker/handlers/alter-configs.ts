@@ -1,7 +1,7 @@
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type AlteredResource, checkAlteredResource } from '../../metadata/configs/alter-checks.ts';
-import { type AlterResult, OP_DELETE } from '../../metadata/controller/config-changes.ts';
+import { type AlterResult, checkConfigNames, OP_DELETE } from '../../metadata/controller/config-changes.ts';
 import type { ControllerApi, RequestOrigin } from '../../metadata/controller/controller-api.ts';
 import {
   RESOURCE_BROKER,
@@ -46,10 +46,8 @@ export function alterConfigs<R extends AlteredResource>(
       if (counts.get(keyOf(resource)) !== 1) {
         throw new KafkaError('INVALID_REQUEST', 'Each resource must appear at most once.');
       }
-      // The loggers of a controller need the permission of a node (ControllerApis.handleIncrementalAlterConfigs).
-      const operation = isLogger && !isLegacy && !isForThisNode ? 'CLUSTER_ACTION' : 'ALTER_CONFIGS';
-      const denial = configDenial(context.access, operation, resource);
-      if (denial !== undefined) throw denial;
+      if (isForThisNode) admitOnBroker(context.access, resource, isLegacy);
+      else admitOnController(context.access, resource, isLegacy);
       checkAlteredResource(resource, { image, config, nodeId, isLegacy, ...(isOwn ? { checkKeyStores } : {}) });
       if (!isLogger) continue;
       for (const { name, configOperation, value } of validateOnly ? [] : configs) {
@@ -75,6 +73,29 @@ export function alterConfigs<R extends AlteredResource>(
   alter(passed, (result) => (result instanceof KafkaError ? reply(result) : finish(result)));
 }
 
+// A broker checks the form of a resource before the permission. Its own refusals have no message.
+function admitOnBroker(access: Access, resource: AlteredResource, isLegacy: boolean): void {
+  const { resourceType } = resource;
+  checkConfigNames(resource);
+  if (resourceType === RESOURCE_BROKER_LOGGER && isLegacy) return;
+  const denial = configDenial(access, 'ALTER_CONFIGS', resource);
+  if (denial === undefined) return;
+  const isLocal = resourceType === RESOURCE_BROKER || resourceType === RESOURCE_BROKER_LOGGER;
+  throw isLocal ? new KafkaError(denial.errorName) : denial;
+}
+
+function admitOnController(access: Access, resource: AlteredResource, isLegacy: boolean): void {
+  const { resourceType } = resource;
+  if (!isConfigResourceType(resourceType)) {
+    throw new KafkaError('UNSUPPORTED_VERSION', `Unknown resource type ${resourceType}.`);
+  }
+  const isLogger = resourceType === RESOURCE_BROKER_LOGGER;
+  if (isLogger && isLegacy) throw new KafkaError('INVALID_REQUEST', 'Unexpected resource type BROKER_LOGGER.');
+  // The loggers of a controller need the permission of a node (ControllerApis.handleIncrementalAlterConfigs).
+  const denial = configDenial(access, isLogger ? 'CLUSTER_ACTION' : 'ALTER_CONFIGS', resource);
+  if (denial !== undefined) throw denial;
+}
+
 /** The kinds of ACL that protect the configs of each type of resource. */
 const PROTECTED_AS: ReadonlyMap<number, 'TOPIC' | 'GROUP' | 'CLUSTER'> = new Map([
   [RESOURCE_TOPIC, 'TOPIC'],
@@ -83,6 +104,10 @@ const PROTECTED_AS: ReadonlyMap<number, 'TOPIC' | 'GROUP' | 'CLUSTER'> = new Map
   [RESOURCE_BROKER_LOGGER, 'CLUSTER'],
   [RESOURCE_CLIENT_METRICS, 'CLUSTER'],
 ]);
+
+export function isConfigResourceType(resourceType: number): boolean {
+  return PROTECTED_AS.has(resourceType);
+}
 
 /** The error when the client may not read or change the configs of a resource. An unknown type is refused later. */
 export function configDenial(

@@ -59,3 +59,8 @@ export function groupByTopic(answers: readonly Answer[]): TopicResponse[] {
   }
   return topics;
 }
+
+/** Kafka finds the unknown ids of a consumer before it looks at permissions. */
+export function unknownIdsFirst(a: Answer, b: Answer): number {
+  return Number(b.request.topicName === undefined) - Number(a.request.topicName === undefined);
+}

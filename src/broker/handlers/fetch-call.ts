@@ -9,11 +9,17 @@ import type { FetchContext, FetchPartition } from '../requests/fetch-session.ts'
 import type { Reply, RequestContext } from '../requests/handler.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
-import { type Answer, groupByTopic, missingPartition, recordsSizeOf, refusal } from './fetch-answers.ts';
+import {
+  type Answer,
+  groupByTopic,
+  missingPartition,
+  recordsSizeOf,
+  refusal,
+  unknownIdsFirst,
+} from './fetch-answers.ts';
 import { FetchArrivals } from './fetch-arrivals.ts';
 
 const CONSUMER = -1;
-const DEBUGGING_CONSUMER = -2;
 const READ_COMMITTED = 1;
 const FIRST_VERSION_WITH_FOLLOWER_FETCH = 11;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
@@ -108,7 +114,7 @@ export class FetchCall {
   }
 
   get #isFollower(): boolean {
-    return this.#replicaId !== CONSUMER && this.#replicaId !== DEBUGGING_CONSUMER;
+    return this.#replicaId >= 0;
   }
 
   run(): void {
@@ -122,6 +128,7 @@ export class FetchCall {
       if (errorCode === ErrorCode.NONE) this.#existing.push(requested);
       else this.#refused.push(missingPartition(requested, errorCode));
     }
+    if (!this.#isFollower && this.#refused.length > 1) this.#refused.sort(unknownIdsFirst);
     this.#context.connection.fetched = this.#existing.length <= MAX_REMEMBERED_PARTITIONS ? this.#existing : [];
     if (this.#existing.length === 0) {
       this.#respond([]);
@@ -389,7 +396,7 @@ export class FetchCall {
       errorCode: error === undefined ? 0 : ErrorCode[error],
       sessionId,
       responses: groupByTopic(toSend),
-      nodeEndpoints: this.#leaders.endpoints,
+      nodeEndpoints: this.#isFollower ? undefined : this.#leaders.endpoints,
     });
   }
 }

@@ -5,6 +5,17 @@ import type { PassedOn } from '../requests/forwarder.ts';
 import type { RequestContext } from '../requests/handler.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
+const FIRST_VERSION_WITH_REQUESTER = 3;
+
+/** Leaves out the requester of a token when the version of the response has no fields for it. */
+export function withRequesterIfKnown<T extends object>(
+  token: T,
+  { apiVersion }: Pick<RequestContext, 'apiVersion'>,
+): T {
+  if (apiVersion >= FIRST_VERSION_WITH_REQUESTER) return token;
+  return { ...token, tokenRequesterPrincipalType: undefined, tokenRequesterPrincipalName: undefined };
+}
+
 export function isTokenRequestAllowed({ principal, listener, isForwarded }: RequestContext): boolean {
   return mayManageTokens(principal, isForwarded ? undefined : listener.securityProtocol);
 }

@@ -121,6 +121,11 @@ export function denial(operation: Operation, resourceType: ResourceType): KafkaE
   return new KafkaError(`${resourceType === 'USER' ? 'DELEGATION_TOKEN' : resourceType}_AUTHORIZATION_FAILED`);
 }
 
+/** The message of an error, for the APIs in which Kafka does not say which permission on the cluster is missing. */
+export function messageWithoutNeed(error: { readonly name: string; readonly message: string | null }): string | null {
+  return error.name === 'CLUSTER_AUTHORIZATION_FAILED' ? 'Cluster authorization failed.' : error.message;
+}
+
 /** Splits items into those that pass a check and those that do not. */
 export function split<T>(items: readonly T[], isAllowed: (item: T) => boolean): [allowed: T[], refused: T[]] {
   const allowed: T[] = [];

@@ -1,4 +1,4 @@
-import { parseAddressRange } from '../../base/host-address.ts';
+import { readAddressRange } from '../../base/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { randomUuid } from '../../base/random.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, aclName, CLUSTER_NAME } from '../../protocol/acls.ts';
@@ -21,6 +21,8 @@ export function decideCreateAcls(
   state: ControllerState,
   request: CreateAclsRequest,
 ): Decision<CreateAclsResponseInput> {
+  // Kafka cannot even build such an ACL, and has no better error for the request.
+  if (request.creations.some(hasFilterElements)) throw new KafkaError('UNKNOWN_SERVER_ERROR');
   const known = new Set([...state.image.security.acls.values()].map(aclKey));
   const records: MetadataRecord[] = [];
   const results = request.creations.map((creation) => {
@@ -35,12 +37,16 @@ export function decideCreateAcls(
         known.add(key);
         addRecords(records, [metadataRecord('AccessControlEntryRecord', { id: randomUuid(state.random), ...body })]);
       }
-      return { errorMessage: null };
+      return { errorMessage: '' };
     } catch (error) {
       return apiError(error);
     }
   });
   return { records, response: { results }, isAtomic: true };
+}
+
+function hasFilterElements({ resourceType, resourcePatternType, operation, permissionType }: Creation): boolean {
+  return resourcePatternType === MATCH || [resourceType, resourcePatternType, operation, permissionType].includes(ANY);
 }
 
 function aclKey(acl: Omit<MetadataRecordBody<'AccessControlEntryRecord'>, 'id'>): string {
@@ -61,7 +67,7 @@ function checkNewAcl(acl: Creation): void {
     permissionType: aclName(AclPermission, acl.permissionType),
   };
   for (const [field, name] of Object.entries(fields)) {
-    if (['UNKNOWN', 'ANY', 'MATCH'].includes(name)) throw refuse(`Invalid ${field} ${name}`);
+    if (name === 'UNKNOWN') throw refuse(`Invalid ${field} ${name}`);
   }
   if (!acl.principal.includes(':')) {
     throw refuse(
@@ -81,14 +87,17 @@ function checkHost(host: string, metadataVersion: number): void {
       'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.',
     );
   }
-  if (parseAddressRange(host) === undefined) {
-    throw new KafkaError('INVALID_REQUEST', `Invalid CIDR notation '${host}': Could not parse [${host}]`);
-  }
+  const range = readAddressRange(host);
+  if (typeof range === 'string') throw new KafkaError('INVALID_REQUEST', `Invalid CIDR notation '${host}': ${range}`);
 }
 
-/** True when a filter has the number of UNKNOWN in one of its fields. */
-export function hasUnknownElements(filter: Filter): boolean {
-  return [filter.resourceTypeFilter, filter.patternTypeFilter, filter.operation, filter.permissionType].includes(0);
+/** True when a filter or a new ACL has the number of UNKNOWN in one of its fields. Kafka then closes the connection. */
+export function hasUnknownElements(acl: Filter | Creation): boolean {
+  const pattern =
+    'resourceType' in acl
+      ? [acl.resourceType, acl.resourcePatternType]
+      : [acl.resourceTypeFilter, acl.patternTypeFilter];
+  return [...pattern, acl.operation, acl.permissionType].includes(0);
 }
 
 /** DeleteAcls: removes every entry that matches a filter. */
@@ -99,10 +108,10 @@ export function decideDeleteAcls(
   const removed = new Set<string>();
   const filterResults = request.filters.map((filter) => {
     const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter;
-    if (resourceTypeFilter <= 0 || patternTypeFilter <= 0) {
+    if ([aclName(AclResource, resourceTypeFilter), aclName(AclPattern, patternTypeFilter)].includes('UNKNOWN')) {
       return { ...apiError(new KafkaError('INVALID_REQUEST', 'Unknown patternFilter.')), matchingAcls: [] };
     }
-    if (operation <= 0 || permissionType <= 0) {
+    if ([aclName(AclOperation, operation), aclName(AclPermission, permissionType)].includes('UNKNOWN')) {
       return { ...apiError(new KafkaError('INVALID_REQUEST', 'Unknown entryFilter.')), matchingAcls: [] };
     }
     const matching = [...state.image.security.acls.values()].filter((acl) => matchesAclFilter(filter, acl));
