@@ -2,7 +2,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster.ts';
 import { KafkaClient } from '../client/index.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
-import { terminalOf } from './access/guard.ts';
+import { ownCommandConfig, terminalOf } from './access/guard.ts';
 import { ownEnvironment, ownProperties } from './access/own-client.ts';
 import { areaOf } from './access/rules.ts';
 import { clients } from './clients/clients.ts';
@@ -52,7 +52,7 @@ export class Site {
       logger: { info: () => {}, warn: () => {}, error: () => {} },
       ...(broker === undefined ? {} : ownEnvironment(broker, CLIENT_ID, clock)),
     };
-    const terminal = terminalOf(options);
+    const terminal = terminalOf({ ...options, commandConfig: options.commandConfig ?? ownCommandConfig(options) });
     this.#context = {
       clock,
       random,

@@ -105,13 +105,15 @@ export interface HttpOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: object;
   readonly certificate?: CertifiedKey;
+  /** The authority to trust; default: {@link AUTHORITY}. */
+  readonly ca?: string | undefined;
 }
 
 /** Resolves when the head of the response has arrived. */
-export function open(url: string, { method = 'GET', user, headers = {}, json, certificate }: HttpOptions = {}) {
+export function open(url: string, { method = 'GET', user, headers = {}, json, certificate, ca }: HttpOptions = {}) {
   const auth = user === undefined ? null : user.includes(':') ? user : `${user}:${user}-secret`;
   const tls = {
-    ca: AUTHORITY.certificate,
+    ca: ca ?? AUTHORITY.certificate,
     servername: 'localhost',
     cert: certificate?.certificate,
     key: certificate?.key,

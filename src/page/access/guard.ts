@@ -1,3 +1,6 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { SECURITY_FILE_NAMES } from '../../base/own-files.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { Terminal } from '../../doctor/words.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
@@ -19,7 +22,14 @@ export function isSecured({ node, internals }: BrokerServer): boolean {
   return isProtected || internals.authorizer !== undefined;
 }
 
-/** The way to the cluster for the commands that the page offers. */
+/** The file with client settings that `--user` or `--tls` has written for a broker or its cluster, if there is one. */
+export function ownCommandConfig({ broker, clusterDirectory }: PageOptions): string | undefined {
+  if (broker === undefined || !isSecured(broker)) return undefined;
+  const path = join(clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
+  return existsSync(path) ? path : undefined;
+}
+
+/** The way to the cluster for the commands that the page offers. Without a known file they name one that the user has to write. */
 export function terminalOf({ broker, command, commandConfig, clientProperties }: PageOptions): Terminal {
   const listener = broker?.node.listeners.find(({ type }) => type === 'broker');
   const needsSettings = listener !== undefined && listener.securityProtocol !== 'PLAINTEXT';
