@@ -44,14 +44,17 @@ export class PageDoor {
 
   /**
    * The listener whose protection a port of its own has, such as that of the schema registry: one with a login, else one with TLS.
-   * The listener between brokers comes last, because it may know other users.
+   * The listener between brokers may know other users. It counts only when it is the only one, or the only protected one and
+   * other machines can reach it.
    */
   get protectingListener(): ListenerInfo | undefined {
     const { listeners, interBrokerListenerName } = this.#broker.node;
-    const rankOf = ({ name, securityProtocol }: ListenerInfo): number =>
-      securityProtocol === 'PLAINTEXT'
-        ? 4
-        : (name === interBrokerListenerName ? 2 : 0) + (securityProtocol === 'SSL' ? 1 : 0);
+    const rankOf = ({ name, securityProtocol, boundHost }: ListenerInfo): number => {
+      if (securityProtocol === 'PLAINTEXT') return 4;
+      const rank = securityProtocol === 'SSL' ? 1 : 0;
+      if (name !== interBrokerListenerName) return rank;
+      return isLoopback(boundHost) ? 5 : 2 + rank;
+    };
     return listeners.filter(({ type }) => type === 'broker').sort((a, b) => rankOf(a) - rankOf(b))[0];
   }
 

@@ -81,3 +81,31 @@ test('a wrong compatibility level is reported with the reason', async () => {
   writeCompose('KARAPACE_COMPATIBILITY: strict');
   expect((await compose('up', '-d')).stderr).toMatch(/schema-registry: the compatibility level is not STRICT: Invalid/);
 });
+
+test('the registry of a broker with logins asks for them, and gets its compatibility level', async () => {
+  writeFileSync(
+    join(folder, 'compose.yaml'),
+    `
+services:
+  kafka:
+    image: apache/kafka
+    ports: ["${port}:9092"]
+    environment:
+      KAFKA_LISTENERS: CLIENTS://:9092,CONTROLLER://:9093
+      KAFKA_ADVERTISED_LISTENERS: CLIENTS://localhost:${port}
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_LISTENER_NAME_CLIENTS_PLAIN_SASL_JAAS_CONFIG: org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";
+  schema-registry:
+    image: confluentinc/cp-schema-registry
+    ports: ["${registryPort}:8081"]
+    environment: { SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL: full }
+`,
+  );
+  expect((await compose('up', '-d')).stdout).toContain(`schema-registry ready on http://localhost:${registryPort}\n`);
+  expect(await statusFor('localhost')).toBe(401);
+  const headers = { Authorization: `Basic ${btoa('alice:secret')}` };
+  const response = await fetch(`http://localhost:${registryPort}/config`, { headers });
+  expect(await response.json()).toEqual({ compatibilityLevel: 'FULL' });
+});

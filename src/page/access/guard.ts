@@ -25,6 +25,9 @@ export function isSecured({ node, internals }: BrokerServer): boolean {
 /** The file with client settings that `--user` or `--tls` has written for a broker or its cluster, if there is one. */
 export function ownCommandConfig({ broker, clusterDirectory }: PageOptions): string | undefined {
   if (broker === undefined || !isSecured(broker)) return undefined;
+  const { listeners, interBrokerListenerName } = broker.node;
+  // The file of a compose project is for the launcher's own listener.
+  if (clusterDirectory !== undefined && listeners[0]?.name !== interBrokerListenerName) return undefined;
   const path = join(clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
   return existsSync(path) ? path : undefined;
 }

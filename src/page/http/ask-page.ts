@@ -1,6 +1,7 @@
 import { request } from 'node:http';
 import type { Clock } from '../../base/clock.ts';
 import type { NodeAddress } from '../../client/environment.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { tcpConnector } from '../../network/connector.ts';
 import type { NodeRoute } from '../../network/node-network.ts';
 import type { Settings } from '../../network/settings.ts';
@@ -28,6 +29,17 @@ export interface PageResponse {
   readonly status: number;
   readonly body: string;
   readonly contentType: string;
+}
+
+/** The TLS and the login of a client. */
+export async function routeOf({ config: { securityProtocol, values } }: KafkaClient): Promise<NodeRoute> {
+  const login = securityProtocol.startsWith('SASL') ? { login: values } : {};
+  if (!securityProtocol.endsWith('SSL')) return login;
+  const { connectOver, tlsOptions } = await import('../../network/tls.ts');
+  return {
+    ...login,
+    withTls: (connector) => (host, port) => connectOver(connector(host, port), host, tlsOptions(values)),
+  };
 }
 
 /** Sends a request to a broker's HTTP side. Rejects when no complete answer arrives in time. */

@@ -1,6 +1,12 @@
+import { parseHostPort } from '../../client/bootstrap.ts';
+import { clientOf } from '../../cluster/cluster-client.ts';
 import type { ComposeFile } from '../../cluster/compose/file.ts';
 import { wantedLevel } from '../../cluster/compose/schema-registry.ts';
-import type { ServedRegistry } from './context.ts';
+import { launcherAddress } from '../../cluster/layout.ts';
+import { callPage, type OtherPage, routeOf } from '../../page/http/ask-page.ts';
+import { registryUrl, type ServedRegistry } from './context.ts';
+
+const TIMEOUT_MS = 60_000;
 
 /**
  * Sets the level of compatibility that the variables of each registry ask for. A registry keeps a level that somebody has set
@@ -11,23 +17,25 @@ export async function setCompatibilityLevels(
   file: ComposeFile,
 ): Promise<string[]> {
   const problems: string[] = [];
-  for (const { service: name, port } of registries) {
+  for (const registry of registries) {
+    const name = registry.service;
     const service = file.services.find((candidate) => candidate.name === name);
     const wanted = service && wantedLevel(service)?.toUpperCase();
     if (wanted === undefined) continue;
-    const problem = await setLevel(`http://localhost:${port}/config`, wanted).catch((error: Error) => error.message);
+    const problem = await setLevel(registry, wanted).catch((error: Error) => error.message);
     if (problem !== undefined) problems.push(`${name}: the compatibility level is not ${wanted}: ${problem}`);
   }
   return problems;
 }
 
 /** Returns the reason why the registry has another level afterwards. */
-async function setLevel(url: string, wanted: string): Promise<string | undefined> {
-  if ((await ask(url)).compatibilityLevel === wanted) return undefined;
+async function setLevel(registry: ServedRegistry, wanted: string): Promise<string | undefined> {
+  const page = await pageOf(registry);
+  if ((await ask(page)).compatibilityLevel === wanted) return undefined;
   // GET shows the default level, too. The answer to an empty change has only a level that was set.
-  const { compatibility: own } = await ask(url, {});
-  if (own === undefined) return (await ask(url, { compatibility: wanted })).message;
-  return `it was set to ${own} before; to change it: curl -X PUT -d '{"compatibility":"${wanted}"}' ${url}`;
+  const { compatibility: own } = await ask(page, {});
+  if (own === undefined) return (await ask(page, { compatibility: wanted })).message;
+  return `it was set to ${own} before; to change it: curl -X PUT -d '{"compatibility":"${wanted}"}' ${registryUrl(registry)}/config`;
 }
 
 interface RegistryAnswer {
@@ -38,7 +46,24 @@ interface RegistryAnswer {
 }
 
 /** Reads the settings of a registry, or makes a change. */
-async function ask(url: string, change?: object): Promise<RegistryAnswer> {
-  const response = await fetch(url, change === undefined ? {} : { method: 'PUT', body: JSON.stringify(change) });
-  return (await response.json()) as RegistryAnswer;
+async function ask(page: OtherPage, change?: object): Promise<RegistryAnswer> {
+  const put = change === undefined ? {} : { method: 'PUT', body: Buffer.from(JSON.stringify(change)) };
+  return JSON.parse((await callPage(page, { path: '/config', timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;
+}
+
+/** The way to a registry. In a secured cluster the launcher can log in only on its own listener. */
+async function pageOf({ port, broker }: ServedRegistry): Promise<OtherPage> {
+  const { cluster } = broker.of;
+  const node = cluster.node(broker.id);
+  const client = await clientOf(cluster, node);
+  try {
+    const own = cluster.spec.security === undefined ? undefined : parseHostPort(launcherAddress(node));
+    return {
+      address: own ?? { host: 'localhost', port },
+      route: await routeOf(client),
+      clock: client.environment.clock,
+    };
+  } finally {
+    client.close();
+  }
 }

@@ -29,6 +29,13 @@ export interface ServedRegistry {
   readonly broker: ServiceNode;
 }
 
+/** A registry has TLS when the listener has it that protects its port: the first one with a login, else the first one with TLS. */
+export function registryUrl({ port, broker }: ServedRegistry): string {
+  const protocols = (broker.of.cluster.node(broker.id).listeners ?? []).map(({ securityProtocol }) => securityProtocol);
+  const protocol = protocols.find((name) => name.startsWith('SASL')) ?? protocols.find((name) => name === 'SSL');
+  return `${protocol?.endsWith('SSL') === true ? 'https' : 'http'}://localhost:${port}`;
+}
+
 /** The schema registries that the nodes serve. */
 export function registriesOf(nodes: readonly ServiceNode[]): ServedRegistry[] {
   return nodes.flatMap((broker) =>

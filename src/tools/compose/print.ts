@@ -2,15 +2,13 @@ import type { NodeState } from '../../cluster/node-process.ts';
 import { pageText } from '../cluster/print.ts';
 import { terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
-import { allNodes, registriesOf, type ServedRegistry, type ServiceNode } from './context.ts';
+import { allNodes, registriesOf, registryUrl, type ServedRegistry, type ServiceNode } from './context.ts';
 import type { ProjectCluster } from './project.ts';
 
 function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
   const { port, extraPorts = [] } = cluster.node(id);
   return [port, ...extraPorts].flatMap((open) => (open === undefined ? [] : [`localhost:${open}`]));
 }
-
-const urlOf = ({ port }: ServedRegistry): string => `http://localhost:${port}`;
 
 /** One line for each running broker and each schema registry, with its addresses. */
 export function startedLines(found: ProjectCluster, wasRunning: boolean): string {
@@ -29,7 +27,7 @@ export function startedLines(found: ProjectCluster, wasRunning: boolean): string
     return [`${service} ${state} on ${addresses.join(', ')}${known}\n`];
   });
   const registries = registriesOf(allNodes([found])).map(
-    (registry) => `${registry.service} ${state} on ${urlOf(registry)}\n`,
+    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}\n`,
   );
   return [...lines, ...registries, lines.length > 0 ? pageText(found.cluster) : ''].join('');
 }
@@ -52,7 +50,7 @@ export function serviceRow({ service, id, of }: ServiceNode): ServiceRow {
 
 /** The row of a schema registry: its process is that of its broker. */
 export function registryRow(registry: ServedRegistry): ServiceRow {
-  return { ...serviceRow(registry.broker), service: registry.service, addresses: [urlOf(registry)] };
+  return { ...serviceRow(registry.broker), service: registry.service, addresses: [registryUrl(registry)] };
 }
 
 /** Formats rows in columns: with a bold heading at a terminal, as plain text for a pipe. */

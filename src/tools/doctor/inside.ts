@@ -2,9 +2,8 @@ import { describeCluster } from '../../client/admin/cluster.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Finding } from '../../doctor/types.ts';
-import type { NodeRoute } from '../../network/node-network.ts';
 import type { Diagnosis } from '../../page/api.ts';
-import { askPage, type OtherPage } from '../../page/http/ask-page.ts';
+import { askPage, type OtherPage, routeOf } from '../../page/http/ask-page.ts';
 import { PAGE_IS_OFF } from '../../page/http/security.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -66,16 +65,6 @@ export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<Oth
       ? []
       : [{ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }];
   });
-}
-
-async function routeOf({ config: { securityProtocol, values } }: KafkaClient): Promise<NodeRoute> {
-  const login = securityProtocol.startsWith('SASL') ? { login: values } : {};
-  if (!securityProtocol.endsWith('SSL')) return login;
-  const { connectOver, tlsOptions } = await import('../../network/tls.ts');
-  return {
-    ...login,
-    withTls: (connector) => (host, port) => connectOver(connector(host, port), host, tlsOptions(values)),
-  };
 }
 
 function isDiagnosis(answer: unknown): answer is Diagnosis {
