@@ -88,7 +88,7 @@ export class RequestMeter {
     const timeMs = charge(allowance, isStrict ? 0 : partitionCount, nowMs);
     this.#ask(allowance, timeMs);
     if (!isStrict) return;
-    if (timeMs > 0) throw new KafkaError('THROTTLING_QUOTA_EXCEEDED', 'The throttling quota has been exceeded.');
+    if (timeMs > 0) throw new KafkaError('THROTTLING_QUOTA_EXCEEDED');
     charge(allowance, partitionCount, nowMs);
   }
 
