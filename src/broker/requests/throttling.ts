@@ -7,7 +7,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { decodeWhole, encodeResponse, readResponseHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageSchema } from '../../protocol/schema.ts';
-import { ANONYMOUS, THIS_NODE } from '../../security/principal.ts';
+import { THIS_NODE } from '../../security/principal.ts';
 import { RequestMeter } from '../../security/quotas/request-meter.ts';
 import { noteThrottle } from '../listeners/throttle-troubles.ts';
 import type { RequestContext } from './handler.ts';
@@ -15,15 +15,17 @@ import type { BrokerServices } from './services.ts';
 
 const PRODUCE = 0;
 const FETCH = 1;
+const SASL_HANDSHAKE = 17;
 /** WriteTxnMarkers, AlterPartition, Envelope and the requests of the quorum: Kafka does not charge their time. */
 const EXEMPT_KEYS: ReadonlySet<number> = new Set([27, 52, 53, 54, 55, 56, 58, 59, 80, 81, 82]);
 
 /** The meter of a request; undefined when no quota can apply to it. */
 export function meterOf({ quotas, clock }: BrokerServices, context: RequestContext): RequestMeter | undefined {
   if (!quotas.limitsRequests) return undefined;
-  const { principal, listener, header } = context;
+  const { principal, listener, header, connection } = context;
+  const { login } = connection;
   // All clients are anonymous before their login. One of them must not slow down the logins of the others.
-  const isLoggingIn = principal === ANONYMOUS && listener.securityProtocol.startsWith('SASL');
+  const isLoggingIn = login !== undefined && (login.state !== 'complete' || header.apiKey === SASL_HANDSHAKE);
   if (principal === THIS_NODE || isLoggingIn) return undefined;
   const meter = new RequestMeter(quotas, clock, principal.name, context.clientId, context.receivedAtMs);
   meter.isExempt = EXEMPT_KEYS.has(header.apiKey) || (header.apiKey === FETCH && listener.type === 'controller');

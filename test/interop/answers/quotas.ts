@@ -58,5 +58,5 @@ async function script(bootstrap: string, note: Note): Promise<void> {
 }
 
 export function quotaAnswers(pair: BrokerPair): void {
-  test('bytes, time and changes of topics', () => expectSameNotes(pair, script, ['configs']));
+  test('bytes, time and changes of topics', () => expectSameNotes(pair, script, ['configSource', 'value']));
 }
