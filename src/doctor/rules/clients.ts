@@ -1,8 +1,7 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
-import type { ClientTroubleFacts, Facts } from '../facts.ts';
+import type { ClientTroubleFacts, Facts, QuotaFacts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, counted, durationText, type Terminal } from '../words.ts';
-import { raiseQuotaCommand } from './quotas.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 /** An older trouble is probably over. */
@@ -92,4 +91,19 @@ function grantCommand(denied: ClientTroubleFacts['subject']['denied'], terminal:
     operationName,
     ...resource,
   );
+}
+
+/** The command that makes a quota ten times as large. */
+function raiseQuotaCommand(terminal: Terminal, { key, entity, limit }: QuotaFacts): string {
+  const parts = [
+    ['users', entity.user],
+    ['clients', entity.clientId],
+    ['ips', entity.ip],
+  ] as const;
+  const options = parts.flatMap(([type, name]) => {
+    if (name === undefined) return [];
+    return ['--entity-type', type, ...(name === null ? ['--entity-default'] : ['--entity-name', name])];
+  });
+  const raised = Number((limit * 10).toPrecision(15));
+  return commandLine(terminal, 'configs', '--alter', ...options, '--add-config', `${key}=${raised}`);
 }

@@ -10,6 +10,7 @@ import {
   writeBroker,
   writeCluster,
   writeConnections,
+  writeQuotas,
   writeTraffic,
 } from './broker.ts';
 import { writeClients } from './clients.ts';
@@ -17,7 +18,6 @@ import { Exposition } from './exposition.ts';
 import { GroupMetrics } from './groups.ts';
 import { writeReplicas, writeTopics } from './partitions.ts';
 import { ProcessMetrics } from './process.ts';
-import { writeQuotas } from './quotas.ts';
 import { Reporters } from './reporters.ts';
 import { RequestMetrics } from './requests.ts';
 
