@@ -10,6 +10,7 @@ import {
   type Operation,
   type ResourceType,
 } from '../../client/admin/acls.ts';
+import { illegalArgument } from '../shared/java/errors.ts';
 import { parsePrincipal } from '../shared/java/principal.ts';
 import { JoptError } from '../shared/options/jopt-error.ts';
 import type { AclsLine } from './command.ts';
@@ -141,6 +142,7 @@ export function requestedAcls(line: AclsLine): ResourceEntries[] {
   if (!line.has('producer') && !line.has('consumer')) {
     const operations = line.valuesOf('operation').map((text) => operationName(text.trim()));
     const entries = entriesFor(line, [...new Set(operations)]);
+    if (entries.length > 0 && operations.includes('ANY')) throw illegalArgument('operation must not be ANY');
     add(requiredResources(line), entries);
   }
   if (line.has('producer')) {

@@ -7,7 +7,8 @@ import type { Properties } from '../../configs/properties.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { isListening } from '../shared/admin/local-broker.ts';
 import { readCommandConfig } from '../shared/options/command-config.ts';
-import type { ToolIo } from '../shared/tool.ts';
+import { failedLoginText } from '../shared/refusals/failed-login.ts';
+import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import type { ReadyOptions } from './command.ts';
 
 const POLL_MS = 100;
@@ -26,7 +27,7 @@ async function topicProblem(admin: KafkaClient, topics: readonly string[]): Prom
   return undefined;
 }
 
-/** Returns the reason why the brokers cannot be used yet; undefined when they can. */
+/** Returns the reason why the brokers cannot be used yet; undefined when they can. Rejects when they refuse the client. */
 async function problemOf(
   addresses: string,
   settings: Properties,
@@ -48,6 +49,7 @@ async function problemOf(
     admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
     return await topicProblem(admin, topics);
   } catch (error) {
+    if (error instanceof KafkaError && failedLoginText(addresses, error) !== undefined) throw error;
     const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
     if (isSilent) return 'it accepts connections but does not answer like a broker';
     return error instanceof Error ? error.message : String(error);
@@ -63,7 +65,10 @@ export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise
   for (;;) {
     // The address is looked up each time, because the broker may start later and on any port.
     const addresses = options.bootstrapServer ?? (await defaultAddress(io)).bootstrapServers;
-    const problem = await problemOf(addresses, settings, options.topic, io);
+    const problem = await problemOf(addresses, settings, options.topic, io).catch((error: KafkaError) => {
+      const stderr = `ottla: ${addresses} cannot be asked: ${error.message}\n`;
+      throw new ToolExit(1, { stderr, reason: failedLoginText(addresses, error) });
+    });
     if (problem === undefined) {
       io.stdout.write(`ottla: ${addresses} is ready\n`);
       return 0;

@@ -1,0 +1,102 @@
+/** A broker with logins, ACLs and delegation tokens, for the tests of tools and tokens. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { BrokerServer } from '../../src/broker/broker-server.ts';
+import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
+import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
+import { tool as acls } from '../../src/tools/acls/command.ts';
+import type { Tool } from '../../src/tools/shared/tool.ts';
+import { removeFolder, temporaryFolder } from './processes.ts';
+import { connectTo, type KafkaConnection } from './raw-client.ts';
+import { type CapturedOptions, runCaptured, type ToolResult } from './tool-io.ts';
+
+const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
+const USERS = ['admin', 'alice', 'bob', 'carol'];
+
+export function passwordOf(user: string): string {
+  return `${user}-secret`;
+}
+
+/** The configs of a node with the listeners PLAINTEXT, for nodes and administrators, and LOGIN. */
+export const GUARDED: Readonly<Record<string, string>> = {
+  'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT,SSL:SSL,MUTUAL:SSL',
+  'sasl.enabled.mechanisms': 'PLAIN',
+  'listener.name.login.plain.sasl.jaas.config': `${PLAIN_MODULE} required ${USERS.map((user) => `user_${user}="${passwordOf(user)}"`).join(' ')};`,
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:ANONYMOUS;User:admin',
+  'delegation.token.secret.key': 'key of the tests',
+};
+
+/** Connects to the listener LOGIN as a user. */
+export async function logIn(address: string, user: string): Promise<KafkaConnection> {
+  const connection = await connectTo(address);
+  await connection.send(saslHandshakeRequest, saslHandshakeResponse, 1, { mechanism: 'PLAIN' });
+  const authBytes = Buffer.from(`\0${user}\0${passwordOf(user)}`);
+  const { errorCode } = await connection.send(saslAuthenticateRequest, saslAuthenticateResponse, 2, { authBytes });
+  if (errorCode !== 0) throw new Error(`the login of ${user} failed with ${errorCode}`);
+  return connection;
+}
+
+export function loginSettings(user: string, password = passwordOf(user)): Record<string, string> {
+  return {
+    'security.protocol': 'SASL_PLAINTEXT',
+    'sasl.mechanism': 'PLAIN',
+    'sasl.jaas.config': `${PLAIN_MODULE} required username="${user}" password="${password}";`,
+  };
+}
+
+export class GuardedBroker {
+  readonly #server: BrokerServer;
+  readonly #folder: string;
+  #fileCount = 0;
+
+  private constructor(server: BrokerServer, folder: string) {
+    this.#server = server;
+    this.#folder = folder;
+  }
+
+  /** @param listeners the names of further listeners */
+  static async start(properties: Record<string, string> = {}, listeners: string[] = []): Promise<GuardedBroker> {
+    const folder = temporaryFolder();
+    const all = {
+      ...GUARDED,
+      listeners: ['PLAINTEXT', 'LOGIN', 'CONTROLLER', ...listeners].map((name) => `${name}://localhost:0`).join(','),
+      'controller.listener.names': 'CONTROLLER',
+      'log.dirs': join(folder, 'data'),
+      'group.initial.rebalance.delay.ms': '0',
+      'offsets.topic.num.partitions': '1',
+      'share.coordinator.state.topic.num.partitions': '1',
+      ...properties,
+    };
+    return new GuardedBroker(await BrokerServer.start({ properties: new Map(Object.entries(all)) }), folder);
+  }
+
+  address(listener = 'LOGIN'): string {
+    return `localhost:${this.#server.port(listener)}`;
+  }
+
+  /** Writes a client.properties; returns its path. */
+  settingsFile(settings: Readonly<Record<string, string>>): string {
+    const path = join(this.#folder, `client-${this.#fileCount++}.properties`);
+    const lines = Object.entries(settings).map(([name, value]) => `${name}=${value.replaceAll('\n', '\\n')}\n`);
+    writeFileSync(path, lines.join(''));
+    return path;
+  }
+
+  /** Runs a tool as a user. `line` has the arguments, separated by blanks. */
+  run(tool: Tool, user: string, line: string, options: CapturedOptions = {}): Promise<ToolResult> {
+    const login = ['--bootstrap-server', this.address(), '--command-config', this.settingsFile(loginSettings(user))];
+    return runCaptured(tool, [...login, ...line.split(' ')], options);
+  }
+
+  async allow(user: string, line: string): Promise<void> {
+    const { code, stdout, stderr } = await this.run(acls, 'admin', `--add --allow-principal User:${user} ${line}`);
+    if (code !== 0) throw new Error(`kafka-acls failed: ${stdout}${stderr}`);
+  }
+
+  async close(): Promise<void> {
+    await this.#server.close();
+    removeFolder(this.#folder);
+  }
+}
