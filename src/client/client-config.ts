@@ -106,6 +106,11 @@ export class ClientConfig {
     this.reconnectBackoffMs = values.number('reconnect.backoff.ms');
     this.reconnectBackoffMaxMs = values.number('reconnect.backoff.max.ms');
   }
+
+  get showsCertificate(): boolean {
+    const hasKey = ['ssl.keystore.location', 'ssl.keystore.key'].some((name) => this.values.isSet(name));
+    return hasKey && this.securityProtocol.endsWith('SSL');
+  }
 }
 
 function defaultClientId(kind: ClientKind, groupId: string | undefined): string {

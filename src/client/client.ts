@@ -8,6 +8,7 @@ import {
   isRetriable,
   isStaleMetadata,
   notServedByControllers,
+  PeerError,
   timeoutError,
 } from '../network/errors.ts';
 import type { VersionBounds } from '../network/node-versions.ts';
@@ -233,7 +234,7 @@ export class KafkaClient {
       return await Promise.race([this.network.connect(node), expired]);
     } catch (error) {
       if (isAuthenticationFailure(error) || !isRetriable(error)) throw error;
-      this.#warnAboutBootstrap(node);
+      if (!(error instanceof PeerError && error.kind === 'wrong answer')) this.#warnAboutBootstrap(node);
       return undefined;
     } finally {
       stop();

@@ -6,7 +6,10 @@ import type { ClientConfig } from './client-config.ts';
 import type { ClientEnvironment, NodeNews } from './environment.ts';
 import { type Attempt, openConnection } from './open-connection.ts';
 
-type Suspicion = 'TLS' | 'login';
+type Suspicion = 'TLS' | 'login' | 'certificate';
+
+/** A broker that does not trust a certificate may hang up without a TLS alert. One hang-up alone can have other reasons. */
+const HANG_UPS_FOR_CERTIFICATE = 3;
 
 /** The state of the connection to one node. */
 interface Link {
@@ -24,6 +27,8 @@ interface Link {
   isAccepted: boolean;
   /** The security setting that may be the reason why the node has hung up. The next attempt examines it. */
   suspicion?: Suspicion | undefined;
+  /** The number of attempts that ended after the client had shown its certificate. */
+  hangUps?: number;
 }
 
 /** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
@@ -179,7 +184,10 @@ export class Network {
     } catch (error) {
       this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
       link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
-      if (link.isAccepted || isLostHandshake(error)) this.#suspect(link, 'TLS', error);
+      if (link.isAccepted && this.#config.showsCertificate) {
+        link.hangUps = (link.hangUps ?? 0) + 1;
+        if (link.hangUps >= HANG_UPS_FOR_CERTIFICATE) this.#suspect(link, 'certificate', error);
+      } else if (link.isAccepted || isLostHandshake(error)) this.#suspect(link, 'TLS', error);
       this.#backOff(link, error);
       throw error instanceof KafkaError ? error : disconnectError(String(error), error);
     } finally {
@@ -210,6 +218,10 @@ export class Network {
     const { missingLogin, tlsMismatch } = await import('./refusals/listener-probe.ts');
     if (attempt.signal.aborted) return;
     link.suspicion = undefined;
+    if (suspicion === 'certificate') {
+      const text = 'hangs up after the TLS handshake; it may not trust the certificate of this client';
+      throw new PeerError(`${link.node.host}:${link.node.port} ${text}`, 'wrong answer');
+    }
     const [config, environment] = [this.#config, this.#environment];
     const error =
       suspicion === 'TLS'
@@ -224,7 +236,7 @@ export class Network {
 
   #report({ id, host, port }: Node, state: NodeNews['state'], more: Partial<NodeNews> = {}): void {
     if (this.#isClosed) return;
-    if (state === 'serving') this.#cleared.add('TLS').add('login');
+    if (state === 'serving') this.#cleared.add('TLS').add('login').add('certificate');
     const isTls = this.#config.securityProtocol.endsWith('SSL');
     this.#environment.logger.nodeNews?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
   }

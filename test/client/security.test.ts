@@ -177,12 +177,8 @@ describe('TLS', () => {
   test('a plaintext listener gives another warning than a broker that is down', async () => {
     const cluster = await FakeCluster.start(1);
     opened.push(cluster);
-    const { client, logger } = await clientOf(cluster.bootstrap, {
-      ...trusting,
-      'default.api.timeout.ms': '600',
-      'request.timeout.ms': '500',
-    });
-    await expect(listTopics(client)).rejects.toThrow('Timed out waiting for a node assignment. Call: listTopics');
+    const { client, logger } = await clientOf(cluster.bootstrap, trusting);
+    await expect(listTopics(client)).rejects.toThrow('does not use TLS');
     expect(logger.warnings[0]).toMatch(/terminated during authentication/);
   });
 });

@@ -115,8 +115,8 @@ describe('a connection that is refused', () => {
       'an untrusted client',
       'MUTUAL',
       tls(stores(stranger)),
-      'SslAuthenticationException',
-      'wants a client certificate',
+      'it may not trust the certificate of this client',
+      'ssl.keystore.location',
     ],
   ])('%s ends a tool with the reason', async (_, listener, settings, forScripts, forPeople) => {
     const script = await run('kafka-topics @ --list', settings, { listener });

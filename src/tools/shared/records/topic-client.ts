@@ -2,7 +2,7 @@ import { closest } from '../../../base/closest.ts';
 import { createTopics, listTopics } from '../../../client/admin/topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { errorOf, isRetriable } from '../../../network/errors.ts';
+import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
 import { chooseAddress } from '../admin/default-address.ts';
 import { checkReachable } from '../admin/own-admin.ts';
 import { readCommandConfig } from '../options/command-config.ts';
@@ -102,7 +102,11 @@ export async function partitionCounts(
   const deadlineMs = clock.nowMs() + TOPICS_TIMEOUT_MS;
   const created = new Set<string>();
   for (;;) {
-    await client.fetchMetadata(topics, deadlineMs);
+    // After a hang-up, the next attempt finds out whether the broker wants a login.
+    await client.fetchMetadata(topics, deadlineMs).catch((error: unknown) => {
+      if (!(error instanceof PeerError && error.kind === 'gone')) throw error;
+      return client.fetchMetadata(topics, deadlineMs);
+    });
     const counts = new Map<string, number>();
     for (const name of topics) {
       const topic = client.metadata.topics.get(name);

@@ -33,6 +33,9 @@ export function failedLoginText(address: string, error: KafkaError | undefined):
   if (/ requires a login | does not use TLS/.test(error.message)) {
     return `${error.message}: put that into a file and name it with --command-config or OTTLA_COMMAND_CONFIG`;
   }
+  if (error.message.includes('may not trust the certificate')) {
+    return `${error.message}: check ssl.keystore.location in ${FILE}`;
+  }
   if (!isAuthenticationFailure(error)) return undefined;
   const texts = textsOf(error);
   const sentence = SENTENCES.find(([pattern]) => texts.some((text) => pattern.test(text)))?.[1];

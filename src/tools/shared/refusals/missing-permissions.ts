@@ -94,10 +94,7 @@ function missingPermissions(exchange: Exchange): Permission[] {
 /** The user of a client, as far as its settings tell. A certificate or a token names a user that only the broker knows. */
 function principalOf({ config }: Exchange['client']): string | undefined {
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
-  if (config.securityProtocol === 'SSL') {
-    const hasCertificate = ['ssl.keystore.location', 'ssl.keystore.key'].some((name) => config.values.isSet(name));
-    return hasCertificate ? undefined : 'User:ANONYMOUS';
-  }
+  if (config.securityProtocol === 'SSL') return config.showsCertificate ? undefined : 'User:ANONYMOUS';
   const login = config.values.string('sasl.jaas.config');
   const user = /\s(?:username|unsecuredLoginStringClaim_sub)\s*=\s*"([^"\\]+)"/.exec(login)?.[1];
   return user === undefined || /\stokenauth\s*=\s*"?true/i.test(login) ? undefined : `User:${user}`;
