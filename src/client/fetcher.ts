@@ -423,15 +423,14 @@ export class Fetcher {
   #refreshMetadata(): void {
     if (this.#isRefreshing || this.client.isClosed) return;
     this.#isRefreshing = true;
-    const { client } = this;
+    const { client, config } = this;
     const topics = [...new Set([...this.#partitions.values()].map(({ topic }) => topic))];
     const deadlineMs = client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs;
     const done = (error: unknown): void => {
       if (error !== undefined && !isRetriable(error)) this.#fail(error);
       this.#refreshedAtMs = this.#monotonicMs();
-      const isLed = [...this.#partitions.values()].every(({ topic, partition }) =>
-        client.metadata.leader(topic, partition),
-      );
+      const partitions = [...this.#partitions.values()];
+      const isLed = partitions.every(({ topic, partition }) => client.metadata.leader(topic, partition));
       this.#refreshFailures = error === undefined && isLed ? 0 : this.#refreshFailures + 1;
       const waitMs = this.#refreshFailures === 0 ? 0 : client.retryBackoffMs(this.#refreshFailures - 1);
       client.schedule(waitMs, () => {
@@ -439,10 +438,7 @@ export class Fetcher {
         this.#fetch();
       });
     };
-    client
-      .fetchMetadata(topics, deadlineMs, this.config.allowAutoCreateTopics)
-      .then(checkTopicsAllowed)
-      .then(done, done);
+    client.fetchMetadata(topics, deadlineMs, config.allowAutoCreateTopics).then(checkTopicsAllowed).then(done, done);
   }
 
   /** Closes the connections. A running poll returns. */

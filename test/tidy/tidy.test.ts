@@ -37,7 +37,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   records: ['base'],
   log: ['records', 'configs', 'base'],
   raft: ['log', 'protocol', 'records', 'configs', 'base'],
-  metadata: ['protocol', 'records', 'configs', 'base'],
+  metadata: ['security', 'protocol', 'records', 'configs', 'base'],
   coordinator: ['protocol', 'records', 'base'],
   share: ['coordinator', 'protocol', 'records', 'base'],
   groups: ['share', 'coordinator', 'protocol', 'records', 'base'],
