@@ -39,14 +39,15 @@ test('a broker forwards the requests of a user, and refuses those from a plainte
   ]);
   const [controller, broker] = [nodes.get(1), nodes.get(2)];
   if (controller === undefined || broker === undefined) throw new Error('a node is missing');
-  const create = (connection: KafkaConnection) =>
-    connection.send(createDelegationTokenRequest, createDelegationTokenResponse, 3, { maxLifetimeMs: -1 });
+  const create = (connection: KafkaConnection, version = 3) =>
+    connection.send(createDelegationTokenRequest, createDelegationTokenResponse, version, { maxLifetimeMs: -1 });
   for (const node of [broker, controller]) {
-    expect((await create(await connect(node))).errorCode).toBe(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+    expect((await create(await connect(node), 1)).errorCode).toBe(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   }
   const alice = await logIn(`localhost:${broker.port('LOGIN')}`, 'alice');
   const token = await create(alice);
   expect(token).toMatchObject({ errorCode: 0, principalName: 'alice', tokenRequesterPrincipalName: 'alice' });
+  expect(await create(alice, 2)).toMatchObject({ errorCode: 0, principalName: 'alice' });
   const body = { hmac: token.hmac, expiryTimePeriodMs: -1 };
   const expire = () => alice.send(expireDelegationTokenRequest, expireDelegationTokenResponse, 2, body);
   expect([(await expire()).errorCode, (await expire()).errorCode]).toEqual([0, ErrorCode.DELEGATION_TOKEN_NOT_FOUND]);
