@@ -3,6 +3,7 @@ import { type SecureContext, TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { type ByteReader, readDirectly } from '../../network/direct-reading.ts';
+import { writeInSlices } from '../../network/sliced-writing.ts';
 import { UNTRUSTED } from '../../network/tls.ts';
 import { tlsReason } from '../../network/tls-context.ts';
 import type { PrincipalMapping } from '../../security/certificate-users/principal-mapping.ts';
@@ -105,6 +106,7 @@ export class TlsDoor {
       if (this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_')) handshake.note(explain(error));
       secure.destroy();
     };
+    writeInSlices(secure);
     secure.on('error', fail);
     // A TLSSocket that no tls.Server has made reports broken records only with this event.
     secure.on('_tlsError', fail);

@@ -158,7 +158,7 @@ describe('damaged stores', () => {
       [`${kind}.password`]: password,
     });
     expect(() => read(configsOf(file))).not.toThrow();
-    for (const bytes of mutations(file, 23)) expectReadOrRefused(configsOf(bytes));
+    for (const bytes of mutations(file, 41)) expectReadOrRefused(configsOf(bytes));
   });
 
   test('an encrypted key in PEM is read or refused, whatever is changed in it', () => {
