@@ -18,6 +18,7 @@ import { failoverTimes } from './failover.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
+import { costOfAcls } from './security/acls.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
@@ -32,6 +33,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   tools: toolTime,
   cpu: cpuPerGigabyte,
   tls: cpuPerGigabyteOverTls,
+  acls: costOfAcls,
   throughput: clientThroughput,
   console: consoleTools,
   latency: endToEndLatency,
