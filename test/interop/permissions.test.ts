@@ -71,7 +71,9 @@ describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka
   });
 
   describe('users with some permissions', () => {
-    test.each(NAMED_CASES)('%s', (_, apiCase) => expectSame(sides, scriptOf(apiCase, [ALICE, ...CLUSTER_USERS])));
+    // Only the anonymous user sends SaslHandshake: after a login, it would begin the next one.
+    const cases = NAMED_CASES.filter(([name]) => name !== 'SaslHandshake');
+    test.each(cases)('%s', (_, apiCase) => expectSame(sides, scriptOf(apiCase, [ALICE, ...CLUSTER_USERS])));
     test('their requests have changed the same things on both nodes', expectSameState);
   });
 
