@@ -18,7 +18,7 @@ export interface Access {
 
 export const OPEN_ACCESS: Access = { users: [], tls: false };
 
-/** The mechanism for users' clients. It never sends the password, so it is safe without TLS, too. */
+/** The mechanism for Java clients and kafkajs. It never sends the password, so it is safe without TLS, too. */
 export const CLIENT_MECHANISM = 'SCRAM-SHA-512';
 type Mechanism = typeof CLIENT_MECHANISM | 'PLAIN';
 
@@ -42,15 +42,15 @@ export function clientProperties(
   };
 }
 
-/** The same for librdkafka: kcat, confluent-kafka, node-rdkafka. */
-export function librdkafkaProperties(
-  { users: [user], tls, caFile }: Access,
-  mechanism: Mechanism = CLIENT_MECHANISM,
-): Record<string, string> {
+/**
+ * The same for librdkafka: kcat, confluent-kafka, node-rdkafka. It gets PLAIN, because its SCRAM sends a nonce that Kafka 4
+ * refuses before version 2.6.1, and the kcat of most systems is older.
+ */
+export function librdkafkaProperties({ users: [user], tls, caFile }: Access): Record<string, string> {
   if (user === undefined && !tls) return {};
   return {
     'security.protocol': protocolName(user !== undefined, tls).toLowerCase(),
-    ...(user && { 'sasl.mechanisms': mechanism, 'sasl.username': user.name, 'sasl.password': user.password }),
+    ...(user && { 'sasl.mechanisms': 'PLAIN', 'sasl.username': user.name, 'sasl.password': user.password }),
     ...(caFile === undefined ? {} : { 'ssl.ca.location': caFile }),
   };
 }
@@ -85,7 +85,7 @@ export function writeClientFiles(
   // The file for tools has no address, because a tool refuses bootstrap.servers beside --bootstrap-controller.
   const forTools = propertiesText(clientProperties(access, access.mechanism));
   fileSystem.writeFileAtomically(commandConfig, head + forTools, OWNER_ONLY);
-  const forKcat = { 'bootstrap.servers': access.bootstrapServers, ...librdkafkaProperties(access, access.mechanism) };
+  const forKcat = { 'bootstrap.servers': access.bootstrapServers, ...librdkafkaProperties(access) };
   const lines = Object.entries(forKcat).map(([name, value]) => `${name}=${value}\n`);
   fileSystem.writeFileAtomically(kcatConfig, head + lines.join(''), OWNER_ONLY);
 }
