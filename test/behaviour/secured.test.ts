@@ -51,7 +51,7 @@ test('the ready lines of serve lead in, and a later start without users is warne
     '--acls',
   ]);
   onTestFinished(async () => void (await broker.stop()));
-  const [, address = ''] = await broker.untilPrinted(/ready on (\S+)[\s\S]*only for .*\n/);
+  const [, address = ''] = await broker.untilPrinted(/ready on (\S+)[\s\S]*open https:\/\/localhost/);
   const [, file = ''] = await until(
     'the commands',
     () => /export OTTLA_COMMAND_CONFIG=(\S+)[\s\S]*Ctrl-C/.exec(broker.stderr) ?? undefined,

@@ -175,6 +175,11 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   const script = `kafka-configs ${at} --alter --add-config 'SCRAM-SHA-512=[password=b]' --entity-type users --entity-name bob
     for t in orders hidden; do kafka-topics ${at} --create --topic $$t --replication-factor 2; done
     kafka-acls --authorizer-properties zookeeper.connect=zookeeper:2181 --add --allow-principal User:bob --producer --topic orders`;
+  const registry = {
+    image: 'confluentinc/cp-schema-registry',
+    ports: [`${port}:8081`],
+    environment: { SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL: 'full' },
+  };
   const init = { image: 'confluentinc/cp-kafka', command: ['bash', '-c', script] };
   write({
     'secrets/server.pem': server.key + server.certificate,
@@ -183,13 +188,14 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
     'secrets/bob.properties': Object.entries(ofBob)
       .map((pair) => pair.join('='))
       .join('\n'),
-    'compose.yml': JSON.stringify({ services: { kafka1: broker(1), kafka2: broker(2), init } }),
+    'compose.yml': JSON.stringify({ services: { kafka1: broker(1), kafka2: broker(2), init, registry } }),
   });
   const compose = (...args: string[]) =>
     ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
   const up = await compose('up', '-d');
   expect(up.stderr).toBe('');
   expect(up.stdout).toContain(`kafka1 ready on localhost:${port + 1} with SASL_SSL`);
+  expect(up.stdout).toContain(`registry ready on https://localhost:${port}`);
 
   const client = {
     ...trusting,

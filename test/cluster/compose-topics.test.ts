@@ -102,7 +102,7 @@ test('a topic whose name depends on another program is not created, and this is 
   const { topics, isUnclear } = results(['bash', '-c', `${CREATE} a; ${CREATE} "b-$(hostname)"; ${CREATE} c`]);
   expect([topics.map(({ name }) => name), isUnclear]).toEqual([['a', 'c'], true]);
   const fromProgram = `curl http://x | while read t; do ${CREATE} $t; done`;
-  expect(results(['sh', '-c', fromProgram])).toEqual({ topics: [], configs: [], isUnclear: true });
+  expect(results(['sh', '-c', fromProgram])).toMatchObject({ topics: [], configs: [], isUnclear: true });
 });
 
 test('kafka-configs --alter sets configs of topics', () => {

@@ -66,7 +66,9 @@ export async function serveListeners(
   }
   if (closed.length > 0 && closed.length === chosen.length)
     throw new ClusterError(`${services} cannot start: ${closed.join('; ')}`);
-  const unpublished = new Set(brokers.flatMap(({ ports }) => ports.listeners.filter(isProtected).map(({ name }) => name)));
+  const unpublished = new Set(
+    brokers.flatMap(({ ports }) => ports.listeners.filter(isProtected).map(({ name }) => name)),
+  );
   // Apps that used such a listener inside the compose network now find only an open one.
   if (unpublished.size > 0 && !chosen.some(([, listener]) => isProtected(listener)))
     closed.push(`${[...unpublished].join(', ')} stays closed, because the file publishes no port for it`);

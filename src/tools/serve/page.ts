@@ -1,14 +1,35 @@
+import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { SECURITY_FILE_NAMES } from '../../base/own-files.ts';
 import { packageVersion } from '../../base/package-version.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import { PageDoor } from '../../page/door.ts';
 import { schemeOf } from '../../page/http/security.ts';
+import { USERS_VARIABLE } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { ownName } from './own-name.ts';
 import type { ServeOptions } from './properties.ts';
+
+/** The file that ottla writes for the clients of a protected broker; undefined when properties of the user's protect it. */
+function commandConfigOf(
+  { node }: BrokerServer,
+  clusterDirectory: string | undefined,
+  options: ServeOptions,
+  io: ToolIo,
+) {
+  const path = join(clusterDirectory ?? node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
+  const isWritten =
+    clusterDirectory === undefined
+      ? options.tls || options.user?.length || io.env[USERS_VARIABLE]
+      : node.interBrokerListenerName !== INTERNAL_LISTENER &&
+        node.controllerProtocol !== 'PLAINTEXT' &&
+        existsSync(path);
+  return isWritten ? path : undefined;
+}
 
 /** The page of `ottla serve`, on the port of the broker and, if asked for, on other ports for the schema registry. */
 export class ServedPage {
@@ -21,13 +42,15 @@ export class ServedPage {
   constructor(broker: BrokerServer, options: ServeOptions, logger: Logger, io: ToolIo) {
     this.#broker = broker;
     this.#options = options;
+    const clusterDirectory = options.faults === undefined ? undefined : dirname(dirname(options.faults));
     this.#door = new PageDoor(broker, {
       clock: io.clock,
       random: io.random,
       logger,
       isForEverybody: options.page === true,
       allowedHosts: options.allowedHost,
-      clusterDirectory: options.faults === undefined ? undefined : dirname(dirname(options.faults)),
+      clusterDirectory,
+      commandConfig: commandConfigOf(broker, clusterDirectory, options, io),
       version: packageVersion,
       command: () => ownName(io.env, io.cwd),
     });
