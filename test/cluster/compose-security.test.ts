@@ -204,12 +204,12 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
     'ssl.endpoint.identification.algorithm': '',
   };
   const asAdmin = { ...client, ...login('admin', 'hunter2') };
-  await expect.poll(() => topicsSeen(asAdmin), { timeout: 30_000 }).toEqual(['hidden', 'orders']);
+  await expect.poll(() => topicsSeen(asAdmin), { timeout: 30_000 }).toEqual(['_schemas', 'hidden', 'orders']);
   expect(await topicsSeen({ ...client, ...login('admin', 'wrong') })).toBe('refused');
   const list = ['exec', 'kafka1', 'kafka-topics', '--list', '--bootstrap-server'];
   const asBob = [...list, 'kafka1:9092', '--command-config', '/etc/kafka/secrets/bob.properties'];
   await expect.poll(async () => (await compose(...asBob)).stdout, { timeout: 60_000 }).toBe('orders\n');
-  expect((await compose(...list, 'kafka1:29092')).stdout).toBe('hidden\norders\n');
+  expect((await compose(...list, 'kafka1:29092')).stdout).toBe('_schemas\nhidden\norders\n');
 
   const [project = ''] = readdirSync(join(folder, 'data'));
   const status = await ottla('ottla', [
