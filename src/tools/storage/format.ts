@@ -145,6 +145,10 @@ function writeDirectory(plan: Plan, directory: string, records: readonly Metadat
   const path = isAbsolute(directory) ? directory : resolve(io.cwd, directory);
   nodeFileSystem.makeDirectory(path);
   if (holdsMetadata && config.isController) {
+    if (plan.scram.length > 0) {
+      nodeFileSystem.makeDirectory(join(path, METADATA_DIRECTORY));
+      nodeFileSystem.restrictToOwner?.(join(path, METADATA_DIRECTORY));
+    }
     writeBootstrapCheckpoint(nodeFileSystem, {
       directory: join(path, METADATA_DIRECTORY),
       kraftVersion: levels.get(KRAFT_VERSION) === 1 ? 1 : 0,
