@@ -52,8 +52,9 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     const command = LOCAL.test(host) && others.length === 0 ? serveCommand(port) : null;
     return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, elsewhere);
   }
-  const protocol = await protocolAt(host, port, io.clock);
   const reason = javaMessageOf(error);
+  const isTold = reason.includes(`${host}:${port} `) && reason.includes('it speaks TLS');
+  const protocol = isTold ? 'TLS' : await protocolAt(host, port, io.clock);
   const asksForLogin = attempt.hungUp.has(`${host}:${port}`);
   const isPlain = protocol !== 'TLS' && !asksForLogin && !isSilence(error);
   const refusal =

@@ -3,6 +3,7 @@ import { resolve as resolvePath } from 'node:path';
 import { packageVersion } from '../../base/package-version.ts';
 import { isLoopback, schemeOf } from '../../page/http/security.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
+import { commandConfigPath } from '../shared/options/command-config.ts';
 import { clientProperties, refusal } from '../shared/records/topic-client.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
@@ -26,6 +27,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   checkHost(options.host, properties);
   const { Page } = await import('../../page/index.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
+  const commandConfig = commandConfigPath(options.commandConfig, io);
   const page = new Page({
     clock: io.clock,
     random: io.random,
@@ -35,7 +37,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
       error: (message, cause) => warn(cause === undefined ? message : `${message}: ${cause}`),
     },
     clientProperties: properties,
-    commandConfig: options.commandConfig === undefined ? undefined : resolvePath(io.cwd, options.commandConfig),
+    commandConfig: commandConfig && resolvePath(io.cwd, commandConfig),
     allowedHosts: options.allowedHost,
     version: packageVersion(),
     command: 'ottla',
