@@ -19,6 +19,7 @@ import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
 import { costOfAcls } from './security/acls.ts';
+import { scramLogins } from './security/logins.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
@@ -39,6 +40,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   latency: endToEndLatency,
   partitions: manyPartitions,
   connections: manyConnections,
+  logins: scramLogins,
   cluster: clusterOfThree,
   failover: failoverTimes,
   transactions,

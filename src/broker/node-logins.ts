@@ -20,7 +20,7 @@ import { MECHANISMS, type Mechanism, type MechanismName } from '../security/sasl
 import { oauthBearerMechanism } from '../security/sasl/oauth-bearer.ts';
 import { plainMechanism, plainUsers } from '../security/sasl/plain.ts';
 import { ScramMechanism, type ScramUsers } from '../security/sasl/scram.ts';
-import { unsecuredValidator } from '../security/sasl/unsecured-tokens.ts';
+import { unsecuredToken, unsecuredValidator } from '../security/sasl/unsecured-tokens.ts';
 import type { BrokerEnvironment } from './broker-options.ts';
 import type { ListenerLogins } from './listeners/listener-logins.ts';
 import { listenerSettings } from './listeners/listener-settings.ts';
@@ -153,19 +153,19 @@ async function openMechanism(
       `OAUTHBEARER accepts tokens without a signature, which anybody can make, until ${prefix}${SERVER_HANDLER} is ${SIGNED_TOKEN_HANDLER}`,
     );
   }
+  // Kafka makes the node's own token at the start when the module has any option, and does not start if that fails.
+  if (options.size > 0 && !configs.asksProvider) unsecuredToken(options, context.clock.nowMs());
   return oauthBearerMechanism(unsecuredValidator(options, context.clock));
 }
 
 function loginSettings(context: LoginContext, listenerName: string, mechanism: MechanismName): Settings {
   const configs = new MechanismConfigs(context, listenerName, mechanism);
   const module = clientModule(configs.modules, mechanism);
-  // The endpoint counts only with the handler that asks it.
-  const asksProvider = configs.own('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler');
   const fixed = new Map([
     ['sasl.mechanism', mechanism],
     ['sasl.jaas.config', module === undefined ? '' : jaasConfigText(module)],
   ]);
-  if (asksProvider !== true) fixed.set('sasl.oauthbearer.token.endpoint.url', '');
+  if (!configs.asksProvider) fixed.set('sasl.oauthbearer.token.endpoint.url', '');
   return { string: (name) => fixed.get(name) ?? configs.string(name), list: (name) => configs.list(name) };
 }
 
@@ -194,6 +194,11 @@ class MechanismConfigs implements Settings {
     }
   }
 
+  /** True when the node's own token comes from `sasl.oauthbearer.token.endpoint.url`. */
+  get asksProvider(): boolean {
+    return this.own('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
+  }
+
   /** The text of a config with the prefix of the mechanism. */
   own(name: string): string | undefined {
     return this.#properties.get(this.prefix + name)?.trim();
@@ -203,7 +208,8 @@ class MechanismConfigs implements Settings {
     const definition = BROKER_TABLE.get(name);
     const text = this.own(name);
     if (definition === undefined) return text ?? this.#properties.get(name) ?? '';
-    return text === undefined ? this.#ofListener.string(name) : String(readConfig(definition, text) ?? '');
+    if (text === undefined) return this.#ofListener.string(name);
+    return definition.type === 'CLASS' ? text : String(readConfig(definition, text) ?? '');
   }
 
   list(name: string): readonly string[] {

@@ -8,14 +8,30 @@ import { encodeRequest } from '../../src/protocol/header.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import type { Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
+import { PLAIN_MODULE } from '../../src/security/sasl/jaas.ts';
 import { type ServedBroker, serve } from '../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../support/raw-client.ts';
+import { sendToken, shakeHands } from '../support/raw-login.ts';
 
 const MIB = 1024 * 1024;
 /** The minimum number of rounds of the bystander; fewer would give no useful median. */
 const MIN_ROUNDS = 20;
 /** The topic of the bystander. */
 const QUIET_TOPIC = 'quiet';
+
+/** The arguments of a broker at which everybody has to log in. The bystander knows its password. */
+export const WITH_LOGINS = [
+  'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT',
+  'sasl.enabled.mechanisms=PLAIN',
+  'sasl.mechanism.inter.broker.protocol=PLAIN',
+  `listener.name.plaintext.plain.sasl.jaas.config=${PLAIN_MODULE} required user_bystander="secret";`,
+].flatMap((override) => ['--override', override]);
+
+async function connectBystander(broker: ServedBroker, logsIn: boolean): Promise<KafkaConnection> {
+  const connection = await connectTo(broker.bootstrap);
+  if (logsIn) await shakeHands(connection, 'PLAIN').then(() => sendToken(connection, '\0bystander\0secret'));
+  return connection;
+}
 
 /** The bytes of a request. */
 export function frame<F extends Fields>(schema: MessageSchema<F>, version: number, body: InputFields<F>): Buffer {
@@ -45,16 +61,19 @@ export class Scene {
   readonly broker: ServedBroker;
   readonly #bystander: KafkaConnection;
   readonly #peers = new Set<Socket>();
+  readonly #logsIn: boolean;
   #isOver = false;
 
-  private constructor(broker: ServedBroker, bystander: KafkaConnection) {
+  private constructor(broker: ServedBroker, bystander: KafkaConnection, logsIn: boolean) {
+    this.#logsIn = logsIn;
     this.broker = broker;
     this.#bystander = bystander;
   }
 
   static async open(args: readonly string[]): Promise<Scene> {
     const broker = await serve(['--topic', QUIET_TOPIC, ...args]);
-    const scene = new Scene(broker, await connectTo(broker.bootstrap));
+    const logsIn = WITH_LOGINS.every((arg) => args.includes(arg));
+    const scene = new Scene(broker, await connectBystander(broker, logsIn), logsIn);
     // These rounds are not measured: the first record creates the partition's files, and the first requests are compiled.
     await scene.bystander(100, 60_000);
     return scene;
@@ -80,7 +99,7 @@ export class Scene {
   }
 
   connect(): Promise<KafkaConnection> {
-    return connectTo(this.broker.bootstrap);
+    return connectBystander(this.broker, this.#logsIn);
   }
 
   /** Fills partition 0 of a topic. Each batch has one record of half a MiB. */

@@ -8,8 +8,10 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { fetchRequest } from '../../src/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest } from '../../src/protocol/messages/02-list-offsets.ts';
 import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
+import { saslHandshakeRequest } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { apiVersionsRequest } from '../../src/protocol/messages/18-api-versions.ts';
-import { fetchFrame, frame, Scene } from './fairness-harness.ts';
+import { saslAuthenticateRequest } from '../../src/protocol/messages/36-sasl-authenticate.ts';
+import { fetchFrame, frame, Scene, WITH_LOGINS } from './fairness-harness.ts';
 
 const MEDIAN_MS = Number(process.env['OTTLA_FAIRNESS_MEDIAN_MS'] ?? 400);
 const WORST_MS = Number(process.env['OTTLA_FAIRNESS_WORST_MS'] ?? 8000);
@@ -169,6 +171,19 @@ const TROUBLES: readonly Trouble[] = [
       repeatStep(scene, () => {
         if (scene.peerCount < 500) void scene.sendFrom(20).then((peers) => peers.map((peer) => peer.destroy()));
       });
+    },
+  },
+  {
+    what: 'strangers stay silent, log in one byte at a time, send too much, and guess passwords',
+    args: WITH_LOGINS,
+    async begin(scene) {
+      const handshake = frame(saslHandshakeRequest, 1, { mechanism: 'PLAIN' });
+      const guess = frame(saslAuthenticateRequest, 2, { authBytes: Buffer.from('\0bystander\0guess') });
+      await scene.sendFrom(500);
+      await scene.sendFrom(100, announced(99 * MIB), Buffer.alloc(MIB));
+      await scene.sendFrom(200, handshake, Buffer.concat(Array<Buffer>(1000).fill(guess)));
+      const slow = await scene.sendFrom(50, handshake, announced(500_000));
+      repeatStep(scene, () => slow.map((peer) => peer.write('x')));
     },
   },
   {

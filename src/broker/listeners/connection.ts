@@ -61,8 +61,8 @@ export interface ConnectionOptions {
  */
 export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly info: ConnectionInfo;
-  /** True when an HTTP server has taken the connection over. */
-  isHttp = false;
+  /** True when an HTTP server has taken the connection over, and has answered a request. */
+  hasHttpAnswer = false;
   readonly #options: ConnectionOptions;
   readonly #socket: AcceptedStream;
   readonly #reader: FrameReader;
@@ -139,9 +139,10 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     this.#next();
   };
 
-  /** Lowers the size limit of the next requests; undefined = the ordinary limit. */
-  limitRequests(maxBytes: number | undefined): void {
-    this.#reader.maxFrameBytes = maxBytes ?? this.#options.maxRequestBytes;
+  /** Lowers the size limit of the next requests; -1 = the ordinary limit. */
+  limitRequests(maxBytes: number): void {
+    const { maxRequestBytes } = this.#options;
+    this.#reader.maxFrameBytes = maxBytes < 0 ? maxRequestBytes : Math.min(maxBytes, maxRequestBytes);
   }
 
   get lastActiveMs(): number {
@@ -213,11 +214,11 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
 
   // From now on, the connection belongs to an HTTP server. Its limits, its idle time and its memory are still counted here.
   #serveHttp(httpDoor: HttpDoor, received: Buffer): void {
-    this.isHttp = true;
     const socket = this.#socket;
     socket.off('data', this.#onData);
     const stream = new HttpStream(socket, (bytes) => {
       if (this.#isClosed) return;
+      this.hasHttpAnswer ||= bytes > 0;
       this.#lastActiveMs = this.#options.clock.monotonicMs();
       this.#unreadBytes += bytes;
       this.#account.add(bytes);

@@ -111,7 +111,7 @@ export class LoginGuard {
     if (state === 'complete' && principal !== undefined) {
       this.#timer?.cancel();
       connection.info.principal = principal;
-      connection.limitRequests(undefined);
+      connection.limitRequests(-1);
     }
     sink.send(chunks);
   }
@@ -120,7 +120,7 @@ export class LoginGuard {
     const { clock, logger } = this.#options;
     this.#timer = clock.schedule(LOGIN_TIMEOUT_MS, () => {
       // The HTTP server asks for credentials by itself.
-      if (connection.isHttp) return;
+      if (connection.hasHttpAnswer) return;
       logger.debug?.(`closing the connection ${connection.info.id}: no login within ${LOGIN_TIMEOUT_MS} ms`);
       connection.close();
     });

@@ -99,19 +99,24 @@ export class Login {
       this.refuse({ kind: 'wrong-mechanism', reason });
       throw new KafkaError('UNSUPPORTED_SASL_MECHANISM');
     }
-    this.#state = hasBareTokens ? 'bare token' : 'token';
+    if (isRenewal && mechanismName !== this.#mechanismName) {
+      // Kafka answers the handshake, and then closes the connection.
+      this.refuse({
+        kind: 'wrong-mechanism',
+        reason: `has logged in with ${this.#mechanismName} and now wants ${mechanismName}`,
+      });
+      return;
+    }
     if (isRenewal) this.#renewedAtMs = this.#clock.monotonicMs();
-    else this.#mechanismName = mechanismName;
-    // Kafka accepts the handshake for another mechanism, and refuses the token after it.
-    this.#exchange = mechanismName === this.#mechanismName ? enabled.mechanism.begin() : undefined;
+    this.#state = hasBareTokens ? 'bare token' : 'token';
+    this.#mechanismName = mechanismName;
+    this.#exchange = enabled.mechanism.begin();
   }
 
   /** Answers a token, maybe at once. Errors: SASL_AUTHENTICATION_FAILED; ILLEGAL_SASL_STATE when no login has begun. */
   authenticate(token: Buffer, done: Callback<LoginAnswer>): void {
-    if (this.#state !== 'token' && this.#state !== 'bare token') {
+    if (this.#exchange === undefined) {
       done(new KafkaError('ILLEGAL_SASL_STATE', 'SaslAuthenticate request received after successful authentication'));
-    } else if (this.#exchange === undefined) {
-      done(this.#failure(new Refusal(`logged in with ${this.#mechanismName} and now wants another mechanism`)));
     } else {
       this.#exchange(token, (answer) => {
         if (answer instanceof Refusal) return done(this.#failure(answer));
