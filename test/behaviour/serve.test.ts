@@ -119,15 +119,9 @@ describe('messages for people', () => {
     const server = ['--bootstrap-server', address];
     await ottla('kafka-topics', [...server, '--create', '--topic', 'orders', '--partitions', '2']);
     await ottla('kafka-topics', [...server, '--create', '--topic', 'orders']);
-    await ottla('kafka-console-consumer', [
-      ...server,
-      '--topic',
-      'orders',
-      '--group',
-      'workers',
-      '--timeout-ms',
-      '500',
-    ]);
+    await ottla('kafka-console-producer', [...server, '--topic', 'orders'], { input: 'one\n' });
+    const reading = ['--topic', 'orders', '--group', 'workers', '--from-beginning', '--max-messages', '1'];
+    await ottla('kafka-console-consumer', [...server, ...reading]);
     expect(broker.stderr).toMatch(/^ottla: \d\d:\d\d:\d\d client ".*" \(.*\) connects from 127\.0\.0\.1:\d+$/m);
     expect(broker.stderr).toContain('topic orders is created, partitions: 2');
     expect(broker.stderr).toMatch(/CreateTopics of client ".*" is refused: TOPIC_ALREADY_EXISTS \(orders\)/);
