@@ -44,7 +44,8 @@ const LOGIN_REFUSED = /SASL_AUTHENTICATION_FAILED|authentication ?(?:failed|erro
 const NOT_ALLOWED = /AUTHORIZATION_FAILED|authorization ?(?:failed|Exception)|Not authorized/i;
 const UNTRUSTED_BROKER = /certificate|SSL handshake failed/i;
 /** With TLS 1.3, a client learns only from the closed connection that its certificate is refused. */
-const DISCONNECTED = /certificate|SSL|closed|disconnect|EOF|reset|broken pipe|Timeout|transport failure|brokers are down/i;
+const DISCONNECTED =
+  /certificate|SSL|closed|disconnect|EOF|reset|broken pipe|Timeout|transport failure|brokers are down/i;
 
 interface Attempt {
   readonly name: string;
