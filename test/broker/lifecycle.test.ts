@@ -190,7 +190,7 @@ describe('a broker does not start', () => {
   test.each([
     [{ 'num.partitions': 'many' }, /num.partitions/],
     [{ listeners: 'nonsense' }, /nonsense is not of the form NAME:\/\/host:port/],
-    [{ listeners: 'SSL://:0' }, /listener SSL uses SSL/],
+    [{ listeners: 'SSL://:0' }, /listener SSL: TLS needs a key store/],
     [{ 'log.retention.ms': 0 }, /log.retention.ms must be unlimited \(-1\) or, greater than or equal to 1/],
     [{ 'node.id': 1, 'broker.id': 2 }, /`node.id` and `broker.id` must be set to the same value/],
     [{ 'process.roles': 'broker' }, /controller.quorum.bootstrap.servers .* must name the controllers/],

@@ -277,7 +277,8 @@ test('ACLs are stored once and removed by filters', () => {
   create([creation]);
   expect(harness.image.security.acls.size).toBe(2);
   expect(create([{ ...creation, principal: 'a' }])).toMatchObject([{ errorCode: 42 }]);
-  expect(create([{ ...creation, operation: 1 }])).toMatchObject([{ errorMessage: 'Invalid operation ANY' }]);
+  expect(create([{ ...creation, operation: 99 }])).toMatchObject([{ errorMessage: 'Invalid operation UNKNOWN' }]);
+  expect(() => create([{ ...creation, operation: 1 }])).toThrow('UNKNOWN_SERVER_ERROR');
   const filter = {
     resourceTypeFilter: 2,
     resourceNameFilter: 'prefix',

@@ -41,10 +41,17 @@ const MAX_PATIENCE_MS = 100_000;
 const EXPECTED_LOG =
   /closing the connection|was not created automatically|a peer names .* as the leader of epoch|gets no marker/;
 /**
- * Kafka answers these with UNKNOWN_SERVER_ERROR, too: for a negative producer id or epoch, an unknown acquire mode, or share
- * state that does not exist. An exception in their handlers still shows in the log.
+ * Kafka answers these with UNKNOWN_SERVER_ERROR, too: for a negative producer id or epoch, an unknown acquire mode, share state
+ * that does not exist, a token's owner without a type, or a question about tokens to a controller. An exception in their
+ * handlers still shows in the log.
  */
-const MAY_FAIL_VAGUELY: ReadonlySet<string> = new Set(['WriteTxnMarkers', 'ShareFetch', 'ShareAcknowledge']);
+const MAY_FAIL_VAGUELY: ReadonlySet<string> = new Set([
+  'WriteTxnMarkers',
+  'ShareFetch',
+  'ShareAcknowledge',
+  'CreateDelegationToken',
+  'DescribeDelegationToken',
+]);
 const BROKER_ID = 1;
 
 interface Listener {
