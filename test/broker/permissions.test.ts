@@ -7,7 +7,9 @@ import { seededRandom } from '../../src/base/random.ts';
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { Access } from '../../src/broker/requests/needs.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../../src/protocol/acls.ts';
+import { readResponseHeader } from '../../src/protocol/header.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
+import { Reader } from '../../src/protocol/reader.ts';
 import { ALL_PERMISSIONS } from '../../src/security/acls/authorizer.ts';
 import { RequestGenerator } from '../behaviour/requests/generator.ts';
 import { KnownValues, TOPICS } from '../behaviour/requests/known-values.ts';
@@ -86,19 +88,29 @@ test('a user without permissions changes nothing and learns nothing, with any re
     controller: new Requester(`127.0.0.1:${broker.port('CONTROLLER')}`),
   };
   const leaks = new Set<string>();
+  const neverRefused = new Set(ALL_HANDLERS.map(({ name }) => name));
   for (const { apiKey, name, versions, listeners } of ALL_HANDLERS) {
-    const schema = apis.get(apiKey)?.request;
-    for (let i = 0; schema !== undefined && i < 40; i++) {
-      const { frame } = generator.make(schema, versions.max - (i % (versions.max - versions.min + 1)));
+    const api = apis.get(apiKey);
+    for (let i = 0; api !== undefined && i < 40; i++) {
+      const { frame, version } = generator.make(api.request, versions.max - (i % (versions.max - versions.min + 1)));
       for (const listener of listeners) {
-        const response = await requesters[listener].send(frame, 500);
-        if (typeof response !== 'string' && response.includes(SECRET)) leaks.add(`${name} on a ${listener}`);
+        const response = await requesters[listener].send(frame, 5000);
+        if (typeof response === 'string') continue;
+        if (response.includes(SECRET)) leaks.add(`${name} on a ${listener}`);
+        const reader = new Reader(response);
+        readResponseHeader(api.response, version, reader);
+        if (/"(?:partitionE|e)rrorCode":(?:29|30|31|53)\b/.test(JSON.stringify(api.response.decode(reader, version))))
+          neverRefused.delete(name);
       }
     }
     expect(state(), `after ${name}`).toEqual(before);
   }
   for (const requester of Object.values(requesters)) requester.close();
   expect([...leaks]).toEqual([]);
+  // The others are open to everybody, only leave things out, or need a login first.
+  expect(
+    [...neverRefused].filter((name) => !/^(?:Sasl|ApiVersions|List(?:Groups|Transactions))|Telemetry|Token/.test(name)),
+  ).toEqual([]);
 });
 
 test.each([
