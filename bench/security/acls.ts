@@ -1,7 +1,8 @@
 /** Measures what the authorizer adds to the smallest requests: one record for each Produce, and one for each Fetch. */
 import { AclOperation, AclPattern, AclPermission, AclResource } from '../../src/protocol/acls.ts';
+import { createAclsRequest, createAclsResponse } from '../../src/protocol/messages/30-create-acls.ts';
 import { isInstalled, run } from '../../test/support/processes.ts';
-import { untilAnswered } from '../../test/support/side-by-side.ts';
+import { connectTo } from '../../test/support/raw-client.ts';
 import { lines, WARM_UP_ROUNDS } from '../broker-load.ts';
 import { type Broker, hasApacheKafka, median, type Row, type System, startBroker, systems } from '../support.ts';
 
@@ -24,7 +25,10 @@ async function startWithAcls(system: System): Promise<Broker> {
     operation: AclOperation.ALL,
     permissionType: AclPermission.ALLOW,
   }));
-  await untilAnswered(broker.bootstrap, [30, 3, { creations }]);
+  const connection = await connectTo(broker.bootstrap);
+  const { results } = await connection.send(createAclsRequest, createAclsResponse, 3, { creations });
+  connection.close();
+  if (results.some(({ errorCode }) => errorCode !== 0)) throw new Error(`${system} refuses the ACLs`);
   return broker;
 }
 
@@ -37,11 +41,9 @@ async function timePerRequest(broker: Broker, topic: string): Promise<number> {
     });
     if (code !== 0) throw new Error(`kcat ended with ${code}: ${stderr}`);
   };
-  await untilAnswered(broker.bootstrap, [
-    19,
-    7,
-    { topics: [{ name: topic, numPartitions: 1, replicationFactor: 1 }], timeoutMs: 30_000 },
-  ]);
+  // This creates the topic.
+  await kcat(['-P'], 'first
+');
   const before = broker.cpuSeconds();
   await kcat(['-P', '-X', 'batch.num.messages=1', '-X', 'linger.ms=0'], lines(100, 100 * REQUESTS));
   await kcat(['-C', '-c', String(REQUESTS), '-f', '', '-X', 'fetch.message.max.bytes=200']);
