@@ -42,8 +42,7 @@ async function timePerRequest(broker: Broker, topic: string): Promise<number> {
     if (code !== 0) throw new Error(`kcat ended with ${code}: ${stderr}`);
   };
   // This creates the topic.
-  await kcat(['-P'], 'first
-');
+  await kcat(['-P'], 'first');
   const before = broker.cpuSeconds();
   await kcat(['-P', '-X', 'batch.num.messages=1', '-X', 'linger.ms=0'], lines(100, 100 * REQUESTS));
   await kcat(['-C', '-c', String(REQUESTS), '-f', '', '-X', 'fetch.message.max.bytes=200']);
