@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import { configError } from '../network/errors.ts';
 import { type ConfigDefinitions, ConfigValues } from './config-parser.ts';
 
@@ -75,6 +76,8 @@ export class ClientConfig {
   readonly retryBackoffMaxMs: number;
   readonly reconnectBackoffMs: number;
   readonly reconnectBackoffMaxMs: number;
+  /** The certificate of the key store; known after the first TLS handshake. */
+  ownCertificate: X509Certificate | undefined;
 
   /**
    * @param properties Kafka's property names with their values

@@ -184,10 +184,14 @@ export class Network {
     } catch (error) {
       this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
       link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
-      if (link.isAccepted && this.#config.showsCertificate) {
+      // With TLS 1.2, a broker hangs up on a certificate before the client's handshake is done.
+      const usesTls = this.#config.securityProtocol.endsWith('SSL');
+      const agreesOnTls =
+        (usesTls && link.isAccepted) || (isLostHandshake(error) && /^the TLS server/.test(error.message));
+      if (agreesOnTls && this.#config.showsCertificate) {
         link.hangUps = (link.hangUps ?? 0) + 1;
         if (link.hangUps >= HANG_UPS_FOR_CERTIFICATE) this.#suspect(link, 'certificate', error);
-      } else if (link.isAccepted || isLostHandshake(error)) this.#suspect(link, 'TLS', error);
+      } else if (!agreesOnTls && (link.isAccepted || isLostHandshake(error))) this.#suspect(link, 'TLS', error);
       this.#backOff(link, error);
       throw error instanceof KafkaError ? error : disconnectError(String(error), error);
     } finally {
@@ -256,7 +260,7 @@ function unlessAborted<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   });
 }
 
-function isLostHandshake(error: unknown): boolean {
+function isLostHandshake(error: unknown): error is KafkaError {
   return error instanceof KafkaError && error.message.endsWith('during the TLS handshake');
 }
 

@@ -119,7 +119,9 @@ async function connectToAny(
       if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
       if (!config.securityProtocol.endsWith('SSL')) return { socket, address };
       const { startTls } = await import('../network/tls.ts');
-      return { socket: await startTls(socket, node.host, config.values, setupTimeoutMs, environment.clock), address };
+      const secure = await startTls(socket, node.host, config.values, setupTimeoutMs, environment.clock);
+      if (config.showsCertificate) config.ownCertificate ??= secure.getX509Certificate();
+      return { socket: secure, address };
     } catch (error) {
       if (signal.aborted) throw closedError();
       if (isAuthenticationFailure(error)) logFailedAuthentication(node, address, error, config, environment);

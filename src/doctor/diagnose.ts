@@ -17,7 +17,7 @@ import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rule
 import { notReady } from './rules/streams.ts';
 import { heldByTransaction, offsetsInTransaction, withoutHeldRecords } from './rules/transactions.ts';
 import type { Finding } from './types.ts';
-import { counted, listed, nameText, type Terminal } from './words.ts';
+import { listed, nameText, type Terminal } from './words.ts';
 
 type ClusterRule = (facts: Facts) => Iterable<Finding>;
 
@@ -299,8 +299,8 @@ function condensed(findings: readonly Finding[]): Finding[] {
     const summary = {
       ...first,
       about: {},
-      sentence: `The same is true ${counted(others.length, 'more time')}.`,
-      evidence: [listed(names, nameText)],
+      sentence: `There are ${others.length} more findings of the kind "${first.rule}". They are shown when the others are mended.`,
+      evidence: names.length === 0 ? [] : [`about ${listed(names, nameText)}`],
       command: null,
     };
     return [...similar.slice(0, MAX_SIMILAR - 1), summary];

@@ -191,6 +191,8 @@ export interface ClientTroubleFacts {
     readonly topic?: string;
     readonly group?: string;
     readonly quota?: QuotaFacts;
+    /** The name of the request that was refused. */
+    readonly request?: string;
     /** The permission that the client lacks, by the names in `protocol/acls.ts`. */
     readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
   };

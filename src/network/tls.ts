@@ -39,7 +39,7 @@ export function startTls(
   settings: Settings,
   timeoutMs: number,
   clock: Clock,
-): Promise<Socket> {
+): Promise<TLSSocket> {
   const options = tlsOptions(settings);
   return new Promise((resolve, reject) => {
     const secure = connectOver(socket, host, options);
@@ -49,11 +49,16 @@ export function startTls(
       reject(error);
     };
     const timer = clock.schedule(timeoutMs, () => fail(disconnectError('the TLS handshake took too long')));
+    // Keys exist only when the peer has answered with TLS.
+    let peer = 'the peer';
+    secure.once('keylog', () => {
+      peer = 'the TLS server';
+    });
     const onError = (error: NodeJS.ErrnoException): void => {
       const isLost = error.code === 'ECONNRESET' || error.code === 'EPIPE';
       fail(
         isLost
-          ? disconnectError(`the peer closed the connection during the TLS handshake`, error)
+          ? disconnectError(`${peer} closed the connection during the TLS handshake`, error)
           : handshakeError(error),
       );
     };

@@ -3,6 +3,8 @@ import type { ClientTrouble } from '../broker/listeners/client-troubles.ts';
 import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
 import { Doctor } from '../doctor/diagnose.ts';
 import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';
+import { CLUSTER_NAME } from '../protocol/acls.ts';
+import { operationBit } from '../security/acls/authorizer.ts';
 import type { Diagnosis } from './api.ts';
 import { processFacts } from './cluster/process-facts.ts';
 import type { PageContext, PagePart } from './context.ts';
@@ -90,7 +92,7 @@ class Practice {
 
 function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
   const { clock } = context;
-  const { groups, listeners, loader, raft, shareDelivery } = broker.internals;
+  const { authorizer, groups, listeners, loader, raft, shareDelivery } = broker.internals;
   const connectionsOf = (clientId: string, address: string): ConnectionInfo[] =>
     Array.from(listeners.connections(), ({ info }) => info).filter(
       (info) => info.clientId === clientId && info.remoteAddress === address,
@@ -104,9 +106,20 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
   /** A quota that was changed or removed since then no longer explains anything. */
   const isQuotaGone = ({ subject: { quota } }: ClientTrouble): boolean =>
     quota !== undefined && !listeners.clientQuotas.tables[quota.key].has(quota);
+  const isGranted = ({ address, subject: { denied } }: ClientTrouble): boolean => {
+    if (denied === undefined || authorizer === undefined) return false;
+    const { principal, operation, resourceType, name } = denied;
+    const [type = '', ...user] = principal.split(':');
+    const permissions = authorizer.permissionsOf({ type, name: user.join(':') }, address);
+    if (operation === 'IDEMPOTENT_WRITE' && permissions.allowsAny('WRITE', 'TOPIC')) return true;
+    // CREATE on the cluster allows to create any topic.
+    const onCluster = operation === 'CREATE' ? permissions.on('CLUSTER', CLUSTER_NAME) : 0;
+    return ((permissions.on(resourceType, name) | onCluster) & operationBit(operation)) !== 0;
+  };
   const troubles = (): ClientTroubleFacts[] =>
     listeners.troubles
       .all()
+      .filter((trouble) => !isGranted(trouble))
       .filter((trouble) => (trouble.kind !== 'unreachable-address' || isLost(trouble)) && !isQuotaGone(trouble));
   return {
     nodeId: broker.node.nodeId,

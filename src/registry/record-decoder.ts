@@ -1,3 +1,4 @@
+import { KafkaError } from '../base/kafka-error.ts';
 import { guidText } from './guid.ts';
 import { ParsedSchemas } from './parsed-schemas.ts';
 import { SchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts';
@@ -43,11 +44,17 @@ export class RecordDecoder {
   readonly #monotonicMs: () => number;
   /** The ids that were not found, and when they were looked up. All unlikely ones together have one entry. */
   readonly #unknown = new Map<string, number>();
+  #isRefused = false;
 
   constructor(topic: SchemasTopic, schemas: ParsedSchemas, monotonicMs: () => number) {
     this.#topic = topic;
     this.#schemas = schemas;
     this.#monotonicMs = monotonicMs;
+  }
+
+  /** True when the last reading of the topic was refused. A schema that is not found may then exist. */
+  get isRefused(): boolean {
+    return this.#isRefused;
   }
 
   /**
@@ -116,7 +123,8 @@ export class RecordDecoder {
     if (known !== undefined) return known;
     const key = this.#isLikely(name) ? name.toString('hex') : UNLIKELY;
     if (this.#monotonicMs() - (this.#unknown.get(key) ?? Number.NEGATIVE_INFINITY) < UNKNOWN_FOR_MS) return undefined;
-    await this.#topic.catchUp().catch(() => false);
+    const outcome = await this.#topic.catchUp().catch((error: unknown) => error);
+    this.#isRefused = outcome instanceof KafkaError && outcome.errorName === 'TOPIC_AUTHORIZATION_FAILED';
     const found = this.#lookUp(name, subject);
     if (found === undefined) {
       if (this.#unknown.size >= MAX_UNKNOWN) this.#unknown.clear();

@@ -7,6 +7,8 @@ import { type Broker, startBroker } from '../../src/index.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { DAY_MS } from '../../src/security/certificates/certificates.ts';
 import { tool as acls } from '../../src/tools/acls/command.ts';
+import { tool as consumer } from '../../src/tools/console-consumer/command.ts';
+import { tool as producer } from '../../src/tools/console-producer/command.ts';
 import { tool } from '../../src/tools/doctor/command.ts';
 import { noteRunningNode } from '../../src/tools/shared/admin/running-nodes.ts';
 import { tool as ui } from '../../src/tools/ui/command.ts';
@@ -123,6 +125,35 @@ describe('a doctor that is let in', () => {
     await runAsAdmin(findings[0]?.command);
     await until('eve may create the topic', async () => !((await create()) instanceof Error));
     client.close();
+    expect((await diagnose('admin')).rules).not.toContain('not-allowed');
+  });
+
+  test.each([
+    ['producer', producer, '--topic orders', ['Write --topic orders']],
+    [
+      'consumer',
+      consumer,
+      '--topic orders --from-beginning --max-messages 1',
+      ['Read --group console-consumer- --resource-pattern-type prefixed', 'Read --topic orders'],
+    ],
+  ])('a refused %s works after the offered commands, and is then no longer listed', async (_, client, line, grants) => {
+    const connection = ['--bootstrap-server', broker.bootstrapServers, '--command-config'];
+    const argv = [...connection, settingsFile(folder, loginOf('eve')), ...line.split(' ')];
+    await runCaptured(producer, [...connection, settingsFile(folder, loginOf('admin')), '--topic', 'orders'], {
+      stdin: 'one\n',
+    });
+    const offered: string[] = [];
+    for (let round = 0; round <= grants.length; round++) {
+      const { stderr } = await runCaptured(client, argv, { stdin: 'two\n' });
+      if (!stderr.includes('Authorization')) break;
+      for (const { rule, command } of (await diagnose('admin')).findings) {
+        if (rule !== 'not-allowed') continue;
+        offered.push(command?.split('--operation ')[1] ?? '');
+        await runAsAdmin(command);
+      }
+    }
+    expect(offered.sort()).toEqual(grants);
+    expect((await diagnose('admin')).rules).not.toContain('not-allowed');
   });
 
   async function runAsAdmin(command: string | null | undefined): Promise<void> {

@@ -36,6 +36,14 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     client.close();
   });
 
+  test('the user and the password can be in the address', async () => {
+    const page = await browser.newPage({ ignoreHTTPSErrors: true });
+    page.setDefaultTimeout(60_000);
+    await page.goto(`${broker.url?.replace('//', '//admin:secret@')}/topics`);
+    await page.getByRole('link', { name: 'orders' }).first().click();
+    await page.waitForURL(`${broker.url}/topics/orders`);
+  });
+
   test('another user reads why the page is closed', async () => {
     expect(await (await openAs('eve', '/')).locator('body').textContent()).toContain('User:eve may not use the page');
   });

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 
@@ -29,8 +30,15 @@ export interface TroubleSubject {
   readonly tlsFailure?: string;
   /** The reason why a login has failed. */
   readonly refusal?: string;
+  /** The name of the first request that was refused for {@link denied}. */
+  readonly request?: string;
   /** The permission that the client lacks. */
-  readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
+  readonly denied?: {
+    readonly principal: string;
+    readonly operation: Operation;
+    readonly resourceType: ResourceType;
+    readonly name: string;
+  };
 }
 
 /** The facts that name a client in a sentence. */

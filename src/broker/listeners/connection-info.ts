@@ -59,6 +59,8 @@ export interface PeerLink {
   onClose(run: () => void): () => void;
   /** Handles no further request of the connection for some time. Missing when the peer is this node. */
   mute?(timeMs: number): void;
+  /** Closes the connection after all responses. Missing when the peer is this node. */
+  closeWhenSent?(): void;
 }
 
 /** Takes the response to one request. */

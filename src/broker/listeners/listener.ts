@@ -121,7 +121,8 @@ export interface ListenerOptions {
 }
 
 const MAX_IDLE_SWEEP_MS = 30_000;
-const refuseFrame: FrameHandler = (_frame, _connection, sink) => sink.disconnect('this port serves only HTTP');
+/** Every HTTP server answers a Kafka request like this. Tools recognise it, and do not try again. */
+const BAD_REQUEST = Buffer.from('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
 
 /** Java shows an IPv4 peer of a dual-stack socket by its IPv4 address; group descriptions contain this form. */
 function plainAddress(address: string | undefined): string {
@@ -275,7 +276,7 @@ export class Listener {
       memory: this.#options.memory,
       turns: this.#options.turns,
       handleFrame: this.#httpPorts.has(info.localPort)
-        ? refuseFrame
+        ? this.#refuseFrame
         : (guard?.handleFrame ?? this.#options.handleFrame),
       httpDoor: this.#options.httpDoor,
       troubles: this.#options.troubles,
@@ -290,6 +291,12 @@ export class Listener {
     guard?.watch(connection);
     this.#connections.add(connection);
   }
+
+  readonly #refuseFrame: FrameHandler = (_frame, { id }, sink, link) => {
+    this.#options.logger.warn(`closing the connection ${id}: this port serves only HTTP`);
+    sink.send([BAD_REQUEST]);
+    link.closeWhenSent?.();
+  };
 
   #waitForRoom(socket: AcceptedStream): void {
     const { quotas, logger } = this.#options;

@@ -52,7 +52,10 @@ export function reportDenial(
   const describe = () => `is refused ${requestName}: ${quoted(user)} may not ${operation} ${resource}`;
   const denied = { principal: user, operation, resourceType, name };
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
-  const { sentence, count } = troubles.note('not-allowed', client, clientId, describe, { denied });
+  const { sentence, count } = troubles.note('not-allowed', client, clientId, describe, {
+    denied,
+    request: requestName,
+  });
   const logger = loggers.of('authorizer');
   if (count === 1) logger.info(sentence);
   else logger.debug?.(sentence);

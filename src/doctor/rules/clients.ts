@@ -1,7 +1,8 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
-import type { ClientTroubleFacts, Facts, QuotaFacts } from '../facts.ts';
+import type { Facts, QuotaFacts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, counted, durationText, type Terminal } from '../words.ts';
+import { remedyOf } from './permissions.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 /** An older trouble is probably over. */
@@ -31,14 +32,20 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
 
 /** The troubles that still last. */
 export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside }: Facts): Generator<Finding> {
-  for (const { kind, subject, sentence, clientId, firstMs, lastMs, count } of inside?.troubles() ?? []) {
+  const troubles = (inside?.troubles() ?? []).filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS);
+  const grants = new Set<string>();
+  for (const trouble of troubles) {
+    const { kind, subject, sentence, clientId, firstMs, lastMs, count } = trouble;
     const { denied, quota } = subject;
     const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
     const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
     if (clientId === DOCTOR_CLIENT_ID && (kind === 'not-allowed' || kind === 'unknown-topic')) continue;
     const isSearch = kind === 'unknown-topic' && topic !== undefined;
-    if (nowMs - lastMs > (isSearch ? RECENT_SEARCH_MS : RECENT_MS)) continue;
+    if (isSearch && nowMs - lastMs > RECENT_SEARCH_MS) continue;
     if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;
+    const remedy = denied && remedyOf(trouble, denied, troubles, terminal);
+    if (denied !== undefined && (remedy === undefined || grants.has(remedy.command ?? ''))) continue;
+    if (remedy?.command) grants.add(remedy.command);
     const similar = isSearch ? similarTopic(topic) : undefined;
     const isInternal = isSearch && isNamedLikeStreamsTopic(topic);
     const last = `${durationText(nowMs - lastMs)} ago`;
@@ -51,46 +58,16 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
         ...(group === undefined ? {} : { group }),
         ...(clientId === '' ? {} : { client: clientId }),
       },
-      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}`,
+      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}${remedy?.explanation ?? ''}`,
       evidence: [count === 1 ? last : times],
       command:
         isSearch && !isInternal && similar === undefined
           ? commandLine(terminal, 'topics', '--create', '--topic', topic)
           : quota === undefined
-            ? grantCommand(denied, terminal)
+            ? (remedy?.command ?? null)
             : raiseQuotaCommand(terminal, quota),
     };
   }
-}
-
-/** The options of kafka-acls that name a resource. */
-const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
-  TOPIC: '--topic',
-  GROUP: '--group',
-  TRANSACTIONAL_ID: '--transactional-id',
-  DELEGATION_TOKEN: '--delegation-token',
-  USER: '--user-principal',
-};
-
-/** The command that grants a missing permission. */
-function grantCommand(denied: ClientTroubleFacts['subject']['denied'], terminal: Terminal): string | null {
-  if (denied === undefined) return null;
-  const { principal, operation, resourceType, name } = denied;
-  // A client chooses the name. In an ACL, `*` would grant every resource.
-  if (name === '*' || name === '') return null;
-  const option = RESOURCE_OPTIONS[resourceType];
-  const resource = option === undefined ? ['--cluster'] : name.startsWith('-') ? [`${option}=${name}`] : [option, name];
-  const operationName = operation.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase());
-  return commandLine(
-    terminal,
-    'acls',
-    '--add',
-    '--allow-principal',
-    principal,
-    '--operation',
-    operationName,
-    ...resource,
-  );
 }
 
 /** The command that makes a quota ten times as large. */

@@ -131,4 +131,7 @@ async function start(): Promise<void> {
   }
 }
 
-void start();
+// With a user and a password in the address, browsers refuse fetch and pushState. They remember the login without them.
+const opened = new URL(document.URL);
+if (opened.username === '' && opened.password === '') void start();
+else location.replace(opened.origin + opened.pathname + opened.search);

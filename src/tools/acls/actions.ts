@@ -21,6 +21,7 @@ import { aclTable } from './acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
 import type { AclsLine } from './command.ts';
 import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
+import { slipsIn } from './slips.ts';
 
 interface Run {
   readonly admin: KafkaClient;
@@ -89,6 +90,10 @@ export async function addAcls({ admin, line, io }: Run): Promise<void> {
       await printTable(io, 'There already:', unchanged);
       await printTable(io, 'Added:', added);
     }
+  }
+  if (io.terminal.stderr) {
+    await io.stdout.drained();
+    for (const slip of slipsIn(requested)) io.stderr.write(`${io.calledAs}: ${slip}\n`);
   }
   if (line.output === 'json') printJson(io, { added: added.map(aclJson) });
 }

@@ -71,7 +71,8 @@ export class SchemaDecoding {
     const decoded = await decoder.decode(record.topic, part, record[part], record.headers);
     if (decoded?.json !== undefined) return Buffer.from(decoded.json);
     const missingId = decoded === undefined ? decoder.missingId(record[part]) : undefined;
-    if (missingId !== undefined) this.#warnOnce(missingId, 'is not in _schemas');
+    const why = decoder.isRefused ? 'cannot be looked up: this user may not read _schemas' : 'is not in _schemas';
+    if (missingId !== undefined) this.#warnOnce(missingId, why);
     if (decoded !== undefined) this.#warnOnce(decoded.schemaId, `does not fit a ${part}: ${decoded.error}`);
     return undefined;
   }

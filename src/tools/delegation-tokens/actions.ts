@@ -74,7 +74,7 @@ async function create(run: Run): Promise<void> {
   const [owner] = line.valuesGiven('owner-principal').map(parsePrincipal);
   const token = await createDelegationToken(admin, { owner, renewers, maxLifetimeMs: lifetime.ms });
   if (line.output === 'json') printJson(io, tokenJson(token));
-  else if (io.terminal.stdout) printNewToken(token, admin.config.securityProtocol, io);
+  else if (io.terminal.stdout) printNewToken(token, admin.config, io);
   else io.stdout.write(`Created delegation token with tokenId : ${token.tokenId}\n${kafkaTable([token])}`);
 }
 

@@ -1,5 +1,6 @@
 import { logDate } from '../../base/log-date.ts';
 import type { DelegationToken } from '../../client/admin/delegation-tokens.ts';
+import type { ClientConfig } from '../../client/client-config.ts';
 import { writeTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
@@ -40,8 +41,20 @@ export function tokenJson(token: DelegationToken): object {
   return { ...token, hmac: token.hmac.toString('base64') };
 }
 
+/** The settings with which a client trusts the broker. The password of the store is not repeated. */
+function trustLines({ values }: ClientConfig): string[] {
+  const names = ['type', 'location', 'certificates', 'password'].map((name) => `ssl.truststore.${name}`);
+  return [...names, 'ssl.endpoint.identification.algorithm']
+    .filter((name) => values.isSet(name))
+    .map((name) => {
+      const value = name.endsWith('password') ? 'PASSWORD_OF_THE_TRUST_STORE' : values.string(name);
+      return `${name}=${value.replaceAll('\\', '\\\\').replaceAll(/\r?\n/g, '\\n')}`;
+    });
+}
+
 /** Prints a new token, and the client settings for a login with it. */
-export function printNewToken(token: DelegationToken, securityProtocol: string, io: ToolIo): void {
+export function printNewToken(token: DelegationToken, config: ClientConfig, io: ToolIo): void {
+  const usesTls = config.securityProtocol.endsWith('SSL');
   const login = `username="${token.tokenId}" password="${token.hmac.toString('base64')}" tokenauth="true"`;
   const lines = [
     `Created the token ${token.tokenId} for ${token.owner}.`,
@@ -49,9 +62,10 @@ export function printNewToken(token: DelegationToken, securityProtocol: string, 
     '',
     'A client logs in with these settings, on a listener with SCRAM. The password is the HMAC of the token.',
     '',
-    `security.protocol=${securityProtocol.endsWith('SSL') ? 'SASL_SSL' : 'SASL_PLAINTEXT'}`,
+    `security.protocol=${usesTls ? 'SASL_SSL' : 'SASL_PLAINTEXT'}`,
     'sasl.mechanism=SCRAM-SHA-256',
     `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ${login};`,
+    ...(usesTls ? trustLines(config) : []),
   ];
   io.stdout.write(`${lines.join('\n')}\n`);
 }

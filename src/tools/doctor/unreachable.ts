@@ -6,6 +6,7 @@ import { isListening, serveCommand } from '../shared/admin/local-broker.ts';
 import { protocolAt } from '../shared/admin/port-protocol.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
+import { localExportLine } from '../shared/refusals/local-settings.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { mismatchOf, refusalOf } from './refused.ts';
 
@@ -60,7 +61,11 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
   const refusal =
     refusalOf(address, error, isPlain) ??
     mismatchOf(address, attempt.securityProtocol, { isTls: protocol === 'TLS', isPlain, asksForLogin });
-  if (refusal !== undefined) return finding(...refusal, null, refusal[0] === 'wrong-mechanism' ? [reason] : []);
+  if (refusal !== undefined) {
+    const lacksSettings = ['tls-port', 'missing-login', 'certificate-untrusted'].includes(refusal[0]);
+    const command = lacksSettings ? localExportLine([address], io) : undefined;
+    return finding(...refusal, command, refusal[0] === 'wrong-mechanism' ? [reason] : []);
+  }
   if (protocol === 'HTTP' && !/SASL|authenticat/i.test(reason)) {
     return finding('http-port', `${address} is an HTTP server, and not a Kafka broker.`);
   }

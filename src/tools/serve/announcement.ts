@@ -1,5 +1,6 @@
+import { resolve } from 'node:path';
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { Access } from '../../security/setup/client-settings.ts';
+import { type Access, clientFilesIn } from '../../security/setup/client-settings.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';
 import { exportLine, otherClientsText, protectionJson, protectionText } from '../shared/admin/way-in.ts';
@@ -25,11 +26,16 @@ async function firstCommands(bootstrapServers: string, io: ToolIo): Promise<stri
 }
 
 /** Registers the running node. Tools then find it without an address, and kafka-server-stop without a process id. */
-function noteNode({ node, clusterId, bootstrapServers: bound }: BrokerServer, io: ToolIo): void {
+function noteNode({ node, clusterId, bootstrapServers: bound }: BrokerServer, isSecured: boolean, io: ToolIo): void {
   const { nodeId, roles } = node;
   const bootstrapServers = bound.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:');
   const startedAtMs = io.clock.nowMs();
-  const forget = noteRunningNode(io.env, { nodeId, roles: [...roles], bootstrapServers, clusterId, startedAtMs });
+  const dataDir = resolve(node.logDirs[0] ?? '');
+  // The nodes of a cluster share the file in the cluster's folder.
+  const directory = isSecured ? dataDir : /^(.+)[\\/]node-\d+[\\/]data$/.exec(dataDir)?.[1];
+  const commandConfig = directory && clientFilesIn(directory).commandConfig;
+  const note = { nodeId, roles: [...roles], bootstrapServers, clusterId, startedAtMs, commandConfig };
+  const forget = noteRunningNode(io.env, note);
   process.once('exit', forget);
 }
 
@@ -43,7 +49,7 @@ export async function announce(
   options: ServeOptions,
   io: ToolIo,
 ): Promise<void> {
-  if (options.untilStdinEnds !== true) noteNode(broker, io);
+  if (options.untilStdinEnds !== true) noteNode(broker, access !== undefined, io);
   const { nodeId, logDirs } = broker.node;
   const dataDir = logDirs.join(',');
   const { bootstrapServers, clusterId } = broker;

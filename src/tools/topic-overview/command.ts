@@ -28,12 +28,15 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
     import('./overview.ts'),
     import('./print.ts'),
   ]);
-  const topics = await withOwnAdmin('ottla topics', options, io, (admin) =>
-    topicOverviews(admin, names, options.internal === true),
-  );
+  const { topics, none } = await withOwnAdmin('ottla topics', options, io, async (admin) => {
+    const found = await topicOverviews(admin, names, options.internal === true);
+    if (found.length > 0) return { topics: found, none: '' };
+    const { noTopicsSentence } = await import('../shared/refusals/hidden-topics.ts');
+    return { topics: found, none: await noTopicsSentence(admin, 'ottla topics') };
+  });
   if (options.output === 'json') printJson(io, topics);
   else if (topics.length > 0) io.stdout.write(await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
-  else io.stderr.write('There are no topics yet; ottla topics --create --topic NAME makes one.\n');
+  else io.stderr.write(`${none}\n`);
   if (io.terminal.stdout && options.output !== 'json') io.stdout.write(transactionsNote(topics));
 }
 

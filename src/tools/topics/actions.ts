@@ -117,17 +117,19 @@ async function create({ line, admin, io }: Run): Promise<void> {
   else io.stdout.write(`Created topic ${name}.\n`);
 }
 
+async function emptyListSentence({ admin, line, io }: Run): Promise<string> {
+  const { mayMissTopics, noTopicsSentence } = await import('../shared/refusals/hidden-topics.ts');
+  if (!line.has('topic')) return noTopicsSentence(admin, io.calledAs);
+  return `No topic ${(await mayMissTopics(admin)) ? 'that you may see ' : ''}is named ${line.valueOf('topic')}.`;
+}
+
 async function list(run: Run): Promise<void> {
   const topics = await matchingTopics(run);
   if (run.line.output === 'json') printJson(run.io, topics);
   else if (run.io.terminal.stdout) {
     const rows = topics.map(({ name, topicId, isInternal }) => [name, topicId, isInternal ? 'yes' : '']);
     const head = ['Topic', { title: 'Id', leaveOut: 1 }, { title: 'Internal', leaveOut: 2 }];
-    const { calledAs } = run.io;
-    const none = run.line.has('topic')
-      ? `No topic is named ${run.line.valueOf('topic')}.`
-      : `There are no topics yet; ${calledAs} --create --topic NAME makes one.`;
-    await writeTable(run.io, head, rows, none);
+    await writeTable(run.io, head, rows, rows.length === 0 ? await emptyListSentence(run) : '');
   } else run.io.stdout.write(`${topics.map(({ name }) => name).join('\n')}\n`);
 }
 

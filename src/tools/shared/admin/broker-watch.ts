@@ -2,6 +2,8 @@ import type { Timer } from '../../../base/clock.ts';
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { NodeNews } from '../../../client/environment.ts';
 import { failedLoginText } from '../refusals/failed-login.ts';
+import { localExportLine } from '../refusals/local-settings.ts';
+import { makeRoomForLine } from '../terminal/progress.ts';
 import type { ToolIo } from '../tool.ts';
 import { serveCommand } from './local-broker.ts';
 
@@ -10,6 +12,7 @@ const QUIET_MS = 600;
 const UPDATE_MS = 1000;
 /** An address where nothing listens is retried for this long, because a broker may be starting there. */
 const PATIENCE_MS = 10_000;
+const LACKS_SETTINGS = / speaks TLS| requires? a login|a certificate that is not trusted/;
 
 interface Address extends NodeNews {
   /** The protocol that was detected at the port, see `protocolAt`. */
@@ -78,6 +81,7 @@ export class BrokerWatch {
   }
 
   #printLine(text: string): void {
+    makeRoomForLine(this.#io);
     this.#io.stderr.write(`${text}\n`);
   }
 
@@ -122,7 +126,10 @@ export class BrokerWatch {
   #settle(): void {
     this.#isSettled = true;
     for (const name of this.#addresses.keys()) this.#lostBrokers.add(name);
-    this.#printLine(this.#reason());
+    const reason = this.#reason();
+    this.#printLine(reason);
+    const line = LACKS_SETTINGS.test(reason) ? localExportLine([...this.#addresses.keys()], this.#io) : undefined;
+    if (line !== undefined) this.#printLine(`This broker runs here, and has written such a file:\n  ${line}`);
   }
 
   // A port that accepts connections but does not answer may belong to any program, so its protocol is tested.

@@ -24,6 +24,8 @@ export interface RunningNode extends ProcessIdentity {
   /** The cluster that the node belongs to. */
   readonly clusterId: string;
   readonly startedAtMs: number;
+  /** The place of the client.properties that ottla writes for `--user` and `--tls`. The file may be missing. */
+  readonly commandConfig?: string | undefined;
   /** The network namespace of its port: containers that share a folder have separate ports. Empty when unknown. */
   readonly network: string;
 }

@@ -1,5 +1,6 @@
 import { closest } from '../../../base/closest.ts';
-import { createTopics, listTopics } from '../../../client/admin/topics.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { createTopics, describeTopics, listTopics } from '../../../client/admin/topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
@@ -7,6 +8,7 @@ import { chooseAddress } from '../admin/default-address.ts';
 import { checkReachable } from '../admin/own-admin.ts';
 import { readCommandConfig } from '../options/command-config.ts';
 import { systemFailureOf } from '../options/own-command.ts';
+import { mayMissTopics } from '../refusals/hidden-topics.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 
@@ -21,6 +23,8 @@ export interface ClusterOptions {
 /** The longest time that a broker may take to list the topics. */
 const TOPICS_TIMEOUT_MS = 10_000;
 const RETRY_MS = 100;
+const NONE_YET = 'there are no topics yet';
+const NONE_VISIBLE = 'there are no topics, or none that you may see';
 
 /** Ends one of ottla's own commands with one sentence for people. */
 export function refusal(command: string, sentence: string): ToolExit {
@@ -64,20 +68,26 @@ export async function chooseTopic(command: string, properties: Properties, io: T
   try {
     const names = (await listTopics(client, { timeoutMs: TOPICS_TIMEOUT_MS })).map(({ name }) => name);
     const [only, ...others] = names;
-    if (only === undefined) throw refusal(command, 'there are no topics yet');
+    if (only === undefined) throw refusal(command, (await mayMissTopics(client)) ? NONE_VISIBLE : NONE_YET);
     return others.length === 0 ? only : await askName('Which topic?', names);
   } finally {
     client.close();
   }
 }
 
-/** An error text for a missing topic, with a similar name; undefined when the topic exists. Rejects with KafkaError. */
+/** An error text for a missing topic, with a similar name; undefined when it exists or is hidden. Rejects with KafkaError. */
 export async function missingTopicText(client: KafkaClient, topic: string): Promise<string | undefined> {
   const topics = await listTopics(client, { timeoutMs: TOPICS_TIMEOUT_MS, listInternal: true });
   if (topics.some(({ name }) => name === topic)) return undefined;
+  const mayMiss = await mayMissTopics(client);
+  if (mayMiss) {
+    const found = (await describeTopics(client, [topic], { timeoutMs: TOPICS_TIMEOUT_MS })).get(topic);
+    if (found instanceof KafkaError && found.errorName === 'TOPIC_AUTHORIZATION_FAILED') return undefined;
+  }
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const [similar] = closest(topic, names);
-  const others = names.length === 0 ? 'there are no topics yet' : 'ottla topics lists the existing ones';
+  const none = mayMiss ? NONE_VISIBLE : NONE_YET;
+  const others = names.length === 0 ? none : 'ottla topics lists the existing ones';
   const advice = similar === undefined ? others : `did you mean ${similar}?`;
   return `no topic is named ${JSON.stringify(topic)}; ${advice}`;
 }

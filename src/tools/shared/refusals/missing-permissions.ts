@@ -1,6 +1,9 @@
 /** Finds the permissions that a broker's response says are missing, and the kafka-acls command that grants each. */
 import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
+import { subjectName } from '../../../security/certificate-users/x500-name.ts';
+import type { ToolIo } from '../tool.ts';
+import { localSettingsFile, shellWord } from './local-settings.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -42,10 +45,17 @@ const ADMIN_OPERATIONS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Alter|Create|Delete|Elect|Update|Unregister|Add|Remove|WriteTxnMarkers)/, 'Alter'],
 ];
 
+/** The groups that tools choose anew at each start, unless they get --group. */
+const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
+
 function operationOf({ apiName, client }: Exchange, resource: Resource): string {
   // A producer or consumer is first refused a mere look. The advice names the operation that its work needs, which includes that.
   if (client.config.kind === 'producer') return 'Write';
   if (client.config.kind === 'consumer') return 'Read';
+  // The reader of `_schemas` looks for the topic with an admin client.
+  if (client.config.clientId === 'ottla-schema-registry' && /^(?:Metadata|ListOffsets)$/.test(apiName)) return 'Read';
+  // A controller describes its cluster only to those who may alter it (KIP-919).
+  if (apiName === 'DescribeCluster' && client.config.usesControllers) return 'Alter';
   if (resource === 'topic' && /^(?:OffsetDelete|DeleteShareGroupOffsets)$/.test(apiName)) return 'Read';
   return ADMIN_OPERATIONS.find(([apis]) => apis.test(apiName))?.[1] ?? 'Describe';
 }
@@ -91,35 +101,43 @@ function missingPermissions(exchange: Exchange): Permission[] {
   return permissions;
 }
 
-/** The user of a client, as far as its settings tell. A certificate or a token names a user that only the broker knows. */
+/** The user of a client, as far as its settings tell. A token names a user that only the broker knows. */
 function principalOf({ config }: Exchange['client']): string | undefined {
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
-  if (config.securityProtocol === 'SSL') return config.showsCertificate ? undefined : 'User:ANONYMOUS';
+  if (config.securityProtocol === 'SSL') {
+    if (!config.showsCertificate) return 'User:ANONYMOUS';
+    return config.ownCertificate && `User:${subjectName(config.ownCertificate)}`;
+  }
   const login = config.values.string('sasl.jaas.config');
   const user = /\s(?:username|unsecuredLoginStringClaim_sub)\s*=\s*"([^"\\]+)"/.exec(login)?.[1];
   return user === undefined || /\stokenauth\s*=\s*"?true/i.test(login) ? undefined : `User:${user}`;
 }
 
-function shellWord(text: string): string {
-  return /^[\w.:@=,/+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
-
 /** Two lines for each permission that a response misses: what is missing, and the command that grants it. */
-export function permissionAdvice(exchange: Exchange): string[] {
+export function permissionAdvice(exchange: Exchange, io: ToolIo): string[] {
   return missingPermissions(exchange).map(({ operation, resource, name }) => {
     const { config } = exchange.client;
     const principal = principalOf(exchange.client);
+    const prefix = resource === 'group' ? RANDOM_GROUP.exec(name)?.[1] : undefined;
     const what = resource === 'cluster' ? 'the cluster' : `${resource.replace('-', ' ')} ${name}`;
     const isProducer = config.kind === 'producer' && resource === 'topic';
     const words = [
       `kafka-acls --bootstrap-${config.usesControllers ? 'controller' : 'server'}`,
       shellWord(config.bootstrapServers.join(',')),
-      '--command-config ADMIN.properties --add --allow-principal',
+      `--command-config ${shellWord(localSettingsFile(config.bootstrapServers, io) ?? 'ADMIN.properties')}`,
+      '--add --allow-principal',
       shellWord(principal ?? 'User:NAME'),
       isProducer ? '--producer' : `--operation ${operation}`,
-      resource === 'cluster' ? '--cluster' : `--${resource} ${shellWord(name)}`,
+      resource === 'cluster' ? '--cluster' : `--${resource} ${shellWord(prefix ?? name)}`,
+      ...(prefix === undefined ? [] : ['--resource-pattern-type prefixed']),
     ];
-    const sentence = `${principal ?? 'This user'} needs the permission ${operation} on ${what}. An administrator grants it with:`;
-    return `${sentence}\n  ${words.join(' ')}`;
+    const sentence = `${principal ?? 'This user'} needs the permission ${operation} on ${what}.`;
+    const grant =
+      prefix === undefined
+        ? 'An administrator grants it with:'
+        : 'That name is random: choose a group with --group NAME, or an administrator allows all such groups with:';
+    const isSubject = config.securityProtocol === 'SSL' && config.ownCertificate !== undefined;
+    const mapping = isSubject ? " (The broker's ssl.principal.mapping.rules may give this user another name.)" : '';
+    return `${sentence}${mapping} ${grant}\n  ${words.join(' ')}`;
   });
 }

@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import type { SingleBar } from 'cli-progress';
-import type { ToolIo } from '../tool.ts';
+import type { ToolIo, ToolOutput } from '../tool.ts';
 
 /** Nothing is shown for work that takes less time than this. */
 const QUIET_MS = 500;
@@ -41,6 +41,14 @@ export const NO_PROGRESS: Progress = { advanceTo() {}, makeRoom() {}, stop() {} 
  */
 export function startProgress(io: ToolIo, options: ProgressOptions): Progress {
   return isSeen(io) ? new TerminalProgress(io, options) : NO_PROGRESS;
+}
+
+/** The progress that was shown last, by the stderr of its tool. */
+const SHOWN = new WeakMap<ToolOutput, Progress>();
+
+/** Does {@link Progress.makeRoom} for code that does not know whether a progress is shown. */
+export function makeRoomForLine({ stderr }: ToolIo): void {
+  SHOWN.get(stderr)?.makeRoom();
 }
 
 function isSeen({ terminal: { stdout, stderr, isStdoutFile = false } }: ToolIo): boolean {
@@ -125,6 +133,7 @@ class TerminalProgress implements Progress {
   async #show(): Promise<void> {
     const { SingleBar: Bar } = (await import('cli-progress')).default;
     if (this.#isStopped) return;
+    SHOWN.set(this.#io.stderr, this);
     this.#bar = new Bar({
       format: formatOf(this.#options),
       stream: this.#stream(),

@@ -2,6 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/base/clock.ts';
+import { disconnectError } from '../../../../src/network/errors.ts';
+import { BrokerWatch } from '../../../../src/tools/shared/admin/broker-watch.ts';
 import { startProgress, tellProgress, withProgress } from '../../../../src/tools/shared/terminal/progress.ts';
 import type { TerminalFlags } from '../../../../src/tools/shared/tool.ts';
 import { TestIo } from '../../../support/tool-io.ts';
@@ -53,6 +55,19 @@ test('a bar appears on stderr after half a second, moves, and is cleared at the 
   progress.stop();
   expect(io.stderr.text.endsWith(CLEAR_LINE)).toBe(true);
   expect(io.stdout.text).toBe('');
+});
+
+test('a line about the broker does not run into the progress', async () => {
+  const io = new TerminalIo();
+  const progress = startProgress(io, { what: 'Creating topic a' });
+  io.passTime();
+  await until('the progress is drawn', () => io.stderr.text.includes('Creating topic a'));
+  const watch = new BrokerWatch(io);
+  const error = disconnectError('refused', Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }));
+  watch.hear({ host: 'localhost', port: 1, isTls: false, isBootstrap: true, state: 'failed', error });
+  watch.end();
+  progress.stop();
+  expect(io.stderr.text).toContain('\r\x1b[Kno broker at localhost:1');
 });
 
 test('without a known total, the count and the rate are shown', async () => {

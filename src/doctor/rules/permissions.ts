@@ -1,0 +1,93 @@
+/** Finds the permission that lets a refused client work. It often is not the one that the broker has refused. */
+import type { ClientTroubleFacts } from '../facts.ts';
+import { commandLine, type Terminal } from '../words.ts';
+
+type Denied = NonNullable<ClientTroubleFacts['subject']['denied']>;
+
+export interface Remedy {
+  /** Sentences that follow the broker's own, each with a blank in front. */
+  readonly explanation: string;
+  readonly command: string | null;
+}
+
+/** The options of kafka-acls that name a resource. */
+const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
+  TOPIC: '--topic',
+  GROUP: '--group',
+  TRANSACTIONAL_ID: '--transactional-id',
+  DELEGATION_TOKEN: '--delegation-token',
+  USER: '--user-principal',
+};
+/** The requests with which producers and consumers begin. They need only Describe. */
+const FIRST_LOOKS: ReadonlySet<string | undefined> = new Set([
+  'Metadata',
+  'FindCoordinator',
+  'ListOffsets',
+  'OffsetFetch',
+]);
+/** ottla's producing tools ask these on their own, and do without the answer. */
+const OPTIONAL_FOR_PRODUCERS: ReadonlySet<string | undefined> = new Set(['DescribeConfigs', 'DescribeTopicPartitions']);
+const PRODUCING_TOOLS: ReadonlySet<string> = new Set(['console-producer', 'ottla-produce']);
+const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
+
+/** The operation that the work of a client needs, as far as its name and its refusals tell. */
+function workOf({ clientId }: ClientTroubleFacts, refusals: readonly Denied[]): 'READ' | 'WRITE' | undefined {
+  if (/admin/i.test(clientId)) return undefined;
+  const writes =
+    /produce/i.test(clientId) ||
+    refusals.some(({ operation, resourceType }) => operation.endsWith('WRITE') || resourceType === 'TRANSACTIONAL_ID');
+  const reads =
+    /consume|^ottla-schema-registry$/i.test(clientId) || refusals.some(({ resourceType }) => resourceType === 'GROUP');
+  if (reads === writes) return undefined;
+  return reads ? 'READ' : 'WRITE';
+}
+
+/** The remedy for a refusal among all troubles; undefined when it needs none of its own. */
+export function remedyOf(
+  trouble: ClientTroubleFacts,
+  denied: Denied,
+  troubles: readonly ClientTroubleFacts[],
+  terminal: Terminal,
+): Remedy | undefined {
+  if (PRODUCING_TOOLS.has(trouble.clientId) && OPTIONAL_FOR_PRODUCERS.has(trouble.subject.request)) return undefined;
+  const refusals = troubles
+    .filter(({ clientId }) => clientId === trouble.clientId)
+    .flatMap(({ subject }) => (subject.denied?.principal === denied.principal ? [subject.denied] : []));
+  const work = workOf(trouble, refusals);
+  if (denied.operation === 'IDEMPOTENT_WRITE') {
+    if (work === 'WRITE' && refusals.some(({ resourceType }) => resourceType === 'TOPIC')) return undefined;
+    return {
+      explanation: ' A producer needs only Write on its topic; put the topic in the place of NAME.',
+      command: grantCommand({ ...denied, operation: 'WRITE', resourceType: 'TOPIC', name: 'NAME' }, terminal),
+    };
+  }
+  const isLook = denied.operation === 'DESCRIBE' && FIRST_LOOKS.has(trouble.subject.request);
+  if (!isLook || /admin/i.test(trouble.clientId)) return { explanation: '', command: grantCommand(denied, terminal) };
+  const operation = { GROUP: 'READ', TRANSACTIONAL_ID: 'WRITE' }[denied.resourceType] ?? work;
+  if (operation === undefined) {
+    const explanation = ' In the place of Describe, a consumer needs Read, and a producer needs Write.';
+    return { explanation, command: grantCommand(denied, terminal) };
+  }
+  return {
+    explanation: ` A ${operation === 'READ' ? 'consumer needs Read' : 'producer needs Write'}, which includes that.`,
+    command: grantCommand({ ...denied, operation }, terminal),
+  };
+}
+
+function resourceOptions({ resourceType, name }: Denied): string[] {
+  const option = RESOURCE_OPTIONS[resourceType];
+  if (option === undefined) return ['--cluster'];
+  // These tools choose another group at each start.
+  const prefix = resourceType === 'GROUP' ? RANDOM_GROUP.exec(name)?.[1] : undefined;
+  if (prefix !== undefined) return [option, prefix, '--resource-pattern-type', 'prefixed'];
+  return name.startsWith('-') ? [`${option}=${name}`] : [option, name];
+}
+
+function grantCommand(denied: Denied, terminal: Terminal): string | null {
+  const { principal, operation, name } = denied;
+  // A client chooses the name. In an ACL, `*` would grant every resource.
+  if (name === '*' || name === '') return null;
+  const operationName = operation.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase());
+  const grant = ['--add', '--allow-principal', principal, '--operation', operationName];
+  return commandLine(terminal, 'acls', ...grant, ...resourceOptions(denied));
+}
