@@ -18,7 +18,7 @@ import {
 import type { EnabledMechanism } from '../security/sasl/login.ts';
 import { MECHANISMS, type Mechanism, type MechanismName } from '../security/sasl/mechanism.ts';
 import { oauthBearerMechanism } from '../security/sasl/oauth-bearer.ts';
-import { plainMechanism, plainUsers } from '../security/sasl/plain.ts';
+import { outdatedCheck, plainMechanism, plainUsers } from '../security/sasl/plain.ts';
 import { ScramMechanism, type ScramUsers } from '../security/sasl/scram.ts';
 import { unsecuredToken, unsecuredValidator } from '../security/sasl/unsecured-tokens.ts';
 import type { BrokerEnvironment } from './broker-options.ts';
@@ -133,7 +133,7 @@ async function openMechanism(
   signal: AbortSignal,
 ): Promise<Mechanism> {
   const { mechanism, modules, prefix } = configs;
-  if (mechanism === 'PLAIN') return plainMechanism(plainUsers(modules));
+  if (mechanism === 'PLAIN') return plainMechanism(plainUsers(modules), outdatedCheck(modules, context.users));
   if (mechanism !== 'OAUTHBEARER') {
     const tokenSecretKey = context.config.stringOrNull('delegation.token.secret.key') ?? '';
     return new ScramMechanism(mechanism, { ...context, tokenSecretKey });

@@ -222,6 +222,9 @@ class ListenerTls {
     const why =
       whyDistrusted(identity, checking.trusted, 'server', nowMs) ??
       (this.#clientAuth === 'none' ? undefined : whyDistrusted(identity, checking.trusted, 'client', nowMs));
-    if (why !== undefined) throw invalid(`brokers use this listener and could not connect to each other: ${why}`);
+    if (why === undefined) return;
+    const remedy =
+      "Kafka checks this for a single broker, too. The trust store must also accept the broker's own certificate; or name another listener in inter.broker.listener.name";
+    throw invalid(`brokers use this listener and could not connect to each other: ${why}. ${remedy}`);
   }
 }

@@ -1,10 +1,19 @@
 /** `--user`, `--tls` and `--acls` for a single broker. It is loaded only when one of them is used, or was used before. */
 import { join, resolve } from 'node:path';
+import type { Callback } from '../base/callback.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/own-files.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { keepCertificates } from '../security/certificates/kept-certificates.ts';
-import { checkChoice, makeNodePassword, type SecurityChoice } from '../security/setup/choice.ts';
+import { recordedPrincipal, tokenHmac } from '../security/delegation-tokens.ts';
+import { isCredentialOf, SCRAM_HASHES } from '../security/sasl/scram-keys.ts';
+import {
+  checkChoice,
+  makeNodePassword,
+  passwordResetText,
+  type SecurityChoice,
+  type User,
+} from '../security/setup/choice.ts';
 import { type Access, checkClientFiles, writeClientFiles } from '../security/setup/client-settings.ts';
 import { hostsOf, listOf, securedProperties } from '../security/setup/node-properties.ts';
 import { storeScramUsers } from '../security/setup/scram-users.ts';
@@ -37,18 +46,18 @@ function readState({ fileSystem }: Environment, directory: string): SecurityStat
   throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${remedy}`);
 }
 
-/** Warns when a broker is less protected than it was at an earlier start. */
-export function warnOfLostProtection({ node, logger }: BrokerServer, environment: Environment): void {
+/** The warning for a broker that is less protected than it was at an earlier start. */
+export function lostProtection({ node }: BrokerServer, environment: Environment): string | undefined {
   const [directory = ''] = node.logDirs;
   const state = readState(environment, directory);
-  if (state === undefined) return;
-  const warn = (was: string, now: string, option: string): void => {
+  if (state === undefined) return undefined;
+  const warning = (was: string, now: string, option: string): string => {
     const remedy = `Add ${option}, or remove ${SECURITY_FILE_NAMES.state} there if you mean it`;
-    logger.warn(`${directory} was served with ${was}, and now ${now} may do everything. ${remedy}`);
+    return `${directory} was served with ${was}, and now ${now} may do everything. ${remedy}`;
   };
   if (state.userNames.length > 0 && !node.listeners.some(({ securityProtocol }) => securityProtocol.includes('SASL')))
-    warn(`users (${state.userNames.join(', ')})`, 'everybody who reaches the port', '--user');
-  else if (state.acls && node.authorizer === undefined) warn('ACLs', 'every user', '--acls');
+    return warning(`users (${state.userNames.join(', ')})`, 'everybody who reaches the port', '--user');
+  return state.acls && node.authorizer === undefined ? warning('ACLs', 'every user', '--acls') : undefined;
 }
 
 /** The options of a protected broker. */
@@ -58,7 +67,7 @@ export interface SecuredBroker extends Required<Pick<BrokerServerOptions, 'prope
 }
 
 /**
- * Prepares a protected broker. Only the certificates are written now. All else is written when the broker has locked its
+ * Prepares a protected broker. Only the folders and the certificates are made now. All else is written when the broker has locked its
  * folder, because another broker may be running there. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR.
  * @param otherHosts more names for the certificate than those of the listeners
  */
@@ -72,7 +81,8 @@ export function secureBroker(
   checkIsAlone(given);
   const { fileSystem, clock, random } = environment;
   const { users } = choice;
-  const directory = resolve(listOf(given.get('log.dirs') ?? given.get('log.dir'))[0] ?? '');
+  const directories = listOf(given.get('log.dirs') ?? given.get('log.dir'));
+  const directory = resolve(directories[0] ?? '');
   const inFolder = <T>(run: () => T): T => {
     try {
       return run();
@@ -84,6 +94,7 @@ export function secureBroker(
   const nodePassword = former?.nodePassword ?? makeNodePassword(random);
   const certificates = inFolder(() => {
     checkClientFiles(fileSystem, directory);
+    if (users.length > 0) makePrivateFolders(environment, directories);
     if (!choice.tls) return undefined;
     fileSystem.makeDirectory(directory);
     const hosts = [...hostsOf(given), ...otherHosts];
@@ -101,7 +112,9 @@ export function secureBroker(
     return { users, tls, caFile: certificates?.caFile };
   };
   const beforeServing = async (server: BrokerServer): Promise<void> => {
-    if (users.length > 0) await storeUsers(server, choice, former?.userNames ?? [], writeState, environment);
+    const tokenSecretKey = given.get('delegation.token.secret.key');
+    if (users.length > 0)
+      await storeUsers(server, { users, tokenSecretKey }, former?.userNames ?? [], writeState, environment);
     const changed = [...properties].filter(([name, value]) => given.get(name) !== value);
     const head = `${OWN_FILE_MARK} at each start: the properties of --user, --tls and --acls. ottla does not read this file.\n`;
     write(SECURITY_FILE_NAMES.server, head + propertiesText(Object.fromEntries(changed)));
@@ -111,25 +124,61 @@ export function secureBroker(
   return { properties, beforeServing, accessOf };
 }
 
+/** Makes the data folders that do not exist yet, for their owner alone. */
+function makePrivateFolders({ fileSystem }: Environment, directories: readonly string[]): void {
+  for (const directory of directories.filter((path) => !fileSystem.exists(path))) {
+    try {
+      fileSystem.makeDirectory(directory);
+    } catch {
+      // The start tries again, and knows which folders it can do without.
+      continue;
+    }
+    fileSystem.restrictToOwner?.(directory);
+  }
+}
+
+function asPromise<T>(call: (reply: Callback<T>) => void): Promise<T> {
+  return new Promise((done, fail) => call((result) => (result instanceof KafkaError ? fail(result) : done(result))));
+}
+
 async function storeUsers(
-  { internals: { controller } }: BrokerServer,
-  { users }: SecurityChoice,
+  server: BrokerServer,
+  { users, tokenSecretKey }: { readonly users: readonly User[]; readonly tokenSecretKey: string | undefined },
   formerNames: readonly string[],
   writeState: (userNames: readonly string[]) => void,
   { random }: Environment,
 ): Promise<void> {
+  const { controller, loader } = server.internals;
   const names = users.map(({ name }) => name);
+  const dropped = formerNames.filter((name) => !names.includes(name));
   // After a crash, the next start must know every user that may be in the log.
-  const both = [...new Set([...names, ...formerNames])];
-  writeState(both);
-  await storeScramUsers(users, formerNames, random, (request) => {
-    return new Promise((done, fail) =>
-      controller.alterUserScramCredentials(request, (result) =>
-        result instanceof KafkaError ? fail(result) : done(result),
-      ),
-    );
-  });
-  if (both.length > names.length) writeState(names);
+  writeState([...names, ...dropped]);
+  const hashes = Object.values(SCRAM_HASHES);
+  const { security } = loader.image;
+  const outdated = users.filter(({ name, password }) =>
+    hashes.some((hash) => {
+      const credential = security.scramCredential(name, hash.id);
+      return credential === undefined || !isCredentialOf(hash, password, credential);
+    }),
+  );
+  const known = outdated.filter(
+    ({ name }) => formerNames.includes(name) || hashes.some(({ id }) => security.scramCredential(name, id)),
+  );
+  await storeScramUsers(outdated, dropped, random, (request) =>
+    asPromise((reply) => controller.alterUserScramCredentials(request, reply)),
+  );
+  for (const { name } of known) server.logger.warn(passwordResetText(name));
+  if (tokenSecretKey) await expireTokens(server, dropped, tokenSecretKey);
+  if (dropped.length > 0) writeState(names);
+}
+
+/** Ends the delegation tokens of users. A token would let its owner in without a password. */
+async function expireTokens({ internals }: BrokerServer, names: readonly string[], secretKey: string): Promise<void> {
+  for (const { tokenId, owner } of [...internals.loader.image.security.delegationTokens.values()]) {
+    if (!names.some((name) => owner === `User:${name}`)) continue;
+    const request = { hmac: tokenHmac(secretKey, tokenId), expiryTimePeriodMs: -1, unknownTaggedFields: undefined };
+    await asPromise((reply) => internals.controller.expireToken(request, recordedPrincipal(owner), reply));
+  }
 }
 
 // Another node would have another authority and another password for nodes.

@@ -17,7 +17,7 @@ import { waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { prepareFolder, withSecurity } from './security.ts';
 import { initialControllers, nodeProperties } from './server-properties.ts';
-import { storeUsers } from './users.ts';
+import { storeUsers, usersWithOtherPassword } from './users.ts';
 
 /** The services that a cluster uses. */
 export interface ClusterEnvironment {
@@ -42,6 +42,8 @@ export class Cluster {
   readonly #environment: ClusterEnvironment;
   readonly #cuts: Cuts;
   #spec: ClusterSpec;
+  /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
+  #resetsPasswords = false;
 
   private constructor(layout: ClusterLayout, spec: ClusterSpec, environment: ClusterEnvironment) {
     this.layout = layout;
@@ -128,9 +130,10 @@ export class Cluster {
   /**
    * Starts every stopped node. Resolves when each broker is unfenced; brokers that are paused or cut off do not count. Throws
    * ClusterError when a port is in use, a node ended, no majority of the controllers can communicate, a minute has passed, or
-   * `isCancelled` returns true. In these cases the started nodes are stopped again.
+   * `isCancelled` returns true. In these cases the started nodes are stopped again. Returns the users whose changed
+   * passwords were reset.
    */
-  async start(isCancelled: () => boolean = () => false): Promise<void> {
+  async start(isCancelled: () => boolean = () => false): Promise<string[]> {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.#cuts.forget(this.#ids);
@@ -145,7 +148,7 @@ export class Cluster {
         this.#ids.filter((id) => !absent.has(id)),
         isCancelled,
       );
-      if (stopped.length > 0) await this.#storeUsers();
+      return stopped.length > 0 || this.#resetsPasswords ? await this.#storeUsers() : [];
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
@@ -153,12 +156,19 @@ export class Cluster {
     }
   }
 
-  async #storeUsers(): Promise<void> {
+  async #storeUsers(): Promise<string[]> {
     const { security } = this.#spec;
-    if (security === undefined || security.users.length === 0) return;
-    await storeUsers(this, security.users, security.droppedNames);
-    if (security.droppedNames.length > 0)
-      this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [] } });
+    if (security === undefined || security.users.length === 0) return [];
+    const { users, droppedNames, storedNames = [] } = security;
+    const stored = users.filter(({ name }) => storedNames.includes(name));
+    const resetNames = this.#resetsPasswords ? await usersWithOtherPassword(this, stored) : [];
+    this.#resetsPasswords = false;
+    const missing = users.filter((user) => !stored.includes(user) || resetNames.includes(user.name));
+    if (missing.length + droppedNames.length === 0) return [];
+    if (!(await storeUsers(this, missing, [...droppedNames, ...resetNames]))) return [];
+    const names = users.map(({ name }) => name);
+    this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [], storedNames: names } });
+    return resetNames;
   }
 
   /**
@@ -173,6 +183,7 @@ export class Cluster {
       isRunning ? { ...plan, port: 0 } : plan,
       this.#environment.random,
     );
+    this.#resetsPasswords = plan.security?.users !== undefined;
     if (changes.length === 0 && movesTo === undefined) return [];
     if (isRunning) {
       throw new ClusterError(
@@ -213,7 +224,10 @@ export class Cluster {
       ...['serve', '--output', 'json', '--config', realpathSync(this.layout.propertiesPath(node.id))],
       ...['--cluster-id', clusterId, '--directory-id', node.directoryId],
       ...['--faults', this.layout.faultsPath(node.id), ...voters, '--controllers-at', controllers],
-      ...Object.values(node.registryPorts ?? {}).flatMap((port) => ['--schema-registry', String(port)]),
+      ...Object.entries(node.registryPorts ?? {}).flatMap(([name, port]) => [
+        node.openRegistries?.includes(name) ? '--open-schema-registry' : '--schema-registry',
+        String(port),
+      ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(hasPage ? [] : ['--no-page']),
     ];

@@ -36,6 +36,8 @@ export interface NodeSpec {
   readonly internalPort?: number;
   /** The ports on which the broker serves the schema registries of a compose file, by the names of their services. */
   readonly registryPorts?: Readonly<Record<string, number>>;
+  /** The registries that ask for no login and no TLS, although the broker has protected listeners. */
+  readonly openRegistries?: readonly string[];
   /** Properties of this node only. */
   readonly overrides?: Readonly<Record<string, string>>;
   /** The directory id of the node's data folder, which identifies a voter. */
@@ -61,6 +63,8 @@ export interface ClusterSecurity extends SecurityChoice {
   readonly nodePassword: string;
   /** Users whose former passwords may still be in the metadata log. */
   readonly droppedNames: readonly string[];
+  /** Users whose passwords have been stored. kafka-configs may have changed them since. */
+  readonly storedNames?: readonly string[];
   /** True when only the traffic between nodes is protected in this way; a compose file protects the other listeners. */
   readonly isInternal?: boolean;
 }
@@ -259,7 +263,9 @@ export class ClusterLayout {
   }
 
   writeSpec(spec: ClusterSpec): void {
+    const isNew = !this.#fileSystem.exists(this.directory);
     this.#fileSystem.makeDirectory(this.directory);
+    if (isNew && spec.security?.users.length) this.#fileSystem.restrictToOwner?.(this.directory);
     this.#fileSystem.writeFileAtomically(this.specPath, `${JSON.stringify(spec, null, 2)}\n`, OWNER_ONLY);
   }
 }

@@ -64,7 +64,8 @@ export function changedSecurity(
   if (before === undefined && !isSecured({ users, tls, acls })) return { security: undefined, changes };
   const droppedNames = [...new Set([...(before?.droppedNames ?? []), ...outdated])];
   const nodePassword = before?.nodePassword ?? makeNodePassword(random);
-  return { security: { users, tls, acls, nodePassword, droppedNames }, changes };
+  const storedNames = (before?.storedNames ?? []).filter((name) => !outdated.includes(name));
+  return { security: { users, tls, acls, nodePassword, droppedNames, storedNames }, changes };
 }
 
 /** The way in for the users of `--user`. */

@@ -1,7 +1,8 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { requestOfController } from '../client/admin/controller-call.ts';
 import { ScramMechanism } from '../client/admin/scram.ts';
-import type { KafkaClient } from '../client/index.ts';
+import { listTopics } from '../client/admin/topics.ts';
+import { KafkaClient } from '../client/index.ts';
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
@@ -10,30 +11,62 @@ import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from '../protocol/messages/51-alter-user-scram-credentials.ts';
+import type { User } from '../security/setup/choice.ts';
+import { clientProperties } from '../security/setup/client-settings.ts';
 import { type ScramUser, storeScramUsers } from '../security/setup/scram-users.ts';
 import { absentNodes } from './absence.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
-import { ClusterError, type NodeSpec } from './layout.ts';
+import { ClusterError, launcherAddress, type NodeSpec } from './layout.ts';
+import { userAccess } from './security.ts';
 
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
 
+function reachableBrokers(cluster: Cluster): NodeSpec[] {
+  const absent = absentNodes(cluster);
+  return cluster.nodes.filter(
+    ({ id, port }) => port !== undefined && !absent.has(id) && cluster.process(id).state() === 'running',
+  );
+}
+
+/** The names of the users whose SCRAM credentials were changed or removed: PLAIN refuses exactly these. Throws ClusterError. */
+export async function usersWithOtherPassword(cluster: Cluster, users: readonly User[]): Promise<string[]> {
+  const [broker] = reachableBrokers(cluster);
+  if (broker === undefined) return [];
+  const names: string[] = [];
+  for (const user of users) {
+    const login = Object.entries(clientProperties({ ...userAccess(cluster), users: [user] }, 'PLAIN'));
+    const client = await KafkaClient.create(
+      'admin',
+      new Map([...login, ['bootstrap.servers', launcherAddress(broker)]]),
+    );
+    try {
+      await listTopics(client);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      if (error.errorName !== 'SASL_AUTHENTICATION_FAILED')
+        throw new ClusterError(`the user ${user.name} cannot be checked: ${error.message}`, { cause: error });
+      names.push(user.name);
+    } finally {
+      client.close();
+    }
+  }
+  return names;
+}
+
 /**
  * Removes the SCRAM credentials of `droppedNames`, and then stores those of `users`. Resolves when the brokers know it, because a
- * client gives up at its first failed login. Throws ClusterError.
+ * client gives up at its first failed login. Returns false when no broker can be reached. Throws ClusterError.
  */
 export async function storeUsers(
   cluster: Cluster,
   users: readonly ScramUser[],
   droppedNames: readonly string[],
-): Promise<void> {
-  const absent = absentNodes(cluster);
-  const brokers = cluster.nodes.filter(
-    ({ id, port }) => port !== undefined && !absent.has(id) && cluster.process(id).state() === 'running',
-  );
+): Promise<boolean> {
+  const brokers = reachableBrokers(cluster);
   const [first] = brokers;
-  if (first === undefined) return;
+  if (first === undefined) return false;
   const client = await clientOf(cluster, first, TIMEOUT_MS);
   try {
     await alter(client, [], droppedNames);
@@ -45,6 +78,7 @@ export async function storeUsers(
         return wanted.every(([, id]) => known.get(name)?.includes(id));
       }),
     );
+    return true;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     throw new ClusterError(`the users cannot be stored: ${error.message}`, { cause: error });

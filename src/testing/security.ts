@@ -42,6 +42,8 @@ export function wrongSecurity({ users, tls, acls }: SecurityOptions): string | u
   if (users === undefined) return undefined;
   const isPlain = Object.prototype.toString.call(users) === '[object Object]';
   if (!isPlain) return "users must be an object with the passwords by name, such as { alice: 'secret' }";
+  if (Object.keys(users).length === 0)
+    return 'users is empty; name a user, or leave the option out to let everybody in';
   const [name] = Object.entries(users).find(([, password]) => typeof password !== 'string') ?? [];
   return name && `the password of ${name} must be a text, received a value of the type ${typeof users[name]}`;
 }

@@ -158,8 +158,10 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
       onFatal: options.onFatal ?? warnOfEnd,
     });
     const door = hasPage ? pageDoor(server, environmentOf(options, logger)) : undefined;
-    if (options.dataDir !== undefined)
-      (await import('../broker/own-security.ts')).warnOfLostProtection(server, systemEnvironment);
+    if (options.dataDir !== undefined) {
+      const warning = (await import('../broker/own-security.ts')).lostProtection(server, systemEnvironment);
+      if (warning !== undefined) server.logger.warn(warning);
+    }
     const access = secured?.accessOf(server) ?? OPEN_ACCESS;
     const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
     await writeFirstRecords(broker, options.topics);

@@ -1,9 +1,11 @@
 import { endSoon, processIo } from './shared/process-io.ts';
+import { hideSecretsOfProcess } from './shared/process-title.ts';
 import { runGuarded } from './shared/run-guarded.ts';
 import type { Tool, ToolIo } from './shared/tool.ts';
 
 /** Calls `act` with this process's streams. Resolves to the exit code when all output is written. */
 export async function withProcessIo(act: (io: ToolIo) => Promise<number>): Promise<number> {
+  hideSecretsOfProcess();
   const io = processIo();
   const exitCode = await act(io);
   io.showStatus?.('');

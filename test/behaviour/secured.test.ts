@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { readPropertiesFile } from '../../src/configs/properties.ts';
-import { withoutSecrets } from '../../src/tools/shared/options/security-options.ts';
+import { withoutSecrets } from '../../src/tools/shared/process-title.ts';
 import { MECHANISMS, mechanismsOf, topicsSeen } from '../support/logins.ts';
 import {
   BackgroundProcess,
@@ -113,6 +113,14 @@ test('a command line is shown without its secrets', () => {
   expect(withoutSecrets(words.split(' ')).join(' ')).toBe(
     '--user a:* --user=c:* --override ssl.key.password=* --override=a.sasl.jaas.config=* --override a=b',
   );
+  const ofTools = [
+    '--add-config',
+    'SCRAM-SHA-512=[password=x]',
+    '-S=SCRAM-SHA-256=[name=a,saltedpassword=x]',
+    '--hmac',
+    'x',
+  ];
+  expect(withoutSecrets(ofTools).join(' ')).toBe('--add-config SCRAM-SHA-512=* -S=SCRAM-SHA-256=* --hmac *');
 });
 
 test('a cluster keeps its protection for all commands, until start changes it', { timeout: 180_000 }, async () => {

@@ -103,7 +103,9 @@ services:
     environment: { SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL: full }
 `,
   );
-  expect((await compose('up', '-d')).stdout).toContain(`schema-registry ready on http://localhost:${registryPort}\n`);
+  expect((await compose('up', '-d')).stdout).toContain(
+    `schema-registry ready on http://localhost:${registryPort} with the logins of`,
+  );
   expect(await statusFor('localhost')).toBe(401);
   const headers = { Authorization: `Basic ${btoa('alice:secret')}` };
   const response = await fetch(`http://localhost:${registryPort}/config`, { headers });

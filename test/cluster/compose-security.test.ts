@@ -195,7 +195,9 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   const up = await compose('up', '-d');
   expect(up.stderr).toBe('');
   expect(up.stdout).toContain(`kafka1 ready on localhost:${port + 1} with SASL_SSL`);
-  expect(up.stdout).toContain(`registry ready on https://localhost:${port}`);
+  expect(up.stdout).toContain(
+    `registry ready on https://localhost:${port} with the logins of the SASL_SSL listener of kafka1 (curl -u`,
+  );
 
   const client = {
     ...trusting,
@@ -222,4 +224,25 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   ]);
   expect(status.stdout).toContain('"problem":null');
   expect(status.stdout).not.toContain('hunter2');
+});
+
+test('a registry that is open in the file stays open beside an open listener', { timeout: 120_000 }, async () => {
+  const kafka = {
+    image: 'apache/kafka',
+    ports: ['9092', '9096'],
+    environment: {
+      KAFKA_LISTENERS: 'OUT://:9092,OPEN://:9096',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'OUT:SASL_PLAINTEXT,OPEN:PLAINTEXT',
+      KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN',
+      KAFKA_LISTENER_NAME_OUT_PLAIN_SASL_JAAS_CONFIG: `${PLAIN} user_bob="b";`,
+    },
+  };
+  const open = { image: 'confluentinc/cp-schema-registry', ports: ['8081'] };
+  const closed = { ...open, environment: { SCHEMA_REGISTRY_AUTHENTICATION_METHOD: 'BASIC' } };
+  write({ 'compose.yml': JSON.stringify({ services: { kafka, open, closed } }) });
+  const args = ['compose', '--data-dir', join(folder, 'data'), 'up', '-d'];
+  const { stdout } = await ottla('ottla', args, { cwd: folder, timeoutMs: 90_000 });
+  const status = async (line: RegExp) => (await fetch(`${line.exec(stdout)?.[1]}/subjects`)).status;
+  expect(await status(/^open ready on (\S+)$/m)).toBe(200);
+  expect(await status(/^closed ready on (\S+) with the logins/m)).toBe(401);
 });

@@ -101,6 +101,7 @@ test("a client.properties of the user's is neither replaced nor removed", async 
 
 test.each<[object, string]>([
   [{ acls: true }, 'ACLs need a user'],
+  [{ users: {} }, 'users is empty'],
   [{ users: ['alice:hunter2'] }, 'users must be an object'],
   [{ users: { 'alice:hunter2': 'x' } }, 'the name of user 1 must begin with a letter'],
   [{ users: { alice: '' } }, 'the password of alice is empty'],

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
@@ -61,6 +62,9 @@ export interface ClientTrouble {
 const MAX_TROUBLES = 200;
 /** Clients choose their names, so long ones are cut. */
 const MAX_NAME_LENGTH = 100;
+/** A client can make up ever new names, so each kind of trouble gets only so many warnings in a minute. */
+const MAX_WARNINGS = 20;
+const WARNING_PERIOD_MS = 60_000;
 /** A client that fails this many times is in a loop, and does not only start too early. */
 export const LOOP_COUNT = 3;
 
@@ -72,6 +76,7 @@ export class ClientTroubles {
   readonly #clock: Clock;
   /** The trouble that happened last is the last entry. */
   readonly #troubles = new Map<string, ClientTrouble>();
+  readonly #warnings = new Map<ClientTroubleKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -114,6 +119,22 @@ export class ClientTroubles {
       }
     }
     return trouble;
+  }
+
+  /** Logs a trouble. Clients retry, so only its first time is a warning. */
+  log(logger: Logger, { kind, sentence, count }: ClientTrouble): void {
+    const place = count === 1 ? this.#countWarning(kind) : Number.POSITIVE_INFINITY;
+    if (place < MAX_WARNINGS) logger.warn(sentence);
+    else if (place > MAX_WARNINGS) logger.debug?.(sentence);
+    else logger.warn(`${sentence}; further messages of this kind are left out for up to a minute`);
+  }
+
+  #countWarning(kind: ClientTroubleKind): number {
+    const nowMs = this.#clock.monotonicMs();
+    const present = this.#warnings.get(kind);
+    if (present !== undefined && nowMs < present.untilMs) return ++present.count;
+    this.#warnings.set(kind, { untilMs: nowMs + WARNING_PERIOD_MS, count: 1 });
+    return 1;
   }
 
   /** Called when a connection closes that did real work: its client can reach the address that it was told. */

@@ -17,10 +17,10 @@ export function noteThrottle(
     return `${entity.ip === undefined ? 'is slowed down by' : 'has its connections closed by'} ${quota}`;
   };
   const kind = isHopeless ? 'starved' : 'throttled';
-  const { sentence, count } = troubles.note(kind, client, clientId, describe, {
+  const trouble = troubles.note(kind, client, clientId, describe, {
     quota: { key, entity, address, limit },
   });
-  if (count === 1) logger.info(sentence);
+  if (trouble.count === 1) troubles.log(logger, trouble);
 }
 
 function entityText({ user, clientId, ip }: QuotaEntity): string {

@@ -38,7 +38,7 @@ export function unsupportedText(
   return troubles.note('old-client', connection, clientId, describe).sentence;
 }
 
-/** Notes a missing permission for the doctor. Clients retry, so only the first of equal denials is logged at level INFO. */
+/** Notes a missing permission for the doctor and in the log. */
 export function reportDenial(
   { troubles, loggers }: BrokerServices,
   requestName: string,
@@ -52,13 +52,8 @@ export function reportDenial(
   const describe = () => `is refused ${requestName}: ${quoted(user)} may not ${operation} ${resource}`;
   const denied = { principal: user, operation, resourceType, name };
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
-  const { sentence, count } = troubles.note('not-allowed', client, clientId, describe, {
-    denied,
-    request: requestName,
-  });
-  const logger = loggers.of('authorizer');
-  if (count === 1) logger.info(sentence);
-  else logger.debug?.(sentence);
+  const trouble = troubles.note('not-allowed', client, clientId, describe, { denied, request: requestName });
+  troubles.log(loggers.of('authorizer'), trouble);
 }
 
 function kindOf(resourceType: ResourceType): string {

@@ -13,6 +13,20 @@ const LEVEL_VARIABLES = [
 ];
 const TOPIC_VARIABLES = ['SCHEMA_REGISTRY_KAFKASTORE_TOPIC', 'KARAPACE_TOPIC_NAME'];
 const TOPIC = '_schemas';
+/** The variables with which a registry asks its own clients for a login or for TLS. */
+const PROTECTING_VARIABLE =
+  /^(?:SCHEMA_REGISTRY_(?:AUTHENTICATION_|SSL_|OAUTH|.*EXTENSION_CLASS|REST_SERVLET_INIT)|KARAPACE_(?:REGISTRY_AUTHFILE|SERVER_TLS_|SASL_OAUTHBEARER_))/;
+
+/** True when a registry is open in the file, and everybody can change its topic through an open listener of the broker anyway. */
+function staysOpen({ environment }: ComposeService, { listeners = [], overrides = {} }: NodeSpec): boolean {
+  const isProtected =
+    /https:/i.test(environment['SCHEMA_REGISTRY_LISTENERS'] ?? '') ||
+    Object.entries(environment).some(
+      ([name, value]) => PROTECTING_VARIABLE.test(name) && !/^(?:none|false|)$/i.test(value),
+    );
+  const hasOpenListener = listeners.some(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+  return !isProtected && hasOpenListener && !overrides['authorizer.class.name'];
+}
 
 /** The level of compatibility that a registry's variables ask for. */
 export function wantedLevel({ environment }: ComposeService): string | undefined {
@@ -60,7 +74,9 @@ export async function placeRegistries<F extends FormerCluster>(
     const former = cluster.former?.spec.nodes.map(({ registryPorts }) => registryPorts?.[registry.name]) ?? [];
     if (host !== 0) await ports.claim(host, registry.name);
     const port = host === 0 ? await ports.free([...former, container]) : host;
-    const changed = { ...node, registryPorts: { ...node.registryPorts, [registry.name]: port } };
+    const others = (node.openRegistries ?? []).filter((name) => name !== registry.name);
+    const openRegistries = staysOpen(registry, node) ? [...others, registry.name] : others;
+    const changed = { ...node, registryPorts: { ...node.registryPorts, [registry.name]: port }, openRegistries };
     const nodes = cluster.spec.nodes.map((other) => (other === node ? changed : other));
     placed[placed.indexOf(cluster)] = { ...cluster, spec: { ...cluster.spec, nodes } };
   }

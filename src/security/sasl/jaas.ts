@@ -16,6 +16,12 @@ export interface JaasFile {
   readonly sections: ReadonlyMap<string, readonly LoginModule[]>;
 }
 
+/**
+ * An option of PlainLoginModule that `--user` sets, and that Apache Kafka ignores. With it, the password of a user counts only
+ * while both SCRAM credentials of the user have it, too.
+ */
+export const FOLLOWS_SCRAM_OPTION = 'ottla_follows_scram';
+
 export const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 export const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 export const OAUTH_BEARER_MODULE = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule';

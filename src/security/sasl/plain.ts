@@ -1,4 +1,4 @@
-import { type LoginModule, PLAIN_MODULE } from './jaas.ts';
+import { FOLLOWS_SCRAM_OPTION, type LoginModule, PLAIN_MODULE } from './jaas.ts';
 import {
   type Challenge,
   isSameSecret,
@@ -8,8 +8,11 @@ import {
   Refusal,
   userNamed,
 } from './mechanism.ts';
+import type { ScramUsers } from './scram.ts';
+import { isCredentialOf, SCRAM_HASHES } from './scram-keys.ts';
 
 const USER_PREFIX = 'user_';
+const INVALID_LOGIN = 'Authentication failed: Invalid username or password';
 
 /** The passwords by user, from the options `user_<name>="<password>"`. The first module with a user counts. */
 export function plainUsers(modules: readonly LoginModule[]): ReadonlyMap<string, string> {
@@ -22,8 +25,29 @@ export function plainUsers(modules: readonly LoginModule[]): ReadonlyMap<string,
   return users;
 }
 
-/** SASL/PLAIN (RFC 4616). The only token is `[authorization id] NUL user NUL password`. */
-export function plainMechanism(users: ReadonlyMap<string, string>): Mechanism {
+type PasswordCheck = (user: string, password: string) => boolean;
+
+/** Tells whether the password that the modules have for a user is outdated; see {@link FOLLOWS_SCRAM_OPTION}. */
+export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () => ScramUsers): PasswordCheck {
+  const options = modules.find((module) => module.options.get(FOLLOWS_SCRAM_OPTION) === 'true')?.options;
+  // A user has one password here, so each credential is computed only once.
+  const matches = new WeakMap<object, boolean>();
+  return (user, password) =>
+    options !== undefined &&
+    user !== options.get('username') &&
+    Object.values(SCRAM_HASHES).some((hash) => {
+      const credential = scramUsers().scramCredential(user, hash.id);
+      if (credential === undefined) return true;
+      if (!matches.has(credential)) matches.set(credential, isCredentialOf(hash, password, credential));
+      return !matches.get(credential);
+    });
+}
+
+/**
+ * SASL/PLAIN (RFC 4616). The only token is `[authorization id] NUL user NUL password`.
+ * @param isOutdated is asked only about the passwords in `users`
+ */
+export function plainMechanism(users: ReadonlyMap<string, string>, isOutdated: PasswordCheck = () => false): Mechanism {
   // An unknown user takes as long as a wrong password.
   const isRight = (user: string, password: string): boolean =>
     isSameSecret(users.get(user) ?? '', password) && password !== '';
@@ -44,7 +68,11 @@ export function plainMechanism(users: ReadonlyMap<string, string>): Mechanism {
       const reason = users.has(user)
         ? `logs in with a wrong password for user ${JSON.stringify(user)} (PLAIN)`
         : 'logs in with a user name that PLAIN does not know; its users are in the JAAS configuration';
-      return new Refusal(reason, 'Authentication failed: Invalid username or password');
+      return new Refusal(reason, INVALID_LOGIN);
+    }
+    if (isOutdated(user, password)) {
+      const reason = `logs in with the former password of user ${JSON.stringify(user)} (PLAIN); its SCRAM credentials have changed, so it has to use SCRAM`;
+      return new Refusal(reason, INVALID_LOGIN);
     }
     if (authorizationId !== '' && authorizationId !== user) return OTHER_AUTHORIZATION_ID;
     return { token: NO_TOKEN, identity: { principal: userNamed(user) } };
@@ -52,7 +80,9 @@ export function plainMechanism(users: ReadonlyMap<string, string>): Mechanism {
 
   return {
     begin: () => (token, done) => done(answer(token)),
-    check: (given, done) =>
-      done('user' in given && isRight(given.user, given.password) ? userNamed(given.user) : undefined),
+    check: (given, done) => {
+      const isValid = 'user' in given && isRight(given.user, given.password) && !isOutdated(given.user, given.password);
+      done(isValid ? userNamed(given.user) : undefined);
+    },
   };
 }

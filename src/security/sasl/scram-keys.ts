@@ -1,5 +1,5 @@
 /** The arithmetic of SCRAM (RFC 5802), for both sides of a login. */
-import { createHash, createHmac, pbkdf2 } from 'node:crypto';
+import { createHash, createHmac, pbkdf2, pbkdf2Sync } from 'node:crypto';
 import { promisify } from 'node:util';
 
 /** The hash function of each SCRAM mechanism, and the mechanism's number in the metadata log. */
@@ -29,6 +29,16 @@ export async function scramKeys(
   const salted = await promisify(pbkdf2)(password, salt, iterations, hash.sizeBytes, hash.algorithm);
   const clientKey = signature(hash, salted, 'Client Key');
   return { clientKey, storedKey: storedKeyOf(hash, clientKey), serverKey: signature(hash, salted, 'Server Key') };
+}
+
+/** True when a stored credential was made from a password. This blocks for milliseconds, so no client may choose the password. */
+export function isCredentialOf(
+  hash: ScramHash,
+  password: string,
+  { salt, iterations, storedKey }: { salt: Uint8Array; iterations: number; storedKey: Uint8Array },
+): boolean {
+  const salted = pbkdf2Sync(password, salt, iterations, hash.sizeBytes, hash.algorithm);
+  return storedKeyOf(hash, signature(hash, salted, 'Client Key')).equals(storedKey);
 }
 
 export function signature({ algorithm }: ScramHash, key: Uint8Array, text: string): Buffer {

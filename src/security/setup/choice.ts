@@ -44,6 +44,11 @@ export function checkChoice({ users, acls }: SecurityChoice): void {
   }
 }
 
+/** The line for a user whose credentials a start has replaced. */
+export function passwordResetText(name: string): string {
+  return `${name} had another password or none, and now has that of --user`;
+}
+
 /** Writes a `sasl.jaas.config` with one login module of Kafka. */
 export function jaasConfig(
   module: 'plain.Plain' | 'scram.Scram',

@@ -82,10 +82,11 @@ export function writeClientFiles(
   checkClientFiles(fileSystem, directory);
   const { commandConfig, kcatConfig } = clientFilesIn(directory);
   const head = `${OWN_FILE_MARK} at each start. Change a copy, not this file.\n`;
-  // The file for tools has no address, because a tool refuses bootstrap.servers beside --bootstrap-controller.
-  const forTools = propertiesText(clientProperties(access, access.mechanism));
+  // Without an address, a tool could take the login to another broker on this machine.
+  const address = { 'bootstrap.servers': access.bootstrapServers.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:') };
+  const forTools = propertiesText({ ...address, ...clientProperties(access, access.mechanism) });
   fileSystem.writeFileAtomically(commandConfig, head + forTools, OWNER_ONLY);
-  const forKcat = { 'bootstrap.servers': access.bootstrapServers, ...librdkafkaProperties(access) };
+  const forKcat = { ...address, ...librdkafkaProperties(access) };
   const lines = Object.entries(forKcat).map(([name, value]) => `${name}=${value}\n`);
   fileSystem.writeFileAtomically(kcatConfig, head + lines.join(''), OWNER_ONLY);
 }

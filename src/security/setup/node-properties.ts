@@ -2,6 +2,7 @@
 import { networkInterfaces } from 'node:os';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { KeptCertificates } from '../certificates/kept-certificates.ts';
+import { FOLLOWS_SCRAM_OPTION } from '../sasl/jaas.ts';
 import { jaasConfig, NODE_USER, type SecurityChoice, type User } from './choice.ts';
 
 type Properties = ReadonlyMap<string, string>;
@@ -33,7 +34,8 @@ export function hostsOf(properties: Properties): string[] {
 export function plainJaasConfig(users: readonly User[], nodePassword: string): string {
   const all = [{ name: NODE_USER, password: nodePassword }, ...users];
   const known = all.map(({ name, password }) => [`user_${name}`, password] as const);
-  return jaasConfig('plain.Plain', [['username', NODE_USER], ['password', nodePassword], ...known]);
+  const follows = users.length === 0 ? [] : [[FOLLOWS_SCRAM_OPTION, 'true'] as const];
+  return jaasConfig('plain.Plain', [['username', NODE_USER], ['password', nodePassword], ...known, ...follows]);
 }
 
 /** Nodes log in to each other with PLAIN, because SCRAM would need the metadata log before there is one. */

@@ -12,7 +12,7 @@ import {
   systemFailureOf,
   wholeNumber,
 } from '../shared/options/own-command.ts';
-import { addSecurityOptions, hideSecretsOfProcess } from '../shared/options/security-options.ts';
+import { addSecurityOptions } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -77,7 +77,6 @@ class ClusterProgram {
   }
 
   async run(argv: readonly string[]): Promise<number> {
-    hideSecretsOfProcess();
     const code = await runOwnCommand(this.#program, argv);
     return code === 0 ? this.#exitCode : code;
   }

@@ -9,7 +9,7 @@ import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
 import { delay } from '../../cluster/node-process.ts';
 import type { ClusterPlan } from '../../cluster/plan.ts';
 import { clusterStatus } from '../../cluster/status.ts';
-import type { SecurityChoice } from '../../security/setup/choice.ts';
+import { passwordResetText, type SecurityChoice } from '../../security/setup/choice.ts';
 import { type SecurityOptions, usersOf } from '../shared/options/security-options.ts';
 import { LiveView } from '../shared/terminal/live-view.ts';
 import { askBeforeDeletion, canAsk } from '../shared/terminal/terminal.ts';
@@ -66,7 +66,7 @@ async function findOrCreate(
   const cluster = found ?? (await Cluster.create(directory, plan, environment));
   const runningBefore = cluster.runningIds().length;
   try {
-    await cluster.start(isCancelled);
+    for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
   } catch (error) {
     // A new cluster that failed to start holds no data. Its wrong options must not affect the next attempt.
     if (found === undefined) await cluster.purge();
@@ -75,6 +75,8 @@ async function findOrCreate(
   if (runningBefore < cluster.nodes.length) printWarnings(cluster, io);
   const hint = wayBack(cluster);
   if (hint !== undefined) io.stderr.write(`ottla cluster: ${hint}\n`);
+  // These lines go out first. Otherwise they would take later lines of stderr along, before the ready line.
+  await delay(io.clock, 0);
   return { cluster, runningBefore };
 }
 

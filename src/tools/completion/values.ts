@@ -74,7 +74,7 @@ function valueOn(before: readonly string[], option: string): string | undefined 
 async function lookUp(names: Names, { before, io }: ValuePlace): Promise<string[]> {
   const addresses = (list: string) => list.split(',').flatMap((address) => parseHostPort(address) ?? []);
   const given = valueOn(before, '--bootstrap-server');
-  const bootstrapServers = given ?? (await defaultAddress(io)).bootstrapServers;
+  const bootstrapServers = given ?? (await defaultAddress(io, valueOn(before, '--command-config'))).bootstrapServers;
   const answers = await Promise.all(addresses(bootstrapServers).map(({ host, port }) => isListening(host, port)));
   if (!answers.some(Boolean)) return [];
   let admin: KafkaClient | undefined;

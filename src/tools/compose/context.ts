@@ -29,11 +29,15 @@ export interface ServedRegistry {
   readonly broker: ServiceNode;
 }
 
-/** A registry has TLS when the listener has it that protects its port: the first one with a login, else the first one with TLS. */
-export function registryUrl({ port, broker }: ServedRegistry): string {
-  const protocols = (broker.of.cluster.node(broker.id).listeners ?? []).map(({ securityProtocol }) => securityProtocol);
-  const protocol = protocols.find((name) => name.startsWith('SASL')) ?? protocols.find((name) => name === 'SSL');
-  return `${protocol?.endsWith('SSL') === true ? 'https' : 'http'}://localhost:${port}`;
+/** The protocol of the listener that protects the port of a registry: the first one with a login, else the first one with TLS. */
+export function registryProtocol({ service, broker }: ServedRegistry): string {
+  const { listeners = [], openRegistries = [] } = broker.of.cluster.node(broker.id);
+  const protocols = openRegistries.includes(service) ? [] : listeners.map(({ securityProtocol }) => securityProtocol);
+  return protocols.find((name) => name.startsWith('SASL')) ?? protocols.find((name) => name === 'SSL') ?? 'PLAINTEXT';
+}
+
+export function registryUrl(registry: ServedRegistry): string {
+  return `${registryProtocol(registry).endsWith('SSL') ? 'https' : 'http'}://localhost:${registry.port}`;
 }
 
 /** The schema registries that the nodes serve. */

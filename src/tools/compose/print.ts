@@ -2,12 +2,26 @@ import type { NodeState } from '../../cluster/node-process.ts';
 import { pageText } from '../cluster/print.ts';
 import { terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
-import { allNodes, registriesOf, registryUrl, type ServedRegistry, type ServiceNode } from './context.ts';
+import {
+  allNodes,
+  registriesOf,
+  registryProtocol,
+  registryUrl,
+  type ServedRegistry,
+  type ServiceNode,
+} from './context.ts';
 import type { ProjectCluster } from './project.ts';
 
 function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
   const { port, extraPorts = [] } = cluster.node(id);
   return [port, ...extraPorts].flatMap((open) => (open === undefined ? [] : [`localhost:${open}`]));
+}
+
+function registryLoginText(registry: ServedRegistry): string {
+  const protocol = registryProtocol(registry);
+  if (!protocol.startsWith('SASL')) return '';
+  const how = `curl -u USER:PASSWORD ${registryUrl(registry)}/subjects`;
+  return ` with the logins of the ${protocol} listener of ${registry.broker.service} (${how})`;
 }
 
 /** One line for each running broker and each schema registry, with its addresses. */
@@ -27,7 +41,7 @@ export function startedLines(found: ProjectCluster, wasRunning: boolean): string
     return [`${service} ${state} on ${addresses.join(', ')}${known}\n`];
   });
   const registries = registriesOf(allNodes([found])).map(
-    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}\n`,
+    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}${registryLoginText(registry)}\n`,
   );
   return [...lines, ...registries, lines.length > 0 ? pageText(found.cluster) : ''].join('');
 }

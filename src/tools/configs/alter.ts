@@ -1,10 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type AlterConfigOp, AlterConfigOpType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
-import { alterUserScramCredentials, ScramMechanism } from '../../client/admin/scram.ts';
+import { alterUserScramCredentials, describeUserScramCredentials, ScramMechanism } from '../../client/admin/scram.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../configs/client-metrics-configs.ts';
 import { readPropertiesFile } from '../../configs/properties.ts';
 import { asExecution, withAdmin } from '../shared/admin/admin-session.ts';
+import { shellWord } from '../shared/admin/way-in.ts';
 import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -186,6 +187,32 @@ function pointToLoggers(io: ToolIo, brokerId: string, added: Changes['added']): 
   );
 }
 
+/** Tells a person who has changed or removed one SCRAM credential of a user that the other one still lets the user in. */
+async function pointToOtherMechanism(
+  admin: KafkaClient,
+  line: ConfigsLine,
+  user: string,
+  { added, deleted }: Changes,
+  io: ToolIo,
+): Promise<void> {
+  const [other, ...more] = Object.entries(ScramMechanism).filter(
+    ([name]) => !added.has(name) && !deleted.includes(name),
+  );
+  if (other === undefined || more.length > 0) return;
+  // The change is made, so a missing permission to describe users is no failure.
+  const credentials = (await describeUserScramCredentials(admin, [user]).catch(() => undefined))?.get(user);
+  const [name, id] = other;
+  if (!Array.isArray(credentials) || credentials.every(({ mechanism }) => mechanism !== id)) return;
+  const way = (['bootstrap-server', 'bootstrap-controller', 'command-config'] as const).flatMap((option) => {
+    const value = line.valueOf(option);
+    return value === undefined ? [] : ` --${option} ${shellWord(value)}`;
+  });
+  io.stderr.write(
+    `${user} can still log in with ${name} and the password that it had. To remove that, run\n` +
+      `  ${io.calledAs}${way.join('')} --alter --entity-type users --entity-name ${shellWord(user)} --delete-config ${name}\n`,
+  );
+}
+
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
 export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): Promise<void> {
   const address = {
@@ -210,5 +237,7 @@ export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): 
     } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
     else io.stdout.write(`Completed updating config for ${nounOf(type)} ${name}.\n`);
     if (type === 'brokers' && io.terminal.stderr) pointToLoggers(io, name ?? '', added);
+    if (type === 'users' && io.terminal.stderr)
+      await pointToOtherMechanism(admin, line, name ?? '', { added, deleted }, io);
   });
 }

@@ -24,7 +24,7 @@ const UNREACHABLE = 2;
 
 /** Examines a cluster and prints the findings. Returns the exit code. */
 export async function examine(options: DoctorCommandOptions, io: ToolIo): Promise<number> {
-  const addresses = options.bootstrapServer ?? (await chooseAddress(io));
+  const addresses = options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig));
   const { commandConfig, output } = options;
   const print = async (findings: readonly Finding[], checked: readonly string[]): Promise<void> => {
     if (output === 'json') printJson(io, { findings, checked });

@@ -6,7 +6,6 @@ import {
   runOwnCommand,
   wholeNumber,
 } from '../shared/options/own-command.ts';
-import { hideSecretsOfProcess } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -23,7 +22,6 @@ export interface ExecOptions {
 }
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  hideSecretsOfProcess();
   let exitCode = 0;
   const program = ownCommand('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
   program

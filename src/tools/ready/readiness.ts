@@ -64,7 +64,7 @@ export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise
   const settings = readCommandConfig(options.commandConfig, io);
   for (;;) {
     // The address is looked up each time, because the broker may start later and on any port.
-    const addresses = options.bootstrapServer ?? (await defaultAddress(io)).bootstrapServers;
+    const addresses = options.bootstrapServer ?? (await defaultAddress(io, options.commandConfig)).bootstrapServers;
     const problem = await problemOf(addresses, settings, options.topic, io).catch((error: KafkaError) => {
       const stderr = `ottla: ${addresses} cannot be asked: ${error.message}\n`;
       throw new ToolExit(1, { stderr, reason: failedLoginText(addresses, error) });

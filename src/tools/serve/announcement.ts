@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import { firstListener } from '../../broker/node-identity.ts';
 import { type Access, clientFilesIn } from '../../security/setup/client-settings.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';
@@ -9,13 +10,18 @@ import { ownName } from './own-name.ts';
 import type { ServedPage } from './page.ts';
 import type { ServeOptions } from './properties.ts';
 
+/** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
+type SettingsFile = 'none' | 'written' | 'missing';
+
 /** Returns example commands that the user can paste into another terminal. */
-async function firstCommands(bootstrapServers: string, io: ToolIo): Promise<string> {
+async function firstCommands(bootstrapServers: string, settings: SettingsFile, io: ToolIo): Promise<string> {
   const ottla = ownName(io.env, io.cwd);
   // The tools find this broker without an address, unless they would find another running broker first.
-  const found = await defaultAddress({ env: { ...io.env, OTTLA_BOOTSTRAP_SERVERS: undefined } });
-  const isFound = found.bootstrapServers.split(',').includes(bootstrapServers);
-  const server = isFound ? '' : ` --bootstrap-server ${bootstrapServers}`;
+  const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: undefined, OTTLA_COMMAND_CONFIG: undefined };
+  const found = await defaultAddress({ env, cwd: io.cwd });
+  const isFound = settings === 'written' || found.bootstrapServers.split(',').includes(bootstrapServers);
+  const file = settings === 'missing' ? ' --command-config client.properties' : '';
+  const server = `${isFound ? '' : ` --bootstrap-server ${bootstrapServers}`}${file}`;
   return [
     `${ottla} topics${server} --create --topic first-topic --partitions 3`,
     `${ottla} produce${server} first-topic`,
@@ -65,7 +71,12 @@ export async function announce(
   if (wayIn !== undefined) io.stdout.write(`ottla: ${protectionText(wayIn)}\n`);
   if (page?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${page.url}\n`);
   for (const url of page?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
-  const commands = await firstCommands(bootstrapServers, io);
+  const { securityProtocol } = firstListener(broker.node.listeners);
+  const settings = wayIn !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
+  const commands = await firstCommands(bootstrapServers, settings, io);
   const lines = wayIn === undefined ? commands : `  ${exportLine(wayIn)}\n${commands}\n${otherClientsText(wayIn)}`;
-  io.stderr.write(`\nIn another terminal:\n${lines}\nCtrl-C stops the broker.\n`);
+  const needs = settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
+  // The ready lines must be out before stderr continues them.
+  await io.stdout.drained();
+  io.stderr.write(`\nIn another terminal${needs}:\n${lines}\nCtrl-C stops the broker.\n`);
 }

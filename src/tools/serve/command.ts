@@ -9,7 +9,7 @@ import {
   runOwnCommand,
   wholeNumber,
 } from '../shared/options/own-command.ts';
-import { addSecurityOptions, hideSecretsOfProcess } from '../shared/options/security-options.ts';
+import { addSecurityOptions } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { defaultDataDir } from './data-dir.ts';
 import { initialControllers } from './initial-controllers.ts';
@@ -29,7 +29,6 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  hideSecretsOfProcess();
   let exitCode = 0;
   const program = ownCommand('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
   program
@@ -72,6 +71,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--verbose', 'report clients, topics, rebalances and refused requests on stderr')
     .option('--exit-with-parent', 'stop when the process that started it ends for any reason')
     .option('--until-stdin-ends', 'stop when stdin ends')
+    .addOption(
+      new Option('--open-schema-registry <port>', 'a port for the registry that is as open as the PLAINTEXT listener')
+        .argParser((text, previous: readonly number[] = []) => [...previous, wholeNumber(0, 65_535)(text)])
+        .hideHelp(),
+    )
     .addOption(new Option('--faults <file>', 'a file with the nodes from which this one is cut off').hideHelp())
     .addOption(
       new Option('--controllers-at <id@host:port:directory-id,...>', 'the present addresses of the controllers')

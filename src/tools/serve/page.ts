@@ -6,6 +6,7 @@ import type { Logger } from '../../base/logger.ts';
 import { SECURITY_FILE_NAMES } from '../../base/own-files.ts';
 import { packageVersion } from '../../base/package-version.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { ListenerInfo } from '../../broker/listeners/connection-info.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import { PageDoor } from '../../page/door.ts';
 import { schemeOf } from '../../page/http/security.ts';
@@ -70,11 +71,19 @@ export class ServedPage {
   /** Opens the ports of `--schema-registry`. Throws KafkaError NETWORK_EXCEPTION when one is in use. */
   async openRegistryPorts(): Promise<void> {
     for (const port of this.#options.schemaRegistry) await this.#openRegistryPort(port);
+    const open = this.#broker.node.listeners.find(
+      ({ type, securityProtocol }) => type === 'broker' && securityProtocol === 'PLAINTEXT',
+    );
+    for (const port of this.#options.openSchemaRegistry ?? []) await this.#openRegistryPort(port, open);
   }
 
-  async #openRegistryPort(port: number): Promise<void> {
+  /** @param listener the listener whose clients the port serves; by default the best protected one */
+  async #openRegistryPort(port: number, listener?: ListenerInfo): Promise<void> {
     const { host = '127.0.0.1' } = this.#options;
-    const server = createServer({ pauseOnConnect: true }, (socket) => this.#door.acceptOnOtherPort(socket));
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      if (listener === undefined) this.#door.acceptOnOtherPort(socket);
+      else this.#broker.internals.listeners.acceptHttp(listener.name, socket);
+    });
     this.#registries.push(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (error: NodeJS.ErrnoException) => {
@@ -86,7 +95,7 @@ export class ServedPage {
     });
     const address = server.address();
     const bound = typeof address === 'object' && address !== null ? address.port : port;
-    const scheme = schemeOf(this.#door.protectingListener);
+    const scheme = schemeOf(listener ?? this.#door.protectingListener);
     this.registryUrls.push(`${scheme}://${host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host}:${bound}`);
   }
 

@@ -30,6 +30,8 @@ export interface ServeOptions extends SecurityOptions {
   readonly allowedHost: readonly string[];
   /** More ports for the schema registry. */
   readonly schemaRegistry: readonly number[];
+  /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
+  readonly openSchemaRegistry?: readonly number[];
   /** See FaultFile. */
   readonly faults?: string;
   /** True to stop the broker when its stdin ends, which shows that the process that started it has ended. */

@@ -22,9 +22,9 @@ export async function securityOf(
   return secureBroker(properties, choice, environmentOf(io), options.allowedHost);
 }
 
-/** Warns when the broker's folder was better protected at an earlier start. */
-export async function checkFormerProtection(broker: BrokerServer, io: ToolIo): Promise<void> {
-  if (!nodeFileSystem.exists(join(broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.state))) return;
-  const { warnOfLostProtection } = await import('../../broker/own-security.ts');
-  warnOfLostProtection(broker, environmentOf(io));
+/** The warning for a folder that was better protected at an earlier start. */
+export async function protectionWarning(broker: BrokerServer, io: ToolIo): Promise<string | undefined> {
+  if (!nodeFileSystem.exists(join(broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.state))) return undefined;
+  const { lostProtection } = await import('../../broker/own-security.ts');
+  return lostProtection(broker, environmentOf(io));
 }

@@ -15,7 +15,7 @@ import { FaultFile } from './fault-file.ts';
 import { ServedPage } from './page.ts';
 import { stopWithParent } from './parent.ts';
 import { brokerProperties, type ServeOptions } from './properties.ts';
-import { checkFormerProtection, securityOf } from './security.ts';
+import { protectionWarning, securityOf } from './security.ts';
 import { parseTopicSpec, type TopicSpec } from './topic-spec.ts';
 import { withAllLevels } from './verbose.ts';
 
@@ -137,13 +137,15 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
       onOpened,
     });
     try {
-      await checkFormerProtection(broker, io);
+      const warning = await protectionWarning(broker, io);
       await page?.openRegistryPorts();
+      await announce(broker, { page, access: secured?.accessOf(broker) }, options, io);
+      // The warning comes last, where the user looks.
+      if (warning !== undefined) broker.logger.warn(warning);
     } catch (error) {
       await broker.close();
       throw error;
     }
-    await announce(broker, { page, access: secured?.accessOf(broker) }, options, io);
     compileSooner();
     await finished;
     page?.close();

@@ -45,7 +45,9 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const server = createServer((socket) => page.accept(socket));
   const port = await listen(server, options);
   const host = /^(?:127\.0\.0\.1|0\.0\.0\.0)$/.test(options.host) ? 'localhost' : options.host;
-  io.stdout.write(`${COMMAND}: ${properties.get('bootstrap.servers')} is on http://${host}:${port}\n`);
+  const lent = proofIn(properties);
+  const rights = lent ? ` (without a login of its own: every user of this machine can use it with your ${lent})` : '';
+  io.stdout.write(`${COMMAND}: ${properties.get('bootstrap.servers')} is on http://${host}:${port}${rights}\n`);
   const own = runningNodes(io.env).find(
     ({ bootstrapServers }) => bootstrapServers === properties.get('bootstrap.servers'),
   );
@@ -64,12 +66,17 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   return 0;
 }
 
+/** The way in which the settings prove a user to the cluster. */
+function proofIn(properties: ReadonlyMap<string, string>): 'login' | 'certificate' | undefined {
+  if (/^\s*SASL/i.test(properties.get('security.protocol') ?? '')) return 'login';
+  return properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key') ? 'certificate' : undefined;
+}
+
 /** The page asks for no login, so it must not lend the user's password or certificate to other machines. */
 function checkHost(host: string, properties: ReadonlyMap<string, string>): void {
-  const hasLogin = /^\s*SASL/i.test(properties.get('security.protocol') ?? '');
-  const hasCertificate = properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key');
-  if (isLoopback(host) || !(hasLogin || hasCertificate)) return;
-  const why = `everybody who reaches it could use the cluster with your ${hasLogin ? 'login' : 'certificate'}`;
+  const lent = proofIn(properties);
+  if (isLoopback(host) || lent === undefined) return;
+  const why = `everybody who reaches it could use the cluster with your ${lent}`;
   const advice = 'Leave out --host; from another machine, use a tunnel: ssh -L 8080:localhost:8080 THIS-MACHINE';
   throw refusal(COMMAND, `the page cannot listen on ${host}: ${why}. ${advice}`);
 }

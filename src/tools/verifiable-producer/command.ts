@@ -44,7 +44,10 @@ function propertiesOf(args: ParsedArguments, io: ToolIo): Map<string, string> {
     );
   }
   const path = args.valueOf(args.has('producer.config') ? 'producer.config' : 'command-config');
-  for (const [name, value] of readCommandConfig(path, io)) properties.set(name, value);
+  for (const [name, value] of readCommandConfig(path, io)) {
+    // A file on the command line wins over the address, as in Kafka. That of OTTLA_COMMAND_CONFIG does not.
+    if (path !== undefined || name !== 'bootstrap.servers') properties.set(name, value);
+  }
   return properties;
 }
 

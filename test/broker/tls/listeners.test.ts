@@ -179,7 +179,7 @@ test.each([
   [{ ...stores(serverKey), 'ssl.principal.mapping.rules': 'CN' }, 'ssl.principal.mapping.rules has an invalid rule'],
   [
     { ...stores(stranger), 'inter.broker.listener.name': 'SSL' },
-    'could not connect to each other: the certificate CN=Alice is not signed by an authority in the trust store',
+    'could not connect to each other: the certificate CN=Alice is not signed by an authority in the trust store. Kafka checks this for a single broker, too. The trust store must',
   ],
 ])('a broker with wrong configs does not start (%#)', async (configs, message) => {
   await expect(start({}, configs)).rejects.toThrow(message);

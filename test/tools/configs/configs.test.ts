@@ -159,3 +159,15 @@ describe('loggers at a terminal', () => {
     expect((await runCaptured(tool, argv, { terminal: true })).stderr).toContain('broker 3 is down');
   });
 });
+
+test('a person hears that the other SCRAM mechanism of a user keeps its password', async () => {
+  const change = async (...argv: string[]) =>
+    (await bench.run(tool, ['--alter', '--user', 'billing', ...argv], { terminal: true })).stderr;
+  expect(await change('--add-config', 'SCRAM-SHA-256=[password=old]')).not.toContain('can still log in');
+  await expect
+    .poll(async () => (await configs('--describe', '--user', 'billing')).stdout, { timeout: 20_000 })
+    .toContain('SCRAM');
+  expect(await change('--add-config', 'SCRAM-SHA-512=[password=new]')).toMatch(
+    /billing can still log in with SCRAM-SHA-256 .*\n.* --entity-name billing --delete-config SCRAM-SHA-256\n/,
+  );
+});

@@ -1,4 +1,5 @@
 import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { commandConfigPath, readCommandConfig } from '../options/command-config.ts';
 import type { ToolIo } from '../tool.ts';
 import { LOCAL_BROKER } from './local-broker.ts';
 import { type RunningNode, runningNodes } from './running-nodes.ts';
@@ -9,6 +10,8 @@ export interface DefaultAddress {
   /** The origin of the address, for people: `from OTTLA_BOOTSTRAP_SERVERS`, or `the broker that runs here`. */
   readonly source: string;
 }
+
+type Place = Pick<ToolIo, 'env'> & { readonly cwd?: string };
 
 const USUAL_PORT = /:9092$/;
 
@@ -29,12 +32,24 @@ function addressesOf(cluster: readonly RunningNode[]): string {
   return sorted.map(({ bootstrapServers }) => bootstrapServers).join(',');
 }
 
+function addressInFile(commandConfig: string | undefined, io: Pick<ToolIo, 'env' | 'cwd'>): string | undefined {
+  try {
+    return readCommandConfig(commandConfig, io).get('bootstrap.servers');
+  } catch {
+    // The tool reads the file, too, and reports the failure in its own way.
+    return undefined;
+  }
+}
+
 /**
- * Finds the brokers to connect to when the command line names none: those of OTTLA_BOOTSTRAP_SERVERS, else the ottla broker or
- * cluster that runs on this machine, else localhost:9092. If several clusters run here, the one at port 9092 is used, else the
- * newest.
+ * Finds the brokers to connect to when the command line names none: those in the file of client settings, whose login is meant
+ * for them; else those of OTTLA_BOOTSTRAP_SERVERS; else the ottla broker or cluster that runs on this machine; else
+ * localhost:9092. If several clusters run here, the one at port 9092 is used, else the newest.
  */
-export async function defaultAddress(io: Pick<ToolIo, 'env'>): Promise<DefaultAddress> {
+export async function defaultAddress(io: Place, commandConfig?: string): Promise<DefaultAddress> {
+  const place = { env: io.env, cwd: io.cwd ?? '.' };
+  const inFile = addressInFile(commandConfig, place);
+  if (inFile) return { bootstrapServers: inFile, source: `from ${commandConfigPath(commandConfig, place)}` };
   const given = io.env['OTTLA_BOOTSTRAP_SERVERS'];
   if (given !== undefined && given !== '') return { bootstrapServers: given, source: 'from OTTLA_BOOTSTRAP_SERVERS' };
   const [cluster, ...others] = clustersOf(runningNodes(io.env).filter(({ roles }) => roles.includes('broker')));
@@ -46,8 +61,8 @@ export async function defaultAddress(io: Pick<ToolIo, 'env'>): Promise<DefaultAd
 }
 
 /** Finds the brokers to connect to and prints their address for a person at a terminal. */
-export async function chooseAddress(io: ToolIo): Promise<string> {
-  const { bootstrapServers, source } = await defaultAddress(io);
+export async function chooseAddress(io: ToolIo, commandConfig?: string): Promise<string> {
+  const { bootstrapServers, source } = await defaultAddress(io, commandConfig);
   if (io.terminal.stderr) io.stderr.write(`ottla: using ${bootstrapServers}, ${source}\n`);
   return bootstrapServers;
 }

@@ -28,6 +28,16 @@ function namesBrokers({ name }: Tool, argv: readonly string[]): boolean {
   );
 }
 
+/** Options that name a file of client settings. kafka-cluster has other names for it. */
+const SETTINGS_FILE = /^--(?:command-c[a-z]*|(?:producer|consumer|admin)\.config|config-file)(?:=(.*))?$/s;
+const CLUSTER_SETTINGS_FILE = /^(?:--command-config|--config|-c)(?:=(.*))?$/s;
+
+function settingsFileIn({ name }: Tool, argv: readonly string[]): string | undefined {
+  const option = name === 'kafka-cluster' ? CLUSTER_SETTINGS_FILE : SETTINGS_FILE;
+  const at = argv.findIndex((word) => option.test(word));
+  return at < 0 ? undefined : (option.exec(argv[at] ?? '')?.[1] ?? argv[at + 1]);
+}
+
 /**
  * Adds the default address to the command line of a Kafka tool that names no broker. A script that calls the tool by Kafka's name
  * gets Kafka's error instead, unless OTTLA_BOOTSTRAP_SERVERS is set.
@@ -44,7 +54,7 @@ export async function withAddress(
   if (argv.length === 0 || argv.some((word) => WITHOUT_BROKER_WORDS.has(word)) || namesBrokers(tool, argv)) return argv;
   const { chooseAddress } = await import('../admin/default-address.ts');
   const option = tool.name === 'kafka-replica-verification' ? '--broker-list' : '--bootstrap-server';
-  const address = [option, await chooseAddress(io)];
+  const address = [option, await chooseAddress(io, settingsFileIn(tool, argv))];
   // kafka-cluster has a subcommand, which must come first; the address is an option of the subcommand.
   return tool.name === 'kafka-cluster' ? [...argv, ...address] : [...address, ...argv];
 }

@@ -1,7 +1,6 @@
 /** The options `--user`, `--tls` and `--acls` of `ottla serve` and `ottla cluster start`. */
 import type { Command } from 'commander';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { isSecretProperty } from '../../../configs/properties.ts';
 import type { User } from '../../../security/setup/choice.ts';
 import type { ToolIo } from '../tool.ts';
 import { collect } from './own-command.ts';
@@ -25,24 +24,6 @@ export function addSecurityOptions(command: Command): void {
     )
     .option('--tls', 'encrypt all traffic, with a certificate that is made once and kept with the data')
     .option('--acls', 'the first user may do everything, the others what kafka-acls allows them');
-}
-
-/** Replaces the passwords in a command line by stars. */
-export function withoutSecrets(argv: readonly string[]): string[] {
-  return argv.map((word, i) => {
-    const [, joined, value = word] = /^(--[\w-]+=)(.*)$/s.exec(word) ?? [];
-    const option = joined?.slice(0, -1) ?? argv[i - 1];
-    if (option === '--user') return (joined ?? '') + value.replace(/:.*/s, ':*');
-    const [name = ''] = value.split('=');
-    return option === '--override' && isSecretProperty(name.trim()) ? `${joined ?? ''}${name}=*` : word;
-  });
-}
-
-/** Removes passwords from the command line that the process list shows to all users of the machine. */
-export function hideSecretsOfProcess(): void {
-  const words = process.argv.slice(1);
-  const shown = withoutSecrets(words).join(' ');
-  if (shown !== words.join(' ')) process.title = `${process.argv0} ${shown}`;
 }
 
 /** The users of `--user`, or else of OTTLA_USERS. Throws KafkaError INVALID_CONFIG. */
