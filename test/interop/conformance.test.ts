@@ -37,6 +37,7 @@ type Known = Readonly<Record<string, string>>;
 const ONE_BROKER: Known = {
   'admin/log-dirs': 'lists the folders of every broker',
   'admin/api-versions': 'lists every broker',
+  'admin/api-versions-all': 'lists every broker',
   'admin/metadata-quorum': 'names the one voter and its id',
   'admin/cluster': 'lists the endpoints of every broker',
   'admin/reassign-partitions': 'moves replicas to broker 1, where all of them are',
