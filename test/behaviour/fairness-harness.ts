@@ -18,6 +18,11 @@ const MIB = 1024 * 1024;
 const MIN_ROUNDS = 20;
 /** The topic of the bystander. */
 const QUIET_TOPIC = 'quiet';
+/**
+ * Makes glibc return freed buffers to the system. Otherwise it keeps between 0 and 200 MiB of them, by chance, and the
+ * resident memory does not show what the broker holds.
+ */
+const FREES_AT_ONCE = { MALLOC_MMAP_THRESHOLD_: String(128 * 1024) };
 
 /** The arguments of a broker at which everybody has to log in. The bystander knows its password. */
 export const WITH_LOGINS = [
@@ -71,7 +76,7 @@ export class Scene {
   }
 
   static async open(args: readonly string[]): Promise<Scene> {
-    const broker = await serve(['--topic', QUIET_TOPIC, ...args]);
+    const broker = await serve(['--topic', QUIET_TOPIC, ...args], { env: FREES_AT_ONCE });
     const logsIn = WITH_LOGINS.every((arg) => args.includes(arg));
     const scene = new Scene(broker, await connectBystander(broker, logsIn), logsIn);
     // These rounds are not measured: the first record creates the partition's files, and the first requests are compiled.

@@ -24,6 +24,8 @@ const LIMIT_MIB = 100;
 const LIMITS = ['--override', `queued.max.request.bytes=${LIMIT_MIB * MIB}`];
 /** The memory of the process itself, garbage that V8 has not collected, and buffers that are kept for reuse. */
 const SLACK_MIB = 200;
+/** Each request with 99,000 elements leaves tens of megabytes of garbage. V8 lets a varying number of them pile up. */
+const WIDE_SLACK_MIB = 350;
 
 const MANY_PARTITIONS = [
   { topic: 'many', partitions: Array.from({ length: 100 }, (_, partition) => ({ partition, partitionMaxBytes: MIB })) },
@@ -37,6 +39,7 @@ interface Trouble {
   readonly what: string;
   /** Arguments of the broker. */
   readonly args?: readonly string[];
+  readonly slackMiB?: number;
   /** Resolves when the trouble has begun. It may go on until the scene is closed. */
   begin(scene: Scene): Promise<unknown>;
 }
@@ -147,6 +150,7 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     what: 'a dozen clients keep sending requests with 99,000 elements',
+    slackMiB: WIDE_SLACK_MIB,
     async begin(scene) {
       for (const peer of await scene.sendFrom(12, WIDE_REQUEST, WIDE_REQUEST)) {
         // After each response, the next request follows.
@@ -162,8 +166,9 @@ const TROUBLES: readonly Trouble[] = [
     },
   },
   {
-    what: 'a hundred new clients send one request with 99,000 elements each',
-    begin: (scene) => scene.sendFrom(100, WIDE_REQUEST),
+    what: 'three hundred new clients send one request with 99,000 elements each',
+    slackMiB: WIDE_SLACK_MIB,
+    begin: (scene) => scene.sendFrom(300, WIDE_REQUEST),
   },
   {
     what: 'clients keep connecting and disconnecting',
@@ -199,7 +204,7 @@ afterEach(async () => {
 });
 
 describe('an ordinary client is served while', () => {
-  test.each(TROUBLES)('$what', { timeout: 120_000 }, async ({ what, args = [], begin }) => {
+  test.each(TROUBLES)('$what', { timeout: 120_000 }, async ({ what, args = [], slackMiB = SLACK_MIB, begin }) => {
     scene = await Scene.open([...LIMITS, ...args]);
     const { broker } = scene;
     let mostMiB = 0;
@@ -214,7 +219,7 @@ describe('an ordinary client is served while', () => {
       expect(medianMs, `median to ${request}`).toBeLessThan(MEDIAN_MS);
       expect(worstMs, `worst to ${request}`).toBeLessThan(WORST_MS);
     }
-    expect(mostMiB).toBeLessThan(LIMIT_MIB + SLACK_MIB);
+    expect(mostMiB).toBeLessThan(LIMIT_MIB + slackMiB);
     expect(broker.process.exit).toBeUndefined();
   });
 });
