@@ -60,8 +60,9 @@ export class NodeProcess {
     const all = [...command.args, ...args, '--log-times', ...(endsWithUs ? ['--until-stdin-ends'] : [])];
     const stdin = endsWithUs ? 'pipe' : 'ignore';
     // Node.js reads all root certificates at start when NODE_EXTRA_CA_CERTS is set. This takes longer than the rest of a node's
-    // start, and nodes trust only their own trust stores. The users of a node are in its properties.
-    const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, OTTLA_USERS: undefined };
+    // start, and only an identity provider needs them. The users of a node are in its properties.
+    const extraCertificates = this.#asksOverHttps() ? process.env['NODE_EXTRA_CA_CERTS'] : undefined;
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: extraCertificates, OTTLA_USERS: undefined };
     const child = spawn(command.program, all, { detached: true, stdio: [stdin, log, log], env });
     closeSync(log);
     await new Promise<void>((resolve, reject) => {
@@ -75,6 +76,11 @@ export class NodeProcess {
     const identity = child.pid === undefined ? undefined : identifyProcess(child.pid);
     if (identity === undefined) throw new ClusterError(`node ${this.id} ended immediately: ${this.lastLines()}`);
     this.#writeFile({ ...identity, isPaused: false });
+  }
+
+  #asksOverHttps(): boolean {
+    const path = this.#layout.propertiesPath(this.id);
+    return this.#fileSystem.exists(path) && /oauthbearer.*https/.test(this.#fileSystem.readFile(path).toString());
   }
 
   /** The pid and start time of the node; undefined when it does not run. The file that a crash left behind is ignored. */
