@@ -59,6 +59,8 @@ interface Caller {
 export class Authorizer {
   readonly #options: AuthorizerOptions;
   readonly #byCaller = new Map<string, Permissions>();
+  /** All requests of a connection have the same principal object. Finding it here is faster than making a key of its name. */
+  #byPrincipal = new WeakMap<KafkaPrincipal, { readonly address: string; readonly permissions: Permissions }>();
   /** The remembered results of {@link Permissions.on}, of all callers. */
   readonly #decisions = new Set<Map<string, number>>();
   #rememberedCount = 0;
@@ -75,14 +77,18 @@ export class Authorizer {
   /** The permissions of a user who connects from an IP address. They follow later changes of the ACLs. */
   permissionsOf(principal: KafkaPrincipal, address: string): Permissions {
     if (principal === THIS_NODE) return ALL_PERMISSIONS;
+    const last = this.#byPrincipal.get(principal);
+    if (last?.address === address) return last.permissions;
     const key = `${address} ${principalText(principal)}`;
-    const known = this.#byCaller.get(key);
-    if (known !== undefined) return known;
-    const isSuperUser = this.isSuperUser(principal);
-    if (!isSuperUser && !this.#options.isLoaded()) return NO_PERMISSIONS;
-    const permissions = isSuperUser ? ALL_PERMISSIONS : this.#permissions(principalText(principal), address);
-    this.#makeRoom();
-    this.#byCaller.set(key, permissions);
+    let permissions = this.#byCaller.get(key);
+    if (permissions === undefined) {
+      const isSuperUser = this.isSuperUser(principal);
+      if (!isSuperUser && !this.#options.isLoaded()) return NO_PERMISSIONS;
+      permissions = isSuperUser ? ALL_PERMISSIONS : this.#permissions(principalText(principal), address);
+      this.#makeRoom();
+      this.#byCaller.set(key, permissions);
+    }
+    this.#byPrincipal.set(principal, { address, permissions });
     return permissions;
   }
 
@@ -104,6 +110,7 @@ export class Authorizer {
     for (const decisions of this.#decisions) decisions.clear();
     this.#decisions.clear();
     this.#byCaller.clear();
+    this.#byPrincipal = new WeakMap();
     this.#rememberedCount = 0;
   }
 
