@@ -33,7 +33,7 @@ const ROUND_BYTES = 1e9;
  * before. On a virtual machine, the first use of a memory page costs several times as much as the write itself, and has
  * nothing to do with the broker.
  */
-function warmPageCache(folder: string, sizeBytes: number): void {
+export function warmPageCache(folder: string, sizeBytes: number): void {
   const file = join(folder, 'page-cache-warmer');
   const block = Buffer.alloc(1 << 20, 1);
   const descriptor = openSync(file, 'w');

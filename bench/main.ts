@@ -20,6 +20,7 @@ import { pageAndFriends } from './page.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
 import { costOfAcls } from './security/acls.ts';
 import { scramLogins } from './security/logins.ts';
+import { comparisonOfSecrets } from './security/secrets.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
@@ -41,6 +42,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   partitions: manyPartitions,
   connections: manyConnections,
   logins: scramLogins,
+  secrets: comparisonOfSecrets,
   cluster: clusterOfThree,
   failover: failoverTimes,
   transactions,
