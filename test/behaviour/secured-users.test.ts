@@ -5,6 +5,8 @@ import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { alterUserScramCredentials } from '../../src/client/admin/scram.ts';
 import { readPropertiesFile } from '../../src/configs/properties.ts';
+import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
+import { batchOf } from '../support/batches.ts';
 import { login, mechanismsOf, topicsSeen, withClient } from '../support/logins.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
@@ -116,6 +118,29 @@ test('serve ends the delegation tokens of a dropped user', async () => {
   await served(['--user', 'admin:a', ...key]);
   const left = await tokens('--describe');
   expect([left.includes('User:admin'), left.includes('User:billing')]).toEqual([true, false]);
+});
+
+test('over TLS, a quota counts for the user who has logged in, and for nobody else', async () => {
+  await served([...USERS, '--tls', '--topic', 'orders']);
+  const quota = ['--entity-type', 'users', '--entity-name', 'billing', '--add-config', 'producer_byte_rate=1000'];
+  const env = { OTTLA_COMMAND_CONFIG: join(folder, 'client.properties') };
+  expect((await ottla('ottla', ['configs', '--alter', ...quota], { env })).code).toBe(0);
+  const pauseOf = (name: string, password: string): Promise<number> =>
+    withClient({ ...adminProperties(), ...login(name, password) }, async (client) => {
+      const topicData = [{ name: 'orders', partitionData: [{ index: 0, records: batchOf(['x'.repeat(50_000)]) }] }];
+      const body = () => ({ acks: 1, timeoutMs: 10_000, topicData });
+      const call = {
+        name: 'produce',
+        node: 1,
+        request: produceRequest,
+        response: produceResponse,
+        maxVersion: 9,
+        body,
+      };
+      return (await client.request(call)).throttleTimeMs;
+    });
+  expect(await pauseOf('admin', 'a')).toBe(0);
+  expect(await pauseOf('billing', 'old')).toBeGreaterThan(30_000);
 });
 
 test.skipIf(process.platform !== 'linux')('a running tool shows no password in the process list', async () => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { principalMapping } from '../../src/security/certificate-users/principal-mapping.ts';
 import { x500Name } from '../../src/security/certificate-users/x500-name.ts';
-import { Der } from '../../src/security/key-stores/der.ts';
+import { Der } from '../../src/security/key-stores/der-reader.ts';
 
 test.each([
   ['CN=alice,O=Shop', '301f310d300b060355040a130453686f70310e300c06035504030c05616c696365'],

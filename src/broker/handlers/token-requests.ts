@@ -24,7 +24,7 @@ export function isTokenRequestAllowed({ principal, listener, isForwarded }: Requ
  * Has the active controller execute a request. A broker must check the request first, because the Envelope does not say on which
  * kind of listener the client is.
  */
-export function askController<Q extends Fields, P extends Fields, R extends object>(
+export function executeAtController<Q extends Fields, P extends Fields, R extends object>(
   services: BrokerServices,
   call: PassedOn<Q, P, R>,
 ): void {

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { Der, TAGGED } from '../key-stores/der.ts';
+import { Der, TAGGED } from '../key-stores/der-reader.ts';
 
 /** The attributes that RFC 2253 has names for. Java prints all others as numbers, with their value in hexadecimal. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([

@@ -3,7 +3,8 @@ import { isIP } from 'node:net';
 import { addressBytes } from '../../base/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
-import { bitString, elementsOf, integer, objectId, octetString, sequence, set, TRUE, tagged, time } from './der.ts';
+import { Der } from '../key-stores/der-reader.ts';
+import { bitString, integer, objectId, octetString, sequence, set, TRUE, tagged, time } from './der-writer.ts';
 
 /** A certificate and its private key (PKCS #8), both in PEM. */
 export interface CertifiedKey {
@@ -128,8 +129,7 @@ const SUBJECT_FIELD = 5;
  */
 export function makeCertificate(authority: CertifiedKey, options: CertificateOptions): CertifiedKey {
   const { raw, publicKey } = new X509Certificate(authority.certificate);
-  const [content = raw] = elementsOf(raw);
-  const name = elementsOf(content)[SUBJECT_FIELD] ?? sequence();
+  const name = new Der(raw).child(0).child(SUBJECT_FIELD).bytes;
   const hosts = (options.hosts ?? []).map((host) =>
     isIP(host) === 0 ? tagged(0x82, Buffer.from(host)) : tagged(0x87, addressBytes(host)),
   );

@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual, type X509Certificate } from 'node:crypto';
-import { Der, damaged } from './der.ts';
+import { Der, damaged } from './der-reader.ts';
 import { utf16 } from './password-ciphers.ts';
 import {
   certificateOf,

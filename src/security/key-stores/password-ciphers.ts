@@ -1,5 +1,5 @@
 import crypto, { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
-import { type Der, damaged, SEQUENCE, storeError } from './der.ts';
+import { type Der, damaged, SEQUENCE, storeError } from './der-reader.ts';
 import { decryptRc2 } from './rc2.ts';
 
 /** The rounds of hashing that one store may ask for. A store can arrive in a request, and the broker has one thread. */

@@ -1,4 +1,4 @@
-import { Der, damaged, storeError } from './der.ts';
+import { Der, damaged, storeError } from './der-reader.ts';
 import { PasswordCiphers } from './password-ciphers.ts';
 import { certificateOf, type KeyEntry, privateKeyOf, type StoreContent } from './store-content.ts';
 

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { Der, SEQUENCE, storeError } from './der.ts';
+import { Der, SEQUENCE, storeError } from './der-reader.ts';
 import { PasswordCiphers } from './password-ciphers.ts';
 import {
   certificateOf,

@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { storeError } from './der.ts';
+import { storeError } from './der-reader.ts';
 
 /** The content of a store of any type. */
 export interface StoreContent {

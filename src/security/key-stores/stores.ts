@@ -3,7 +3,7 @@
 import { createHash, type KeyObject, type X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { SEQUENCE, storeError } from './der.ts';
+import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
 import { readPemKeyStore, readPemTrustStore } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';

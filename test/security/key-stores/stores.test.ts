@@ -11,8 +11,8 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { systemRandom } from '../../../src/base/random.ts';
 import { makeAuthority } from '../../../src/security/certificates/certificates.ts';
-import { integer, objectId, octetString, sequence } from '../../../src/security/certificates/der.ts';
-import { Der } from '../../../src/security/key-stores/der.ts';
+import { integer, objectId, octetString, sequence } from '../../../src/security/certificates/der-writer.ts';
+import { Der } from '../../../src/security/key-stores/der-reader.ts';
 import { readStores } from '../../../src/security/key-stores/stores.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 

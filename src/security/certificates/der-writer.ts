@@ -35,17 +35,3 @@ export function time(timestampMs: number): Buffer {
   const isShort = date.getUTCFullYear() < FIRST_YEAR_WITH_FOUR_DIGITS;
   return isShort ? tagged(0x17, Buffer.from(text.slice(2))) : tagged(0x18, Buffer.from(text));
 }
-
-/** The elements of a sequence that ottla has written or OpenSSL has checked, each with its header. */
-export function elementsOf(der: Buffer): Buffer[] {
-  const headerAt = (at: number): { start: number; end: number } => {
-    const first = der.readUInt8(at + 1);
-    const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-    const start = at + 2 + lengthBytes;
-    return { start, end: start + (lengthBytes === 0 ? first : der.readUIntBE(at + 2, lengthBytes)) };
-  };
-  const elements: Buffer[] = [];
-  const whole = headerAt(0);
-  for (let at = whole.start; at < whole.end; at = headerAt(at).end) elements.push(der.subarray(at, headerAt(at).end));
-  return elements;
-}
