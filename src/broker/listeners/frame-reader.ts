@@ -34,6 +34,7 @@ export class FrameReader implements ByteReader {
   #partial: Buffer | undefined;
   #partialFilled = 0;
   #isDirect = false;
+  #isAtStart = true;
 
   /**
    * @param onFrame gets each frame without its size field; {@link isBorrowed} tells whether it may be kept
@@ -132,10 +133,13 @@ export class FrameReader implements ByteReader {
 
   /** Checks the size of a frame. The bytes after it are in the receive buffer, from `at` to `end`. */
   #checkSize(size: number, at: number, end: number): number {
+    const isAtStart = this.#isAtStart;
+    this.#isAtStart = false;
     if (size >= 0 && size <= this.maxFrameBytes) return size;
     const start = Buffer.alloc(4);
     start.writeInt32BE(size);
-    if (HTTP_METHODS.has(start.toString('latin1'))) {
+    // A later change to HTTP would leave requests in the receive buffer, where those of other clients replace them.
+    if (isAtStart && HTTP_METHODS.has(start.toString('latin1'))) {
       throw new HttpClientError(Buffer.concat([start, receiveBuffer.subarray(at, end)]));
     }
     if (size >>> 16 === TLS_HANDSHAKE) throw new TlsClientError();
@@ -171,7 +175,7 @@ export class TlsClientError extends KafkaError {
   }
 }
 
-/** Thrown when a client sends an HTTP request instead of a frame. */
+/** Thrown when a client sends an HTTP request instead of its first frame. */
 export class HttpClientError extends KafkaError {
   /** The received bytes, from the start of the request. */
   readonly received: Buffer;

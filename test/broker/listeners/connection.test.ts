@@ -8,7 +8,12 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { ClientTroubles } from '../../../src/broker/listeners/client-troubles.ts';
 import { Connection, type FrameHandler } from '../../../src/broker/listeners/connection.ts';
 import type { ConnectionInfo, ResponseSink } from '../../../src/broker/listeners/connection-info.ts';
-import { type ConnectionLimits, ConnectionQuotas, Listener } from '../../../src/broker/listeners/listener.ts';
+import {
+  type ConnectionLimits,
+  ConnectionQuotas,
+  Listener,
+  type ListenerOptions,
+} from '../../../src/broker/listeners/listener.ts';
 import { NetworkMemory } from '../../../src/broker/listeners/network-memory.ts';
 import { tcpListen } from '../../../src/broker/listeners/tcp-server.ts';
 import { Turns } from '../../../src/broker/listeners/turns.ts';
@@ -28,7 +33,12 @@ afterEach(async () => {
   for (const step of cleanUp.splice(0)) await step();
 });
 
-async function listen(handleFrame: FrameHandler, limits: Partial<ConnectionLimits> = {}, memoryBytes = 1e9) {
+async function listen(
+  handleFrame: FrameHandler,
+  limits: Partial<ConnectionLimits> = {},
+  memoryBytes = 1e9,
+  more: Partial<ListenerOptions> = {},
+) {
   const memory = new NetworkMemory(memoryBytes, systemClock);
   const listener = new Listener({
     listen: tcpListen,
@@ -42,6 +52,7 @@ async function listen(handleFrame: FrameHandler, limits: Partial<ConnectionLimit
     troubles: new ClientTroubles(systemClock),
     clock: systemClock,
     logger: silentLogger,
+    ...more,
   });
   await listener.bind();
   listener.open();
@@ -138,6 +149,31 @@ describe('a broken peer', () => {
     await untilTrue(() => bad.isClosed);
     good.socket.write(frame('ok'));
     await untilTrue(() => good.received.toString() === '<ok>');
+  });
+
+  test("cannot turn to HTTP after a request, and so cannot have another client's request handled as its own", async () => {
+    const seen: string[] = [];
+    const sinks: ResponseSink[] = [];
+    let isHttp = false;
+    const door = (): void => {
+      isHttp = true;
+    };
+    const handle: FrameHandler = (request, { remotePort }, sink) => {
+      seen.push(`${remotePort} ${request}`);
+      sinks.push(sink);
+    };
+    const { listener } = await listen(handle, {}, 1e9, { httpDoor: () => door });
+    const [thief, victim] = [new Peer(listener.port), new Peer(listener.port)];
+    thief.socket.write(frame('wait'));
+    await untilTrue(() => seen.length === 1);
+    const thiefPort = thief.socket.localPort;
+    thief.socket.write(Buffer.concat([frame('......'), Buffer.from('GET / HTTP/1.1\r\n')]));
+    await untilTrue(() => isHttp || thief.isClosed);
+    victim.socket.write(frame('secret'));
+    await untilTrue(() => seen.length === 2);
+    sinks[0]?.nothing();
+    expect(seen).toEqual([`${thiefPort} wait`, `${victim.socket.localPort} secret`]);
+    expect(isHttp).toBe(false);
   });
 
   test('an error in the handler closes the connection and releases its memory', async () => {
