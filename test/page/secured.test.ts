@@ -205,6 +205,23 @@ describe('a listener with SCRAM and OAUTHBEARER beside one without logins', () =
     expect((await http(url, { user: 'dora:pw' })).status).toBe(401);
   });
 
+  test('a stranger who sends many requests without waiting for answers is disconnected', async () => {
+    const stranger = connect(port, '127.0.0.1').on('error', () => {});
+    const request = (more = '') => `GET /healthz HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`;
+    let text = '';
+    const answerCount = () => text.split('200 OK').length - 1;
+    stranger.on('data', (chunk) => {
+      text += chunk;
+    });
+    for (let sentCount = 4; sentCount <= 40; sentCount += 4) {
+      stranger.write(request().repeat(4));
+      await until('a few at a time are answered', async () => answerCount() === sentCount || undefined);
+    }
+    stranger.write(request().repeat(999) + request('Connection: close\r\n'));
+    await new Promise((resolve) => stranger.once('close', resolve));
+    expect(answerCount()).toBeLessThan(1000);
+  });
+
   test('strangers who hold all HTTP connections give way to a user', async () => {
     const strangers = Array.from({ length: 256 }, () => connect(port, '127.0.0.1').on('error', () => {}));
     const head = 'GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n';

@@ -3,6 +3,9 @@ import type { ConnectionInfo } from './connection-info.ts';
 import { receiveBuffer } from './frame-reader.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 
+/** Node's HTTP server parses a whole chunk, even after the connection is closed. A full read can hold 2,000 requests. */
+const CHUNK_BYTES = 2048;
+
 /** Takes over the connection of a client that speaks HTTP. */
 export type HttpDoor = (stream: Duplex, connection: ConnectionInfo) => void;
 
@@ -30,7 +33,11 @@ export class HttpStream extends Duplex implements ByteReader {
   /** Passes on received bytes. The stream keeps them. */
   receive(bytes: Buffer): void {
     this.#onBytes(0);
-    if (!this.push(bytes)) this.#socket.pause();
+    let hasRoom = true;
+    for (let at = 0; at < bytes.length && !this.destroyed; at += CHUNK_BYTES) {
+      hasRoom = this.push(bytes.subarray(at, at + CHUNK_BYTES));
+    }
+    if (!hasRoom) this.#socket.pause();
   }
 
   override _read(): void {

@@ -15,6 +15,8 @@ const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const MAX_HEADER_BYTES = 32 * 1024;
 const MAX_CONNECTIONS = 256;
 const MAX_EVENT_STREAMS = 64;
+/** Node.js starts all requests that a connection sends ahead, and each of them takes kilobytes. */
+const MAX_OPEN_REQUESTS = 16;
 
 /** The client of a broker's listener. */
 export interface Peer extends Pick<ConnectionInfo, 'listener' | 'principal' | 'remoteAddress'> {
@@ -51,12 +53,17 @@ export class HttpServer {
   readonly #strangers = new Set<Duplex>();
   /** The timers of the connections that have not sent a request yet. */
   readonly #silent = new WeakMap<Duplex, Timer>();
+  /** The number of requests of each connection whose response has not ended. */
+  readonly #openRequests = new WeakMap<Duplex, number>();
   #eventStreams = 0;
 
   constructor(options: HttpServerOptions) {
     this.#options = options;
     this.#server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
-      this.#serve(request, response).catch((error: unknown) => this.#fail(request, response, error));
+      const { socket } = request;
+      response.once('close', () => this.#countRequests(socket, -1));
+      if (this.#countRequests(socket, 1) > MAX_OPEN_REQUESTS) socket.pause().destroy();
+      else this.#serve(request, response).catch((error: unknown) => this.#fail(request, response, error));
     });
     this.#server.on('clientError', (_error, socket) => {
       if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
@@ -82,6 +89,12 @@ export class HttpServer {
     connection.once('close', () => this.#forget(connection));
     this.#server.emit('connection', connection);
     this.#limitTime(connection);
+  }
+
+  #countRequests(connection: Duplex, change: number): number {
+    const count = (this.#openRequests.get(connection) ?? 0) + change;
+    this.#openRequests.set(connection, count);
+    return count;
   }
 
   #forget(connection: Duplex): void {
