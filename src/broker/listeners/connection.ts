@@ -387,6 +387,12 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   // The socket stays readable while a response drains, until the next request arrives: each pause costs system calls.
   #adjustReading(): void {
     if (this.#isClosed) return;
+    const { login } = this.info;
+    // Each stranger who stops in a turn would make the large requests of users wait for another second.
+    if (this.#partialBytes > 0 && login !== undefined && login.principal === undefined && this.#account.needsTurn) {
+      this.close(`it sent ${this.#account.heldBytes} bytes before its login, and memory is short`);
+      return;
+    }
     const isPaused =
       this.#isResting || this.#frames.length > 0 || (this.#partialBytes > 0 && !this.#account.mayReceive());
     if (isPaused === this.#isPaused) return;

@@ -43,6 +43,11 @@ export class MemoryAccount {
     this.#memory.changed(before, this.#heldBytes);
   }
 
+  /** True when memory is short, and more of an incomplete request can be read only in a turn. */
+  get needsTurn(): boolean {
+    return this.#memory.needsTurn(this);
+  }
+
   /** True when more of an incomplete request may be read. After false, the owner's mayReceiveAgain is called later. */
   mayReceive(): boolean {
     return this.#memory.mayReceive(this);
@@ -126,8 +131,12 @@ export class NetworkMemory {
     }
   }
 
+  needsTurn(account: MemoryAccount): boolean {
+    return this.#isShort && account.heldBytes > this.shareBytes;
+  }
+
   mayReceive(account: MemoryAccount): boolean {
-    if (!this.#isShort || account.heldBytes <= this.shareBytes) return true;
+    if (!this.needsTurn(account)) return true;
     this.#turn ??= { account, heldBytes: account.heldBytes };
     if (this.#turn.account === account) return true;
     this.#waiting.add(account);

@@ -230,6 +230,18 @@ describe('limits', () => {
     expect(good.isClosed).toBe(false);
   });
 
+  test('when memory is short, a peer that has not logged in gets no turn that users would wait for', async () => {
+    const logins = { mechanisms: new Map(), maxRequestBytes: 524_288, failureDelayMs: 0, close: () => {} };
+    const { listener, memory } = await listen(echo, {}, 1_000_000, { logins });
+    memory.open({ lastActiveMs: 0, unreadBytes: 0, mayReceiveAgain: () => {}, close: () => {} }).add(500_000);
+    const stranger = new Peer(listener.port);
+    stranger.socket.write(frame('x'.repeat(500_000)).subarray(0, 100_000));
+    await untilTrue(() => stranger.isClosed || memory.usedBytes === 600_000 - 4);
+    const user = memory.open({ lastActiveMs: 0, unreadBytes: 0, mayReceiveAgain: () => {}, close: () => {} });
+    user.add(200_000);
+    expect(user.mayReceive()).toBe(true);
+  });
+
   test('an incomplete request counts with its received bytes until its connection closes', async () => {
     const { listener, memory } = await listen(echo);
     const peer = new Peer(listener.port);
