@@ -27,7 +27,9 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   up: 'compose up',
 };
 
-function refuse(name: string, io: ToolIo): number {
+function refuse(word: string, io: ToolIo): number {
+  // The value of an option may be a password.
+  const [name = ''] = word.split('=');
   const isOption = name.startsWith('-');
   const commands = [...toolNames().flatMap((tool) => [tool, tool.replace(/^kafka-/, '')]), 'help', 'version'];
   const names = isOption ? ['--help', '--version'] : commands;
