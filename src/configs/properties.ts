@@ -95,5 +95,5 @@ export function propertiesText(properties: Readonly<Record<string, string>>): st
 
 /** True when the value of a property must not be shown. */
 export function isSecretProperty(name: string): boolean {
-  return /password|secret|jaas\.config$|keystore\.key$|master\.key$/.test(name);
+  return /password|passphrase|secret|jaas\.config$|keystore\.key$|master\.key$/.test(name);
 }

@@ -2,8 +2,9 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { readPropertiesFile } from '../../src/configs/properties.ts';
+import { isSecretProperty, readPropertiesFile } from '../../src/configs/properties.ts';
 import { withoutSecrets } from '../../src/tools/shared/process-title.ts';
+import { withoutSecrets as hiddenInError } from '../../src/tools/shared/refusals/without-secrets.ts';
 import { MECHANISMS, mechanismsOf, topicsSeen } from '../support/logins.ts';
 import {
   BackgroundProcess,
@@ -122,6 +123,12 @@ test('a command line is shown without its secrets', () => {
     'x',
   ];
   expect(withoutSecrets(ofTools).join(' ')).toBe('--add-config SCRAM-SHA-512=* -S=SCRAM-SHA-256=* --hmac *');
+  const passphrase = 'sasl.oauthbearer.assertion.private.key.passphrase';
+  expect(withoutSecrets([`${passphrase}=x`, 'KAFKA_SASL_JAAS_CONFIG=x'])).toEqual([
+    `${passphrase}=*`,
+    'KAFKA_SASL_JAAS_CONFIG=*',
+  ]);
+  expect([hiddenInError(`${passphrase}=x`), isSecretProperty(passphrase)]).toEqual([`${passphrase}=[hidden]`, true]);
 });
 
 test('a cluster keeps its protection for all commands, until start changes it', { timeout: 180_000 }, async () => {

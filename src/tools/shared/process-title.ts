@@ -1,6 +1,6 @@
 /** A setting whose value is a secret or contains one, and all that follows it. A value may contain any separator. */
 const FROM_SECRET_ON =
-  /((?:password|secret|jaas\.config|keystore\.key|master\.key|user\.info|auth\.token|SCRAM-SHA-\d)[\w.-]*\s*=).*/is;
+  /((?:password|passphrase|secret|jaas[._]config|keystore\.key|master\.key|user\.info|auth\.token|SCRAM-SHA-\d)[\w.-]*\s*=).*/is;
 /** Kafka's parser accepts the beginning of an option. */
 const HMAC_OPTION = /^--?hm(?:ac?)?$/;
 
