@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import type { ConnectionInfo, ListenerInfo } from '../broker/listeners/connection-info.ts';
+import type { Area } from './access/rules.ts';
 import { isLoopback, PAGE_IS_OFF } from './http/security.ts';
 import type { Page, PageOptions } from './index.ts';
 
@@ -30,9 +31,9 @@ export class PageDoor {
    * always ask for health and metrics, because container health checks need them.
    */
   readonly accept = (connection: Duplex, info: ConnectionInfo): void => {
-    const isOtherPort = this.#otherPorts.has(info.localPort);
-    if (isOtherPort || this.serves(info.listener)) this.#serve(connection, info);
-    else if (isLoopback(info.remoteAddress)) this.#serve(connection, info, true);
+    if (this.serves(info.listener)) this.#serve(connection, info, []);
+    else if (this.#otherPorts.has(info.localPort)) this.#serve(connection, info, ['page']);
+    else if (isLoopback(info.remoteAddress)) this.#serve(connection, info, ['page', 'registry']);
     else refuse(connection, PAGE_IS_OFF);
   };
 
@@ -66,10 +67,14 @@ export class PageDoor {
     else this.#broker.internals.listeners.acceptHttp(listener.name, socket);
   }
 
-  /** Serves an HTTP connection, with the logins and permissions of its listener; `isStatusOnly` = only health and metrics. */
-  #serve(connection: Duplex, { listener, principal, remoteAddress }: ConnectionInfo, isStatusOnly = false): void {
+  /** Serves an HTTP connection, with the logins and permissions of its listener. */
+  #serve(
+    connection: Duplex,
+    { listener, principal, remoteAddress }: ConnectionInfo,
+    closedAreas: readonly Area[],
+  ): void {
     this.#load().then(
-      (page) => page.accept(connection, { listener, principal, remoteAddress, isStatusOnly }),
+      (page) => page.accept(connection, { listener, principal, remoteAddress, closedAreas }),
       (error: unknown) => {
         this.#options.logger.error('the page cannot be loaded', error);
         connection.destroy();

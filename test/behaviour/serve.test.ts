@@ -161,6 +161,13 @@ describe('messages for people', () => {
     expect((await fetch(url)).status).toBe(200);
   });
 
+  test('a registry port that other machines can reach does not open the page', async () => {
+    const broker = start(['--port', '0', '--host', '0.0.0.0', '--ephemeral', '--schema-registry', '0']);
+    const [, port = ''] = await broker.untilPrinted(/schema registry on http:\/\/localhost:(\d+)/);
+    const statusOf = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).status;
+    expect([await statusOf('/subjects'), await statusOf('/_/hello')]).toEqual([200, 403]);
+  });
+
   test('a registry port that is in use ends the start with one sentence', async () => {
     const broker = start(['--port', '0', '--ephemeral', '--schema-registry', '0']);
     const [, registryPort = ''] = await broker.untilPrinted(/schema registry on http:\/\/localhost:(\d+)/);

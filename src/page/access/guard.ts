@@ -63,7 +63,7 @@ export class Guard {
   async admit(request: RequestHead, peer: Peer | undefined): Promise<void> {
     const area = areaOf(request);
     if (area === 'health') return;
-    if (peer === undefined || (peer.isStatusOnly && area !== 'metrics')) throw new HttpError(403, PAGE_IS_OFF);
+    if (peer === undefined || peer.closedAreas.includes(area)) throw new HttpError(403, PAGE_IS_OFF);
     const principal = peer.listener.securityProtocol.startsWith('SASL')
       ? await this.#logIn(request, peer)
       : peer.principal;

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
 import { RECHECK_MS } from '../access/logins.ts';
-import { areaOf } from '../access/rules.ts';
+import { type Area, areaOf } from '../access/rules.ts';
 import { type Answer, type Download, HttpError, type PageRequest, statusOf } from './answer.ts';
 import { ResponseEvents } from './event-stream.ts';
 import { type RequestHead, refusalOf, SECURITY_HEADERS, schemeOf } from './security.ts';
@@ -20,8 +20,8 @@ const MAX_OPEN_REQUESTS = 16;
 
 /** The client of a broker's listener. */
 export interface Peer extends Pick<ConnectionInfo, 'listener' | 'principal' | 'remoteAddress'> {
-  /** True when the client may only get health and metrics. */
-  readonly isStatusOnly: boolean;
+  /** The parts that this client does not get, whoever it is. */
+  readonly closedAreas: readonly Area[];
 }
 
 /** A request that passed the checks, with its path and query. */
