@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path';
 import type { Callback } from '../base/callback.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/own-files.ts';
+import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/own-files.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { keepCertificates } from '../security/certificates/kept-certificates.ts';
 import { recordedPrincipal, tokenHmac } from '../security/delegation-tokens.ts';
@@ -14,7 +14,13 @@ import {
   type SecurityChoice,
   type User,
 } from '../security/setup/choice.ts';
-import { type Access, checkClientFiles, writeClientFiles } from '../security/setup/client-settings.ts';
+import {
+  type Access,
+  checkClientFiles,
+  clientFilesIn,
+  OPEN_ACCESS,
+  writeClientFiles,
+} from '../security/setup/client-settings.ts';
 import { hostsOf, listOf, securedProperties } from '../security/setup/node-properties.ts';
 import { storeScramUsers } from '../security/setup/scram-users.ts';
 import type { BrokerEnvironment, BrokerServerOptions } from './broker-options.ts';
@@ -46,6 +52,15 @@ function readState({ fileSystem }: Environment, directory: string): SecurityStat
   throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${remedy}`);
 }
 
+/** Makes the files for clients true for a start without options. Tools that still use them would otherwise be refused. */
+export function openClientFiles({ node, bootstrapServers }: BrokerServer, { fileSystem }: Environment): void {
+  const [directory = ''] = node.logDirs;
+  const isOurs = (path: string): boolean => fileSystem.exists(path) && !isForeignFile(fileSystem, path);
+  if (firstListener(node.listeners).securityProtocol !== 'PLAINTEXT') return;
+  if (!Object.values(clientFilesIn(directory)).every(isOurs)) return;
+  writeClientFiles(fileSystem, directory, { ...OPEN_ACCESS, bootstrapServers });
+}
+
 /** The warning for a broker that is less protected than it was at an earlier start. */
 export function lostProtection({ node }: BrokerServer, environment: Environment): string | undefined {
   const [directory = ''] = node.logDirs;
@@ -55,8 +70,15 @@ export function lostProtection({ node }: BrokerServer, environment: Environment)
     const remedy = `Add ${option}, or remove ${SECURITY_FILE_NAMES.state} there if you mean it`;
     return `${directory} was served with ${was}, and now ${now} may do everything. ${remedy}`;
   };
-  if (state.userNames.length > 0 && !node.listeners.some(({ securityProtocol }) => securityProtocol.includes('SASL')))
-    return warning(`users (${state.userNames.join(', ')})`, 'everybody who reaches the port', '--user');
+  if (state.userNames.length > 0 && !node.listeners.some(({ securityProtocol }) => securityProtocol.includes('SASL'))) {
+    const hadTls = environment.fileSystem.exists(join(directory, SECURITY_FILE_NAMES.ca));
+    const options = [
+      ...state.userNames.map((name) => `--user ${name}`),
+      ...(hadTls ? ['--tls'] : []),
+      ...(state.acls ? ['--acls'] : []),
+    ];
+    return warning('users', 'everybody who reaches the port', options.join(' '));
+  }
   return state.acls && node.authorizer === undefined ? warning('ACLs', 'every user', '--acls') : undefined;
 }
 
@@ -168,6 +190,7 @@ async function storeUsers(
     asPromise((reply) => controller.alterUserScramCredentials(request, reply)),
   );
   for (const { name } of known) server.logger.warn(passwordResetText(name));
+  for (const name of dropped) server.logger.warn(`${name} is no longer given with --user, and cannot log in any more`);
   if (tokenSecretKey) await expireTokens(server, dropped, tokenSecretKey);
   if (dropped.length > 0) writeState(names);
 }

@@ -115,7 +115,8 @@ test('serve ends the delegation tokens of a dropped user', async () => {
   for (const owner of ['User:billing', 'User:admin'])
     await tokens('--create', '--max-life-time-period', '-1', '--owner-principal', owner);
   await first.stop();
-  await served(['--user', 'admin:a', ...key]);
+  const second = await served(['--user', 'admin:a', ...key]);
+  await expect.poll(() => second.process.stderr, PATIENCE).toContain('billing is no longer given with --user');
   const left = await tokens('--describe');
   expect([left.includes('User:admin'), left.includes('User:billing')]).toEqual([true, false]);
 });

@@ -69,10 +69,14 @@ test('the ready lines of serve lead in, and a later start without users is warne
   expect(readableFilesWith('hunter2')).toEqual([]);
 
   const open = await serve([], { dataDir: folder });
+  const withOldExport = () => ottla('ottla', ['topics', '--list'], { env: { OTTLA_COMMAND_CONFIG: file } });
+  expect((await withOldExport()).stdout).toBe('orders\n');
   await open.stop();
   expect(open.process.stderr).toContain(
-    'was served with users (alice), and now everybody who reaches the port may do everything',
+    'was served with users, and now everybody who reaches the port may do everything. Add --user alice --tls --acls,',
   );
+  const down = await ottla('ottla', ['topics'], { env: { OTTLA_COMMAND_CONFIG: file } });
+  expect(down.stderr).toContain('starts one (add the --user, --tls and --acls that it had)');
 });
 
 test('OTTLA_USERS names users, and the JSON names the files', async () => {

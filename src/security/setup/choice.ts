@@ -33,10 +33,10 @@ const USER_NAME = /^[A-Za-z_][\w.@-]*$/;
 /** Throws KafkaError INVALID_CONFIG. A wrong name is not repeated in the message, because it may be a password. */
 export function checkChoice({ users, acls }: SecurityChoice): void {
   const refuse = (why: string): KafkaError => new KafkaError('INVALID_CONFIG', why);
-  if (acls && users.length === 0) throw refuse('ACLs need a user, who becomes the super user');
+  if (acls && users.length === 0) throw refuse('ACLs need a user (--user), who becomes the super user');
   for (const [i, { name, password }] of users.entries()) {
     if (!USER_NAME.test(name))
-      throw refuse(`the name of user ${i + 1} must begin with a letter and may have letters, digits and . _ - @`);
+      throw refuse(`the name of user ${i + 1} must begin with a letter and may have A-Z, a-z, digits and . _ - @`);
     if (name === NODE_USER || name === 'ANONYMOUS') throw refuse(`the user name ${name} is reserved`);
     if (users.findIndex((other) => other.name === name) < i) throw refuse(`the user ${name} is given twice`);
     if (password === '') throw refuse(`the password of ${name} is empty`);

@@ -63,7 +63,7 @@ function reasonForPeople(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined;
   if (!(cause instanceof KafkaError) || cause.errorName !== 'SECURITY_DISABLED') return reasonOf(error);
   const config = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer';
-  return `this cluster has no ACLs, so everybody may do everything. Start it with --acls, or with ${config}`;
+  return `this cluster does not check ACLs, so everybody may do everything. Start it with --acls, or with ${config}`;
 }
 
 export const tool: Tool = {

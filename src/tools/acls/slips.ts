@@ -26,11 +26,17 @@ function hostSlip(host: string): string | undefined {
   return `the host ${host} never matches, because hosts are IP addresses as Java prints them${question}`;
 }
 
-/** One sentence for each name or host that is probably a mistake. */
+function principalSlip(principal: string): string | undefined {
+  const [, type, name] = /^(user):(.*)$/is.exec(principal) ?? [];
+  if (type === undefined || type === 'User') return undefined;
+  return `${principal} never matches, because the type is written User; did you mean User:${name}?`;
+}
+
+/** One sentence for each name, user or host that is probably a mistake. */
 export function slipsIn(requested: readonly ResourceEntries[]): string[] {
   const slips = requested.flatMap(({ resource, entries }) => [
     nameSlip(resource),
-    ...entries.map(({ host }) => hostSlip(host)),
+    ...entries.flatMap(({ principal, host }) => [principalSlip(principal), hostSlip(host)]),
   ]);
   return [...new Set(slips)].filter((slip) => slip !== undefined);
 }

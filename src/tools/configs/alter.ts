@@ -207,8 +207,12 @@ async function pointToOtherMechanism(
     const value = line.valueOf(option);
     return value === undefined ? [] : ` --${option} ${shellWord(value)}`;
   });
+  const news =
+    added.size > 0
+      ? `${user} can still log in with ${name} and the password that it had. To remove that`
+      : `${user} keeps ${name}, and logs in with that from now on. Only to lock ${user} out`;
   io.stderr.write(
-    `${user} can still log in with ${name} and the password that it had. To remove that, run\n` +
+    `${news}, run\n` +
       `  ${io.calledAs}${way.join('')} --alter --entity-type users --entity-name ${shellWord(user)} --delete-config ${name}\n`,
   );
 }

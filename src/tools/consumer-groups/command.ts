@@ -14,7 +14,7 @@ import {
   SCENARIOS,
   scenarioOf,
 } from './group-command.ts';
-import { listGroupIds, NO_GROUPS, printGroups } from './list.ts';
+import { listGroupIds, noGroupsSentence, printGroups } from './list.ts';
 import { describeMembers } from './members.ts';
 import { CONSUMER_GROUPS_OPTIONS } from './options.ts';
 import { resetOffsets } from './reset.ts';
@@ -113,7 +113,7 @@ async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly 
 async function describe(context: GroupsContext, line: Line): Promise<void> {
   const groupIds = await groupIdsOf(context, line);
   if (groupIds.length === 0 && context.io.terminal.stdout) {
-    context.io.stdout.write(`${NO_GROUPS}\n`);
+    context.io.stdout.write(`${await noGroupsSentence(context, 'consumer')}\n`);
     return;
   }
   const verbose = line.has('verbose');

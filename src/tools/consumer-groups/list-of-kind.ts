@@ -2,7 +2,7 @@ import type { GroupListing } from '../../client/admin/groups.ts';
 import { printJson } from '../shared/json-output.ts';
 import { writeTable } from '../shared/terminal/terminal.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from './context.ts';
-import { listedGroups, parseStates } from './list.ts';
+import { listedGroups, noGroupsSentence, parseStates } from './list.ts';
 
 const KINDS = {
   share: { type: 'Share', states: ['Empty', 'Dead', 'Stable'] },
@@ -45,7 +45,9 @@ export async function printGroupsOfKind(
       io,
       ['Group', 'State'],
       sorted,
-      states.length > 0 ? `No ${kind} group matches the filter.` : `There are no ${kind} groups.`,
+      states.length > 0 || rows.length > 0
+        ? `No ${kind} group matches the filter.`
+        : await noGroupsSentence(context, kind),
     );
   } else if (stateFilter === undefined) {
     for (const [group] of rows) io.stdout.write(`${group}\n`);

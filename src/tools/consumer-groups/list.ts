@@ -90,7 +90,11 @@ export async function listGroupIds(context: GroupsContext): Promise<string[]> {
   }
 }
 
-export const NO_GROUPS = 'There are no consumer groups.';
+/** The sentence for a person when the list of the groups of a kind is empty. */
+export async function noGroupsSentence({ client }: GroupsContext, kind: string): Promise<string> {
+  const { orHidden } = await import('../shared/refusals/hidden-topics.ts');
+  return `There are no ${kind} groups${await orHidden(client)}.`;
+}
 
 /** Runs `--list`. A filter is undefined when its option was not given, and empty when the option had no value. */
 export async function printGroups(context: GroupsContext, stateFilter?: string, typeFilter?: string): Promise<void> {
@@ -114,7 +118,10 @@ export async function printGroups(context: GroupsContext, stateFilter?: string, 
     const sorted = groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
     const rows = sorted.map((group) => [group.groupId, typeName(group), stateName(group)]);
     const isFiltered = stateFilter !== undefined || typeFilter !== undefined;
-    const none = isFiltered ? 'No consumer group matches the filter.' : NO_GROUPS;
+    const none =
+      isFiltered || rows.length > 0
+        ? 'No consumer group matches the filter.'
+        : await noGroupsSentence(context, 'consumer');
     await writeTable(io, ['Group', { title: 'Type', leaveOut: 1 }, { title: 'State', leaveOut: 2 }], rows, none);
     return;
   }

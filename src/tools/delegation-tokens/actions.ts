@@ -22,7 +22,8 @@ interface Run {
 
 /** Sentences for a person at a terminal, by the name of the broker's error. */
 const REASONS: Readonly<Record<string, string>> = {
-  DELEGATION_TOKEN_AUTH_DISABLED: 'tokens are turned off; set the same delegation.token.secret.key on every node',
+  DELEGATION_TOKEN_AUTH_DISABLED:
+    'tokens are turned off; start every node with the same --override delegation.token.secret.key=KEY',
   DELEGATION_TOKEN_REQUEST_NOT_ALLOWED:
     'only a user who has logged in with a password or a certificate may do this; a login with a token is not enough',
   DELEGATION_TOKEN_NOT_FOUND: 'no token has this HMAC; --describe --output json lists your tokens',

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { PeerError } from '../../network/errors.ts';
-import { isListening, serveCommand } from '../shared/admin/local-broker.ts';
+import { isListening, protectionReminder, serveCommand } from '../shared/admin/local-broker.ts';
 import { protocolAt } from '../shared/admin/port-protocol.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
@@ -51,7 +51,8 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     const others = runningNodes(io.env).filter(({ roles }) => roles.includes('broker'));
     const elsewhere = others.map(({ bootstrapServers }) => `a broker runs at ${bootstrapServers}`);
     const command = LOCAL.test(host) && others.length === 0 ? serveCommand(port) : null;
-    return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, elsewhere);
+    const evidence = command === null ? elsewhere : [protectionReminder(io.env) ?? []].flat();
+    return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, evidence);
   }
   const reason = javaMessageOf(error);
   const isTold = reason.includes(`${host}:${port} `) && reason.includes('it speaks TLS');

@@ -22,9 +22,12 @@ export async function securityOf(
   return secureBroker(properties, choice, environmentOf(io), options.allowedHost);
 }
 
-/** The warning for a folder that was better protected at an earlier start. */
-export async function protectionWarning(broker: BrokerServer, io: ToolIo): Promise<string | undefined> {
-  if (!nodeFileSystem.exists(join(broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.state))) return undefined;
-  const { lostProtection } = await import('../../broker/own-security.ts');
+/** Deals with a folder that was protected at an earlier start. Returns the warning when it is less protected now. */
+export async function checkProtection(broker: BrokerServer, io: ToolIo): Promise<string | undefined> {
+  const [directory = ''] = broker.node.logDirs;
+  const { state, server } = SECURITY_FILE_NAMES;
+  if (![state, server].some((name) => nodeFileSystem.exists(join(directory, name)))) return undefined;
+  const { lostProtection, openClientFiles } = await import('../../broker/own-security.ts');
+  openClientFiles(broker, environmentOf(io));
   return lostProtection(broker, environmentOf(io));
 }

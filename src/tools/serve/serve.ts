@@ -15,7 +15,7 @@ import { FaultFile } from './fault-file.ts';
 import { ServedPage } from './page.ts';
 import { stopWithParent } from './parent.ts';
 import { brokerProperties, type ServeOptions } from './properties.ts';
-import { protectionWarning, securityOf } from './security.ts';
+import { checkProtection, securityOf } from './security.ts';
 import { parseTopicSpec, type TopicSpec } from './topic-spec.ts';
 import { withAllLevels } from './verbose.ts';
 
@@ -137,7 +137,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
       onOpened,
     });
     try {
-      const warning = await protectionWarning(broker, io);
+      const warning = await checkProtection(broker, io);
       await page?.openRegistryPorts();
       await announce(broker, { page, access: secured?.accessOf(broker) }, options, io);
       // The warning comes last, where the user looks.

@@ -73,8 +73,9 @@ async function missingTopic({ admin, io }: Run, pattern: string): Promise<JavaEx
     topics.map(({ name }) => name),
   );
   const hint = similar === undefined ? '' : ` Did you mean ${similar}?`;
+  const hidden = io.terminal.stderr ? await (await import('../shared/refusals/hidden-topics.ts')).orHidden(admin) : '';
   return new JavaException('java.lang.IllegalArgumentException', `Topic '${pattern}' does not exist as expected`, {
-    cause: new Error(`there is no topic ${pattern}.${hint}`),
+    cause: new Error(`there is no topic ${pattern}${hidden}.${hint}`),
   });
 }
 

@@ -170,4 +170,10 @@ test('a person hears that the other SCRAM mechanism of a user keeps its password
   expect(await change('--add-config', 'SCRAM-SHA-512=[password=new]')).toMatch(
     /billing can still log in with SCRAM-SHA-256 .*\n.* --entity-name billing --delete-config SCRAM-SHA-256\n/,
   );
+  await expect
+    .poll(async () => (await configs('--describe', '--user', 'billing')).stdout, { timeout: 20_000 })
+    .toContain('SCRAM-SHA-512');
+  expect(await change('--delete-config', 'SCRAM-SHA-256')).toContain(
+    'billing keeps SCRAM-SHA-512, and logs in with that from now on',
+  );
 });

@@ -101,6 +101,7 @@ describe('a broker with --user, --tls and --acls', () => {
   test.each([
     ['--topic orders*', 'did you mean --topic orders --resource-pattern-type prefixed?'],
     ['--group bill* --resource-pattern-type prefixed', 'did you mean --group bill --resource-pattern-type prefixed?'],
+    ['--topic a --allow-principal user:bob', 'did you mean User:bob?'],
     ['--topic a --allow-host localhost', 'did you mean 127.0.0.1?'],
     ['--topic a --allow-host ::1', 'did you mean 0:0:0:0:0:0:0:1?'],
     ['--topic a --allow-host app.example.com', 'the host app.example.com never matches'],

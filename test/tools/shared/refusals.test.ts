@@ -4,6 +4,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { OAUTH_BEARER_MODULE } from '../../../src/security/sasl/jaas.ts';
 import type { Tool } from '../../../src/tools/shared/tool.ts';
 import { loadTool } from '../../../src/tools/tools.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../broker/tls/harness.ts';
@@ -13,7 +14,11 @@ import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 let broker: GuardedBroker;
 beforeAll(async () => {
   const tls = { ...stores(serverKey), 'listener.name.mutual.ssl.client.auth': 'required' };
-  broker = await GuardedBroker.start(tls, ['SSL', 'MUTUAL']);
+  const bearer = {
+    'listener.name.login.sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+    'listener.name.login.oauthbearer.sasl.jaas.config': `${OAUTH_BEARER_MODULE} required unsecuredLoginStringClaim_sub=node unsecuredLoginListClaim_scope=",kafka" unsecuredValidatorRequiredScope=kafka;`,
+  };
+  broker = await GuardedBroker.start({ ...tls, ...bearer }, ['SSL', 'MUTUAL']);
   await run('kafka-console-producer @ --topic orders', loginSettings('admin'));
   await broker.allow('carol', '--operation Describe --topic orders --group seen');
   await broker.allow('carol', '--operation Read --group joined --group shared');
@@ -139,6 +144,25 @@ describe('a connection that is refused', () => {
     expect((await run(line, {})).text).toContain('requires a login');
     expect((await run(line, wrongPassword)).text).toContain('Invalid username or password');
   });
+});
+
+test.each([
+  'kafka-topics @ --describe --topic unseen',
+  'kafka-consumer-groups @ --list',
+  'kafka-share-groups @ --list',
+])('%s says that ACLs may hide what it does not find', async (line) => {
+  expect((await run(line, loginSettings('bob'), { terminal: true })).text).toContain('or none that you may see.');
+  expect((await run(line, loginSettings('admin'), { terminal: true })).text).not.toContain('may see');
+});
+
+test.each([
+  ['gives no token', { 'sasl.oauthbearer.token.endpoint.url': 'file:/no/such/token' }, "check the provider's address"],
+  ['is refused', {}, "only the broker's log says why"],
+])('a login whose provider or token %s does not blame a password', async (_, more, advice) => {
+  const options = 'unsecuredLoginStringClaim_sub=bob unsecuredLoginListClaim_scope=",other"';
+  const login = { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': `${OAUTH_BEARER_MODULE} required ${options};` };
+  const settings = { 'security.protocol': 'SASL_PLAINTEXT', ...login, ...more };
+  expect((await run('kafka-topics @ --list', settings, { terminal: true })).stderr).toContain(advice);
 });
 
 describe('a missing permission', () => {

@@ -5,7 +5,7 @@ import { failedLoginText } from '../refusals/failed-login.ts';
 import { localExportLine } from '../refusals/local-settings.ts';
 import { makeRoomForLine } from '../terminal/progress.ts';
 import type { ToolIo } from '../tool.ts';
-import { serveCommand } from './local-broker.ts';
+import { startAdvice } from './local-broker.ts';
 
 /** Nothing is shown about a broker that answers within this time. */
 const QUIET_MS = 600;
@@ -98,7 +98,7 @@ export class BrokerWatch {
 
   #tellOrEnd(): void {
     if (this.#isSettled) return;
-    const texts = [...this.#addresses.values()].map(textOf);
+    const texts = [...this.#addresses.values()].map((address) => textOf(address, this.#io));
     const elapsedMs = this.#io.clock.monotonicMs() - this.#sinceMs;
     const isAbsent = texts.every(({ hope }) => hope !== 'some');
     const isOver = texts.every(({ hope }) => hope === 'none') || (isAbsent && elapsedMs >= PATIENCE_MS);
@@ -119,7 +119,7 @@ export class BrokerWatch {
   }
 
   #reason(): string {
-    return [...new Set([...this.#addresses.values()].map((address) => textOf(address).text))].join('; ');
+    return [...new Set([...this.#addresses.values()].map((address) => textOf(address, this.#io).text))].join('; ');
   }
 
   /** Stops the search for a broker and prints the reason. */
@@ -178,7 +178,7 @@ function protocolToldBy(error: KafkaError | undefined): Address['protocol'] {
   return error?.message.includes('it speaks TLS') === true ? 'TLS' : undefined;
 }
 
-function textOf(address: Address): Finding {
+function textOf(address: Address, { env }: ToolIo): Finding {
   const { host, port, state, error, isBroker = false } = address;
   const { protocol = protocolToldBy(error) } = address;
   const name = nameOf(address);
@@ -195,7 +195,7 @@ function textOf(address: Address): Finding {
     return { text: `the broker at ${name} closes the connection; ${advice}`, hope: 'little' };
   }
   if (isAbsence(error)) {
-    const advice = LOCAL.test(host) ? `; "${serveCommand(port)}" starts one` : '';
+    const advice = LOCAL.test(host) ? `; ${startAdvice(port, env)}` : '';
     return { text: `no broker at ${name}${advice}`, hope: 'little' };
   }
   if (state === 'connecting') return { text: `${name} does not answer`, hope: 'little' };

@@ -30,3 +30,13 @@ export function hasLocalBroker(): Promise<boolean> {
 export function serveCommand(port: number): string {
   return port === PORT ? 'ottla serve' : `ottla serve --port ${port}`;
 }
+
+/** A reminder for those who have client settings: without its options, a broker serves a protected folder to everybody. */
+export function protectionReminder(env: NodeJS.ProcessEnv): string | undefined {
+  return env['OTTLA_COMMAND_CONFIG'] ? 'add the --user, --tls and --acls that it had' : undefined;
+}
+
+export function startAdvice(port: number, env: NodeJS.ProcessEnv): string {
+  const reminder = protectionReminder(env);
+  return `"${serveCommand(port)}" starts one${reminder === undefined ? '' : ` (${reminder})`}`;
+}

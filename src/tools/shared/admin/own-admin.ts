@@ -7,13 +7,13 @@ import { systemFailureOf } from '../system-failure.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientLogger } from './client-logger.ts';
 import { chooseAddress } from './default-address.ts';
-import { isListening, serveCommand } from './local-broker.ts';
+import { isListening, startAdvice } from './local-broker.ts';
 
 /** A running broker answers within milliseconds, so a minute would be too long to wait for a missing one. */
 const TIMEOUT_MS = '10000';
 
 /** Refuses addresses where nothing listens, so that no client keeps retrying them. Throws ToolExit. */
-export async function checkReachable(command: string, addresses: string): Promise<void> {
+export async function checkReachable(command: string, addresses: string, io: ToolIo): Promise<void> {
   const endpoints = addresses.split(',').flatMap((address) => parseHostPort(address.trim()) ?? []);
   if (endpoints.length === 0) {
     const received = JSON.stringify(addresses);
@@ -27,7 +27,7 @@ export async function checkReachable(command: string, addresses: string): Promis
   if (!found.some(Boolean)) {
     throw new ToolExit(1, { stderr: `${command}: there is no host named ${hosts.join(' or ')}\n` });
   }
-  const advice = `"${serveCommand(endpoints[0]?.port ?? 0)}" starts one`;
+  const advice = startAdvice(endpoints[0]?.port ?? 0, io.env);
   throw new ToolExit(1, { stderr: `${command}: no broker at ${addresses}; ${advice}\n` });
 }
 
@@ -45,7 +45,7 @@ export async function withOwnAdmin<T>(
   try {
     const fromFile = readCommandConfig(options.commandConfig, io);
     const addresses = options.bootstrapServer ?? fromFile.get('bootstrap.servers') ?? (await chooseAddress(io));
-    await checkReachable(command, addresses);
+    await checkReachable(command, addresses, io);
     const properties = new Map([
       ['default.api.timeout.ms', TIMEOUT_MS],
       ['request.timeout.ms', TIMEOUT_MS],

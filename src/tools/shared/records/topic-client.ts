@@ -56,7 +56,7 @@ export async function clientProperties(command: string, options: ClusterOptions,
   if (!properties.has('client.id')) properties.set('client.id', command.replace(' ', '-'));
   const address = options.bootstrapServer ?? properties.get('bootstrap.servers');
   const addresses = address ?? (await chooseAddress(io));
-  await checkReachable(command, addresses);
+  await checkReachable(command, addresses, io);
   properties.set('bootstrap.servers', addresses);
   return properties;
 }

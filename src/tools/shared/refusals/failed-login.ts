@@ -44,5 +44,11 @@ export function failedLoginText(address: string, error: KafkaError | undefined):
   if (/^SSL handshake failed|post-handshake/.test(error.message)) {
     return `TLS with ${address} failed (${texts.at(-1)}): check the ssl settings in ${FILE}`;
   }
+  if (error.message.includes('sasl.oauthbearer.token.endpoint.url gives no')) {
+    return `${error.message}: check the provider's address, the client id and the secret in ${FILE}`;
+  }
+  if (/"status":"(?:invalid_token|insufficient_scope)"/.test(error.message)) {
+    return `${address} refused the bearer token (${error.message}): only the broker's log says why`;
+  }
   return `${address} refused the login (${error.message}): check the user and the password in ${FILE}`;
 }

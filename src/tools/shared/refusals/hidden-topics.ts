@@ -11,6 +11,11 @@ export async function mayMissTopics(client: KafkaClient): Promise<boolean> {
   return operations !== undefined && (operations & (1 << AclOperation.CLUSTER_ACTION)) === 0;
 }
 
+/** The words to add to "there is no ..." for a client from which ACLs may hide topics and groups. */
+export async function orHidden(client: KafkaClient): Promise<string> {
+  return (await mayMissTopics(client)) ? ', or none that you may see' : '';
+}
+
 /** The sentence for an empty list of topics. `command` is the one that creates topics. */
 export async function noTopicsSentence(client: KafkaClient, command: string): Promise<string> {
   return (await mayMissTopics(client))
