@@ -12,6 +12,7 @@ import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpDoor } from './listeners/http-stream.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { makeServices } from './make-services.ts';
+import { powerlessNodeWarning } from './node-authorizer.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './node-config.ts';
 import { clientAddress, firstListener } from './node-identity.ts';
 import { NodeLife } from './node-life.ts';
@@ -56,6 +57,9 @@ export class BrokerServer {
     const loader = new MetadataLoader();
     const users = () => loader.image.security;
     const logins = await openLogins({ ...environment, node, config, javaOptions: options.javaOptions, users });
+    const warning =
+      node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, logins.atControllers);
+    if (warning !== undefined) environment.logger.warn(warning);
     const listeners = new Listeners({ ...listening, logins: logins.ofListeners, tlsDoors: tls?.doors });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();

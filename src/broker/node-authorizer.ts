@@ -1,7 +1,9 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import type { MetadataLoader } from '../metadata/metadata-loader.ts';
+import type { Settings } from '../network/settings.ts';
 import { Authorizer, type AuthorizerOptions } from '../security/acls/authorizer.ts';
+import { parseJaasConfig } from '../security/sasl/jaas.ts';
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 
@@ -25,6 +27,24 @@ export function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undef
   }
   const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
   return { superUsers: new Set(superUsers), allowsWithoutAcl };
+}
+
+/**
+ * The warning for a node whose user at the controllers is no super user. A node does not check its own requests, but Apache
+ * Kafka does. Undefined when all is well, or when only a certificate or a token names the user.
+ */
+export function powerlessNodeWarning(
+  { superUsers, allowsWithoutAcl }: AuthorizerConfig,
+  controllerProtocol: string,
+  login: Settings | undefined,
+): string | undefined {
+  const jaasConfig = login?.string('sasl.jaas.config');
+  const loginName = jaasConfig ? parseJaasConfig(jaasConfig).options.get('username') : undefined;
+  const name = controllerProtocol === 'PLAINTEXT' ? 'ANONYMOUS' : loginName;
+  if (name === undefined || allowsWithoutAcl || superUsers.has(`User:${name}`)) return undefined;
+  const remedy =
+    name === 'ANONYMOUS' ? 'give that listener a login, and add its user to super.users' : 'add it to super.users';
+  return `Apache Kafka would not start with these properties: on the controller listener this node is User:${name}, who is no super user; ${remedy}`;
 }
 
 /**

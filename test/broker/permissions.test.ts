@@ -7,6 +7,7 @@ import { seededRandom } from '../../src/base/random.ts';
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { Access } from '../../src/broker/requests/needs.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../../src/protocol/acls.ts';
+import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { readResponseHeader } from '../../src/protocol/header.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
 import { Reader } from '../../src/protocol/reader.ts';
@@ -38,6 +39,16 @@ test('only the APIs that Kafka serves to everybody declare no permission', () =>
 
 test('a handler cannot check a permission that it has not declared', () => {
   expect(() => new Access(ALL_PERMISSIONS, {}).may('READ', 'TOPIC', 'orders')).toThrow('does not list READ on TOPIC');
+});
+
+test('a kind of group that is turned off is refused as such, also for a user without permissions', async () => {
+  const config = { 'authorizer.class.name': AUTHORIZER, 'group.coordinator.rebalance.protocols': 'classic' };
+  const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties: config }]);
+  const { bootstrapServers } = await start(1);
+  for (const key of [68, 88]) {
+    const response = await answer(bootstrapServers, [key, 0, { groupId: 'g', memberId: 'm' }]);
+    expect(response).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
+  }
 });
 
 /** Starts a broker with topics, a record, a group and a transaction, and then denies everything to everybody. */

@@ -20,9 +20,9 @@ export const consumerGroupHeartbeat = defineHandler({
   request: consumerGroupHeartbeatRequest,
   response: consumerGroupHeartbeatResponse,
   listeners: ['broker'],
+  checkFeature: requireConsumerGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
-    requireConsumerGroups(services);
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
       noteFencing(services, context, request, response.errorCode);

@@ -19,9 +19,9 @@ export const shareGroupHeartbeat = defineHandler({
   request: shareGroupHeartbeatRequest,
   response: shareGroupHeartbeatResponse,
   listeners: ['broker'],
+  checkFeature: requireShareGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
-    requireShareGroups(services);
     if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
       throw new KafkaError('INVALID_REQUEST');
     requireVisibleTopics(context.access, request.subscribedTopicNames);

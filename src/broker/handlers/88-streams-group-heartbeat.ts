@@ -26,9 +26,9 @@ export const streamsGroupHeartbeat = defineHandler({
   request: streamsGroupHeartbeatRequest,
   response: streamsGroupHeartbeatResponse,
   listeners: ['broker'],
+  checkFeature: requireStreamsGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC'), checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC')],
   handle(services, request, context, reply) {
-    requireStreamsGroups(services);
     const topics = topicsOfTopology(request.topology?.subtopologies ?? []);
     const errorMessage = topicNameError(topics);
     if (errorMessage !== null) {

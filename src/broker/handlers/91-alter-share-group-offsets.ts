@@ -17,9 +17,9 @@ export const alterShareGroupOffsets = defineHandler({
   request: alterShareGroupOffsetsRequest,
   response: alterShareGroupOffsetsResponse,
   listeners: ['broker'],
+  checkFeature: requireShareGroups,
   needs: [onGroup('READ'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    requireShareGroups(services);
     const [topics, refused] = split(request.topics, ({ topicName }) => context.access.may('READ', 'TOPIC', topicName));
     const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     const refusals = refused.map(({ topicName, partitions }) => ({

@@ -17,9 +17,9 @@ export const deleteShareGroupOffsets = defineHandler({
   request: deleteShareGroupOffsetsRequest,
   response: deleteShareGroupOffsetsResponse,
   listeners: ['broker'],
+  checkFeature: requireShareGroups,
   needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    requireShareGroups(services);
     const [topics, refused] = split(request.topics, ({ topicName }) => context.access.may('READ', 'TOPIC', topicName));
     const error = errorFields(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     const refusals = refused.map(({ topicName }) => ({ topicName, ...error }));

@@ -18,9 +18,9 @@ export const streamsGroupTopologyDescriptionUpdate = defineHandler({
   request: streamsGroupTopologyDescriptionUpdateRequest,
   response: streamsGroupTopologyDescriptionUpdateResponse,
   listeners: ['broker'],
+  checkFeature: requireStreamsGroups,
   needs: [onGroup('READ')],
   handle(services, request, context, reply) {
-    requireStreamsGroups(services);
     services.groups.streams.updateDescription(request, context, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),

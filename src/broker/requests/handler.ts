@@ -102,6 +102,8 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
   readonly advertisedVersions?: VersionRange;
   /** The types of listener that serve the API. */
   readonly listeners: readonly ListenerType[];
+  /** Throws KafkaError while the cluster has the API turned off. Kafka checks that before the permissions. */
+  checkFeature?(services: BrokerServices): void;
   /** The permissions that the request needs; empty when everybody may send it. */
   readonly needs: readonly Need<DecodedFields<NoInfer<Q>>>[];
   /** True when only the active controller can execute the request. Any other broker forwards it in an Envelope (KIP-590). */
@@ -201,6 +203,7 @@ function run<Q extends Fields, P extends Fields>(
   const handle = (): void => {
     try {
       withoutStackTraces(() => {
+        handler.checkFeature?.(services);
         if (services.authorizer !== undefined) requireNeeds(handler.needs, request, context.access);
         handler.handle(services, request, context, reply);
       });

@@ -208,6 +208,25 @@ test('nodes log in at each other, renew their sessions, and say once when they a
   });
 });
 
+test.each([
+  ['PLAINTEXT', 'User:admin', 'User:ANONYMOUS'],
+  ['PLAINTEXT', 'User:ANONYMOUS', undefined],
+  ['SASL_PLAINTEXT', 'User:admin', 'User:n'],
+  ['SASL_PLAINTEXT', 'User:n', undefined],
+])('with controllers on %s and the super user %s, a node warns of %s', async (protocol, superUser, warnedOf) => {
+  await nodes.start({
+    listeners: 'PLAINTEXT://localhost:0,CONTROLLER://localhost:0',
+    'listener.security.protocol.map': `PLAINTEXT:PLAINTEXT,CONTROLLER:${protocol}`,
+    'controller.listener.names': 'CONTROLLER',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'sasl.mechanism.controller.protocol': 'PLAIN',
+    'listener.name.controller.plain.sasl.jaas.config': `${PLAIN_MODULE} required username=n password=p user_n=p;`,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': superUser,
+  });
+  expect(/would not start.* this node is (\S+),/.exec(nodes.log.join('\n'))?.[1]).toBe(warnedOf);
+});
+
 test('tokens and keys come from an identity provider, whose keys may change', async () => {
   const newKey = (kid: string) => ({ kid, ...generateKeyPairSync('ec', { namedCurve: 'P-256' }) });
   const [oldKey, nextKey] = [newKey('old'), newKey('next')];
