@@ -60,7 +60,7 @@ export class Site {
       broker,
       clientProperties,
       clientEnvironment,
-      bootstrapServers: terminal.bootstrapServers,
+      bootstrapServers: broker?.bootstrapServers ?? terminal.bootstrapServers,
       terminal,
       clusterDirectory: options.clusterDirectory,
       version: options.version,

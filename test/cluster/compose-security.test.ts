@@ -6,8 +6,10 @@ import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { seededRandom, systemRandom } from '../../src/base/random.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { planCompose } from '../../src/cluster/compose/plan.ts';
+import { splitWords } from '../../src/cluster/compose/shell.ts';
 import { nodeProperties } from '../../src/cluster/server-properties.ts';
 import { makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
+import { localExportLine, localSettings } from '../../src/tools/shared/refusals/local-settings.ts';
 import { login, topicsSeen } from '../support/logins.ts';
 import { freePort, ottla, removeFolder, temporaryFolder } from '../support/processes.ts';
 
@@ -224,6 +226,91 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   ]);
   expect(status.stdout).toContain('"problem":null');
   expect(status.stdout).not.toContain('hunter2');
+});
+
+describe('a file with users and an init script', { timeout: 180_000 }, () => {
+  const writeFile = (port: number, users: string, script?: string) => {
+    const environment = {
+      KAFKA_CFG_LISTENERS: 'OUT://:9092',
+      KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'OUT:SASL_PLAINTEXT',
+      KAFKA_CFG_AUTHORIZER_CLASS_NAME: 'kafka.security.authorizer.AclAuthorizer',
+      KAFKA_CFG_SUPER_USERS: 'User:admin',
+      KAFKA_CLIENT_USERS: users,
+      KAFKA_CLIENT_PASSWORDS: users,
+    };
+    const kafka = { image: 'bitnami/kafka', ports: [`${port}:9092`], environment };
+    const init = script && { image: 'bitnami/kafka', command: ['sh', '-c', script] };
+    write({ 'compose.yml': JSON.stringify({ services: { kafka, init } }) });
+  };
+  const compose = (...args: string[]) =>
+    ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
+  const client = (port: number, name: string) => ({
+    'bootstrap.servers': `localhost:${port}`,
+    'security.protocol': 'SASL_PLAINTEXT',
+    ...login(name, name, 'SCRAM-SHA-512'),
+  });
+  const addUser = (name: string) =>
+    `kafka-configs --alter --user ${name} --add-config SCRAM-SHA-512=[password=${name}]`;
+
+  test('quotas are set, other commands are named, and the advice for a refusal works', async () => {
+    const port = await freePort();
+    writeFile(
+      port,
+      'admin,app',
+      'kafka-configs --alter --user app --add-config producer_byte_rate=10000; kafka-groups --list',
+    );
+    expect((await compose('up', '-d')).stderr).toContain('init: not carried out: kafka-groups --list;');
+    const describe = [
+      'exec',
+      'kafka',
+      'kafka-configs',
+      '--bootstrap-server',
+      'kafka:9092',
+      '--describe',
+      '--user',
+      'app',
+    ];
+    await expect
+      .poll(async () => (await compose(...describe)).stdout, { timeout: 30_000 })
+      .toContain('byte_rate=10000');
+
+    const authorization = `Basic ${btoa('app:app')}`;
+    const metrics = () => fetch(`http://localhost:${port}/metrics`, { headers: { authorization } });
+    const [, grant = ''] = /ottla (acls [^"\n]*)/.exec(await (await metrics()).text()) ?? [];
+    expect(await ottla('ottla', splitWords(grant))).toMatchObject({ code: 0 });
+    await expect.poll(async () => (await metrics()).status, { timeout: 30_000 }).toBe(200);
+    const page = await fetch(`http://localhost:${port}/_/hello`, { headers: { authorization } });
+    expect(await page.text()).toContain(`ottla ui --bootstrap-server localhost:${port} `);
+    // The tools give the same advice, and do not offer the file for the published port.
+    const local = localSettings([`localhost:${port}`], process);
+    expect(splitWords(grant).slice(1, 5)).toEqual([
+      '--bootstrap-server',
+      local?.address,
+      '--command-config',
+      local?.file,
+    ]);
+    expect(localExportLine([`localhost:${port}`], process)).toBeUndefined();
+  });
+
+  test('users that have left the file are removed, and all others stay', async () => {
+    const port = await freePort();
+    writeFile(port, 'admin,app', addUser('scripted'));
+    await compose('up', '-d');
+    await compose('exec', 'kafka', ...addUser('manual').split(' '), '--bootstrap-server', 'kafka:9092');
+    const more = { image: 'bitnami/kafka', command: addUser('other') };
+    write({ 'other.yml': JSON.stringify({ services: { more } }) });
+    await compose('-f', 'other.yml', 'up', '-d');
+
+    writeFile(port, 'admin', addUser('scripted'));
+    expect((await compose('up', '-d', 'kafka')).stderr).toContain('the file no longer has them: app\n');
+    writeFile(port, 'admin');
+    expect((await compose('up', '-d')).stderr).toBe(
+      'ottla compose: users removed, because the file no longer has them: scripted\n',
+    );
+    expect((await compose('up', '-d')).stderr).toBe('');
+    const seen = ['app', 'scripted', 'admin', 'manual', 'other'].map((name) => topicsSeen(client(port, name)));
+    expect(await Promise.all(seen)).toEqual(['refused', 'refused', [], [], []]);
+  });
 });
 
 test('a registry that is open in the file stays open beside an open listener', { timeout: 120_000 }, async () => {

@@ -115,6 +115,41 @@ test('kafka-configs --alter sets configs of topics', () => {
   ]);
 });
 
+test.each([
+  ['--entity-type users --entity-name app --add-config producer_byte_rate=1'],
+  ['--entity-type users --entity-default --entity-type clients --entity-name c --add-config a=1,b=2'],
+  ['--ip=10.0.0.1 --add-config connection_creation_rate=1'],
+])('kafka-configs --alter %s sets a quota', (options) => {
+  const { grants, skipped } = results(splitWords(`kafka-configs --bootstrap-server k:1 --alter ${options}`));
+  expect([grants.map(({ command }) => command.join(' ')), skipped]).toEqual([[`kafka-configs --alter ${options}`], []]);
+});
+
+test('one command gives a user a password and a quota', () => {
+  const line =
+    'kafka-configs --zookeeper z --alter --user a --add-config SCRAM-SHA-512=[iterations=1,password=b],rate=1';
+  expect(results(line.split(' ')).grants).toMatchObject([
+    { users: [{ name: 'a', password: 'b' }] },
+    { command: ['kafka-configs', '--alter', '--user', 'a', '--add-config', 'rate=1'] },
+  ]);
+});
+
+test("the other commands of Kafka's tools are named, without their values", () => {
+  const script = `cub kafka-ready --config c 1 60; nc -z kafka-a 9092; kafka-storage format -t x; ${CREATE} a
+    for t in a b; do echo x | /opt/bin/kafka-console-producer.sh --topic $t; done
+    timeout 5 kafka-topics --delete --topic old
+    kafka-configs --alter --entity-type brokers --entity-name 1 --add-config ssl.key.password=secret
+    kafka-configs --alter --topic a --add-config x=1 --delete-config y
+    kafka-acls --add --allow-principal "$(whoami)" --topic a
+    exec kafka-server-start.sh server.properties`;
+  expect(results(['sh', '-c', script]).skipped).toEqual([
+    'kafka-console-producer',
+    'kafka-topics --delete',
+    'kafka-configs --alter --entity-type brokers --add-config',
+    'kafka-configs --alter --add-config --delete-config',
+    'kafka-acls --add',
+  ]);
+});
+
 test('a script that calls itself, and a script without an end, are given up', () => {
   expect(names(['sh', '-c', `again() { ${CREATE} a; again; }; again`]).length).toBeGreaterThan(0);
   expect(names(['sh', '-c', '(((( "$( ${ for in do case esac'])).toEqual([]);

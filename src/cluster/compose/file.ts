@@ -40,6 +40,8 @@ export interface ComposeFile {
   readonly project: string;
   /** True when the user gave the name (-p, COMPOSE_PROJECT_NAME). The name then means the same project in every folder. */
   readonly isNamedByUser: boolean;
+  /** The path of the first file. */
+  readonly path: string;
   /** The project's folder. */
   readonly folder: string;
   readonly services: readonly ComposeService[];
@@ -100,6 +102,7 @@ export function readComposeFile(
   return {
     project: normalProjectName(project),
     isNamedByUser: byUser !== undefined,
+    path: resolve(paths[0] ?? ''),
     folder,
     services,
     hostNames: [...new Set(services.flatMap(({ hostNames }) => hostNames))],

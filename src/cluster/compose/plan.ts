@@ -65,9 +65,11 @@ export interface ComposePlan<F extends FormerCluster = FormerCluster> {
   readonly topics: readonly WantedTopic[];
   /** Configs to set when the topics exist. */
   readonly configs: readonly WantedConfigs[];
-  /** Users and ACLs to create. */
+  /** Users, ACLs and quotas to create. */
   readonly grants: readonly WantedGrant[];
-  /** Texts about listeners that stay closed or lack something. */
+  /** The names of the services whose variables and commands were read for that. */
+  readonly grantors: readonly string[];
+  /** Texts about listeners that stay closed or lack something, and about commands that are not carried out. */
   readonly warnings: readonly string[];
   /** The names of the services that are not run. */
   readonly notRun: readonly string[];
@@ -137,7 +139,7 @@ export async function planCompose<F extends FormerCluster>(
     warnings.push(...listeners.remarks);
     for (const [{ container, service }, served] of listeners.ofMembers) {
       const users = scramUsersOfImage(container, propertiesOfAll(served));
-      if (users.length > 0) grants.push({ users, aclArguments: [], bootstrapServer: service.name });
+      if (users.length > 0) grants.push({ service: service.name, users, command: [], bootstrapServer: service.name });
     }
     const planned = await planCluster(own, listeners.ofMembers, names, former, ports, context.random);
     // The nodes of another file keep the names of its services.
@@ -146,12 +148,17 @@ export async function planCompose<F extends FormerCluster>(
     clusters.push({ ...planned, spec: { ...planned.spec, allowedHosts } });
   }
   const served = await placeRegistries(registries, clusters, ports);
-  const results = [...brokers, ...commands].map(resultsOf);
+  const results = [...brokers, ...commands].map((service) => ({ service: service.name, ...resultsOf(service) }));
+  for (const { service, skipped } of results) {
+    const remedy = `to run a tool, use: ottla compose exec ${brokers[0]?.name ?? 'SERVICE'} TOOL ...`;
+    if (skipped.length > 0) warnings.push(`${service}: not carried out: ${skipped.join(', ')}; ${remedy}`);
+  }
   return {
     clusters: served,
     topics: [...brokers.flatMap(topicsOfVariable), ...results.flatMap(({ topics }) => topics)],
     configs: results.flatMap(({ configs }) => configs),
     grants: [...grants, ...results.flatMap((result) => result.grants)],
+    grantors: results.map(({ service }) => service),
     warnings,
     notRun,
     remarks: [...remarks, ...remarksOnRegistries(registries, served)],

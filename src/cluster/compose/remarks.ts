@@ -39,13 +39,6 @@ export function sortServices(
         'create them with: ottla topics --create --topic NAME',
     );
   }
-  const unclearGrants = [...ofKind('broker'), ...commands].filter((service) => resultsOf(service).hasUnclearGrants);
-  if (unclearGrants.length > 0) {
-    remarks.push(
-      `some users or ACLs were not created, because they are known only when the script runs: ${namesOf(unclearGrants)}; ` +
-        'create them with: ottla compose exec SERVICE kafka-acls ...',
-    );
-  }
   const inactiveBrokers = inactive.filter((service) => kindOf(service) === 'broker');
   if (inactiveBrokers.length > 0) {
     const profiles = [...new Set(inactiveBrokers.flatMap((service) => service.profiles))].join(', ');

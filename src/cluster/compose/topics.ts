@@ -40,20 +40,22 @@ export interface WantedConfigs {
   readonly bootstrapServer: string;
 }
 
-/** Users or ACLs that the compose file creates. */
+/** Users, ACLs or quotas that a service of the compose file creates. */
 export interface WantedGrant {
+  readonly service: string;
   readonly users: readonly ScramUser[];
-  /** The arguments of `kafka-acls`, without those for the connection; empty for users. */
-  readonly aclArguments: readonly string[];
+  /** A command of `kafka-acls` or `kafka-configs`, without the options for the connection; empty for users. */
+  readonly command: readonly string[];
   readonly bootstrapServer: string;
 }
 
-/** The topics, configs, users and ACLs that the command of a service makes. */
+/** The topics, configs, users, ACLs and quotas that the command of a service makes. */
 export interface CommandResults {
   readonly topics: readonly WantedTopic[];
   readonly configs: readonly WantedConfigs[];
   readonly grants: readonly WantedGrant[];
-  readonly hasUnclearGrants: boolean;
+  /** The other commands of Kafka's tools, such as `kafka-topics --delete`. */
+  readonly skipped: readonly string[];
   /** True when other topics depend on things that are known only when the command runs. */
   readonly isUnclear: boolean;
 }
@@ -66,18 +68,43 @@ export function resultsOfCommand(
   { name, command, environment }: ComposeService,
   readScript: ReadScript,
 ): CommandResults {
-  const commands = commandsOf(command, environment, readScript);
-  const topics = commands.flatMap(topicOf);
-  const configs = commands.flatMap(configsOf);
-  const grants = commands.flatMap((words) => [...usersOf(words, name), ...aclsOf(words)]);
-  const isUnclear = (wanted: object): boolean => JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
+  const commands = commandsOf(command, environment, readScript).map((words) => ({
+    words,
+    topics: topicOf(words),
+    configs: configsOf(words),
+    grants: [...usersOf(words, name), ...aclsOf(words, name), ...quotasOf(words, name)],
+  }));
+  const isClear = (wanted: object): boolean => !JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
+  const skipped = commands.flatMap(({ words, topics, configs, grants }) => {
+    const found = [...topics, ...configs, ...grants];
+    const isDone = found.length > 0 ? found.every(isClear) : words.some((word) => STARTS_BROKER.test(toolOf(word)));
+    return isDone && !words.some((word) => word.startsWith('--delete-config')) ? [] : commandName(words);
+  });
   return {
-    topics: topics.filter((topic) => !isUnclear(topic)),
-    configs: configs.filter((change) => !isUnclear(change)),
-    grants: grants.filter((grant) => !isUnclear(grant)),
-    hasUnclearGrants: grants.some(isUnclear),
-    isUnclear: topics.some(isUnclear) || configs.some(isUnclear),
+    topics: commands.flatMap(({ topics }) => topics).filter(isClear),
+    configs: commands.flatMap(({ configs }) => configs).filter(isClear),
+    grants: commands.flatMap(({ grants }) => grants).filter(isClear),
+    skipped: [...new Set(skipped)],
+    isUnclear: !commands.every(({ topics, configs }) => [...topics, ...configs].every(isClear)),
   };
+}
+
+const STARTS_BROKER = /^kafka-(?:server-start|storage)$/;
+
+const toolOf = (word: string): string => word.replace(/^.*\/|\.sh$/g, '');
+
+/** Names a command of a Kafka tool without its values, which may be passwords. Other commands get no name. */
+function commandName(words: readonly string[]): string[] {
+  // A tool may follow `exec` or `timeout 10`. A host may have such a name, too, and `cub kafka-ready` only waits.
+  const tool = words
+    .map(toolOf)
+    .find((name, i) => /^kafka-(?!ready$)[a-z0-9-]+$/.test(name) && (i === 0 || words[i + 1]?.startsWith('--')));
+  if (tool === undefined) return [];
+  const options = [...(optionsOf(words, tool) ?? [])].flatMap(([name, values]) => {
+    if (name === 'entity-type') return `--${name} ${values[0]}`;
+    return values.length === 0 || /^(?:add|delete)-/.test(name) ? `--${name}` : [];
+  });
+  return [[tool, ...options].join(' ').replaceAll(UNKNOWN, '?')];
 }
 
 function count(text = ''): number | undefined {
@@ -86,7 +113,7 @@ function count(text = ''): number | undefined {
 
 /** Returns the options of a Kafka tool with their values; undefined when the command is another one. */
 function optionsOf(words: readonly string[], tool: string): Map<string, string[]> | undefined {
-  const start = words.findIndex((word) => word.replace(/^.*\/|\.sh$/g, '') === tool);
+  const start = words.findIndex((word) => toolOf(word) === tool);
   if (start < 0) return undefined;
   const options = new Map<string, string[]>();
   let last: string[] = [];
@@ -141,10 +168,13 @@ function configsOf(words: readonly string[]): WantedConfigs[] {
   const isOfTopic = options?.has('topic') === true || (options && firstOf(options, 'entity-type')) === 'topics';
   const added = options && firstOf(options, 'add-config');
   if (options === undefined || !isOfTopic || !topic || !added || !options.has('alter')) return [];
-  // Values with commas are in brackets: `a=[b,c],d=e`.
-  const pairs = [...added.matchAll(/([^=,]+)=(?:\[([^\]]*)\]|([^,]*))/g)];
-  const configs = Object.fromEntries(pairs.map(([, name = '', list, value = '']) => [name.trim(), list ?? value]));
-  return [{ topic, configs, bootstrapServer: bootstrapServerOf(options) }];
+  return [{ topic, configs: Object.fromEntries(addedConfigs(added)), bootstrapServer: bootstrapServerOf(options) }];
+}
+
+/** Reads the value of `--add-config`. Values with commas are in brackets: `a=[b,c],d=e`. */
+function addedConfigs(text: string): [string, string][] {
+  const pairs = [...text.matchAll(/([^=,]+)=(?:\[([^\]]*)\]|([^,]*))/g)];
+  return pairs.map(([, name = '', list, value = '']) => [name.trim(), list ?? value]);
 }
 
 /** The users of `kafka-configs --alter --entity-type users` and of `kafka-storage format --add-scram`. */
@@ -159,18 +189,41 @@ function usersOf(words: readonly string[], service: string): WantedGrant[] {
     },
   );
   const bootstrapServer = configs === undefined ? service : bootstrapServerOf(configs);
-  return users.length === 0 ? [] : [{ users, aclArguments: [], bootstrapServer }];
+  return users.length === 0 ? [] : [{ service, users, command: [], bootstrapServer }];
 }
 
 const CONNECTION_OPTION = /^(?:bootstrap-|command-config$|authorizer|zk-tls-config-file$)/;
 
-function aclsOf(words: readonly string[]): WantedGrant[] {
+function aclsOf(words: readonly string[], service: string): WantedGrant[] {
   const options = optionsOf(words, 'kafka-acls');
   if (options === undefined || !options.has('add')) return [];
-  const aclArguments = [...options]
+  const args = [...options]
     .filter(([name]) => !CONNECTION_OPTION.test(name))
     .flatMap(([name, values]) =>
       values.length === 0 ? [`--${name}`] : values.flatMap((value) => [`--${name}`, value]),
     );
-  return [{ users: [], aclArguments, bootstrapServer: bootstrapServerOf(options) }];
+  return [{ service, users: [], command: ['kafka-acls', ...args], bootstrapServer: bootstrapServerOf(options) }];
+}
+
+const ENTITY_OPTION = /^--(?:entity-(?:type|name|default)|(?:user|client|ip)(?:-defaults)?)(?:=|$)/;
+
+/** The quotas of `kafka-configs --alter` for users, clients and addresses. */
+function quotasOf(words: readonly string[], service: string): WantedGrant[] {
+  const options = optionsOf(words, 'kafka-configs');
+  if (options === undefined || !options.has('alter')) return [];
+  // The order of these options tells which name belongs to which type.
+  const entity = words.filter((word, i) => ENTITY_OPTION.test(word.startsWith('--') ? word : (words[i - 1] ?? '')));
+  const hasQuotas =
+    entity.length > 0 && (options.get('entity-type') ?? []).every((type) => /^(?:user|client|ip)s$/.test(type));
+  // With ZooKeeper, one command could set passwords and quotas.
+  const quotas = addedConfigs(firstOf(options, 'add-config') ?? '').filter(([name]) => !name.startsWith('SCRAM-'));
+  if (!hasQuotas || quotas.length === 0) return [];
+  const command = [
+    'kafka-configs',
+    '--alter',
+    ...entity,
+    '--add-config',
+    quotas.map((pair) => pair.join('=')).join(','),
+  ];
+  return [{ service, users: [], command, bootstrapServer: bootstrapServerOf(options) }];
 }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/own-files.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import type { Terminal } from '../../doctor/words.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { Credentials } from '../../security/sasl/mechanism.ts';
@@ -25,15 +26,23 @@ export function isSecured({ node, internals }: BrokerServer): boolean {
 /** The file with client settings that `--user` or `--tls` has written for a broker or its cluster, if there is one. */
 export function ownCommandConfig({ broker, clusterDirectory }: PageOptions): string | undefined {
   if (broker === undefined || !isSecured(broker)) return undefined;
-  const { listeners, interBrokerListenerName } = broker.node;
-  // The file of a compose project is for the launcher's own listener.
-  if (clusterDirectory !== undefined && listeners[0]?.name !== interBrokerListenerName) return undefined;
   const path = join(clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
   return existsSync(path) ? path : undefined;
 }
 
 /** The way to the cluster for the commands that the page offers. Without a known file they name one that the user has to write. */
-export function terminalOf({ broker, command, commandConfig, clientProperties }: PageOptions): Terminal {
+export function terminalOf({
+  broker,
+  command,
+  commandConfig,
+  clientProperties,
+  clusterDirectory,
+}: PageOptions): Terminal {
+  if (clusterDirectory !== undefined && broker?.node.listeners.some(({ name }) => name === INTERNAL_LISTENER)) {
+    // The file of a compose project works only at the launcher's own listener.
+    const options = ['--command-config', join(clusterDirectory, SECURITY_FILE_NAMES.client)];
+    return { command, bootstrapServers: `localhost:${broker.port(INTERNAL_LISTENER)}`, options };
+  }
   const listener = broker?.node.listeners.find(({ type }) => type === 'broker');
   const needsSettings = listener !== undefined && listener.securityProtocol !== 'PLAINTEXT';
   const file = commandConfig ?? (needsSettings ? 'client.properties' : undefined);
@@ -70,7 +79,9 @@ export class Guard {
     const { authorizer } = this.#broker.internals;
     if (authorizer === undefined) return;
     const caller = { principal, address: peer.remoteAddress };
-    const denial = denialOf(request, caller, authorizer, terminalOf(this.#options));
+    // The advice for the page is for the refused user, whom the launcher's listener of a compose project does not know.
+    const forUser = area === 'page' && { bootstrapServers: this.#broker.bootstrapServers };
+    const denial = denialOf(request, caller, authorizer, { ...terminalOf(this.#options), ...forUser });
     if (denial !== undefined) throw new HttpError(403, denial);
   }
 

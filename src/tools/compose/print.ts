@@ -20,7 +20,7 @@ function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
 function registryLoginText(registry: ServedRegistry): string {
   const protocol = registryProtocol(registry);
   if (!protocol.startsWith('SASL')) return '';
-  const how = `curl -u USER:PASSWORD ${registryUrl(registry)}/subjects`;
+  const how = `curl -u USER:PASSWORD${protocol === 'SASL_SSL' ? ' --cacert CA.pem' : ''} ${registryUrl(registry)}/subjects`;
   return ` with the logins of the ${protocol} listener of ${registry.broker.service} (${how})`;
 }
 

@@ -21,6 +21,19 @@ export interface ClusterNotes {
   readonly services?: unknown;
   readonly quorum?: readonly string[];
   readonly addresses?: Readonly<Record<string, ServiceAddress>>;
+  /** The SCRAM users that `up` has stored. */
+  readonly users?: readonly UserOfFile[];
+}
+
+/** The name of a user, with the compose file and the service that create it. */
+export interface UserOfFile {
+  readonly name: string;
+  readonly path: string;
+  readonly service: string;
+}
+
+export function writeNotes({ layout }: Cluster, notes: ClusterNotes): void {
+  nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(notes));
 }
 
 /** A cluster of a project. */
@@ -134,8 +147,9 @@ export class ComposeProject {
       serviceNames: Object.fromEntries(serviceNames),
       quorum: [...new Set([...(before?.quorum ?? []), ...planned.quorum])],
       addresses: { ...before?.addresses, ...planned.addresses },
+      users: before?.users ?? [],
     };
-    nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(notes));
+    writeNotes(cluster, notes);
     return { directory, cluster, notes, spec, serviceNames, keepsData, openQuorum: [] };
   }
 

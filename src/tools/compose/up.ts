@@ -95,7 +95,7 @@ async function startAll(
   const started: Started[] = [];
   for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled));
   if (isCancelled()) return started;
-  const grants = options.start === false ? [] : await createGrants(plan.grants, project.clusters(), isCancelled);
+  const grants = options.start === false ? [] : await createGrants(plan, context.file, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
   const registries = options.start === false ? [] : registriesOf(allNodes(started.map(({ found }) => found)));
   const levels = await setCompatibilityLevels(registries, file);

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import { firstListener } from '../../broker/node-identity.ts';
+import { clientAddress, firstListener } from '../../broker/node-identity.ts';
+import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import { type Access, clientFilesIn } from '../../security/setup/client-settings.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';
@@ -32,7 +33,8 @@ async function firstCommands(bootstrapServers: string, settings: SettingsFile, i
 }
 
 /** Registers the running node. Tools then find it without an address, and kafka-server-stop without a process id. */
-function noteNode({ node, clusterId, bootstrapServers: bound }: BrokerServer, isSecured: boolean, io: ToolIo): void {
+function noteNode(broker: BrokerServer, isSecured: boolean, io: ToolIo): void {
+  const { node, clusterId, bootstrapServers: bound } = broker;
   const { nodeId, roles } = node;
   const bootstrapServers = bound.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:');
   const startedAtMs = io.clock.nowMs();
@@ -41,7 +43,10 @@ function noteNode({ node, clusterId, bootstrapServers: bound }: BrokerServer, is
   const directory = isSecured ? dataDir : /^(.+)[\\/]node-\d+[\\/]data$/.exec(dataDir)?.[1];
   const commandConfig = directory && clientFilesIn(directory).commandConfig;
   const note = { nodeId, roles: [...roles], bootstrapServers, clusterId, startedAtMs, commandConfig };
-  const forget = noteRunningNode(io.env, note);
+  const listeners = node.listeners.filter(({ type }) => type === 'broker');
+  const addresses = listeners.map((listener) => clientAddress(listener, (name) => broker.port(name)));
+  const internalAddress = addresses.find((_, i) => listeners[i]?.name === INTERNAL_LISTENER);
+  const forget = noteRunningNode(io.env, { ...note, addresses, internalAddress });
   process.once('exit', forget);
 }
 

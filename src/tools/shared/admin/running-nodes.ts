@@ -26,6 +26,10 @@ export interface RunningNode extends ProcessIdentity {
   readonly startedAtMs: number;
   /** The place of the client.properties that ottla writes for `--user` and `--tls`. The file may be missing. */
   readonly commandConfig?: string | undefined;
+  /** The address that this file is for, when it is not `bootstrapServers`: a compose project has a listener for ottla alone. */
+  readonly internalAddress?: string | undefined;
+  /** The addresses of all listeners for clients. */
+  readonly addresses?: readonly string[];
   /** The network namespace of its port: containers that share a folder have separate ports. Empty when unknown. */
   readonly network: string;
 }

@@ -14,18 +14,31 @@ function placeOf(address: string): string | undefined {
   return place && `${LOCAL.test(place.host) ? 'localhost' : place.host}:${place.port}`;
 }
 
-/** The client.properties of the ottla broker or cluster that runs on this machine at one of the addresses. */
-export function localSettingsFile(addresses: readonly string[], { env }: Pick<ToolIo, 'env'>): string | undefined {
-  const places = addresses.flatMap((address) => placeOf(address) ?? []);
-  return runningNodes(env)
-    .filter(({ bootstrapServers }) => places.includes(placeOf(bootstrapServers) ?? ''))
-    .map(({ commandConfig }) => commandConfig)
-    .find((file) => typeof file === 'string' && existsSync(file));
+/** The client.properties that ottla has written for a broker, and the address at which it works. */
+export interface LocalSettings {
+  readonly file: string;
+  readonly address: string;
 }
 
-/** The line that lets tools in at a local broker; undefined when there is no such broker, or the line was run already. */
+function isAmong(address: string, addresses: readonly string[]): boolean {
+  const place = placeOf(address);
+  return place !== undefined && addresses.some((other) => placeOf(other) === place);
+}
+
+/** The settings of the ottla broker or cluster that runs on this machine at one of the addresses. */
+export function localSettings(addresses: readonly string[], { env }: Pick<ToolIo, 'env'>): LocalSettings | undefined {
+  for (const { bootstrapServers, addresses: all = [], internalAddress, commandConfig: file } of runningNodes(env)) {
+    const isThere = [bootstrapServers, ...all].some((address) => isAmong(address, addresses));
+    if (isThere && typeof file === 'string' && existsSync(file))
+      return { file, address: internalAddress ?? bootstrapServers };
+  }
+  return undefined;
+}
+
+/** The line that lets tools in at a local broker; undefined when it has no file for these addresses, or the line was run already. */
 export function localExportLine(addresses: readonly string[], io: Pick<ToolIo, 'env'>): string | undefined {
-  const file = localSettingsFile(addresses, io);
-  if (file === undefined || file === io.env['OTTLA_COMMAND_CONFIG']) return undefined;
-  return `export OTTLA_COMMAND_CONFIG=${shellWord(file)}`;
+  const local = localSettings(addresses, io);
+  if (local === undefined || !isAmong(local.address, addresses) || local.file === io.env['OTTLA_COMMAND_CONFIG'])
+    return undefined;
+  return `export OTTLA_COMMAND_CONFIG=${shellWord(local.file)}`;
 }

@@ -3,7 +3,7 @@ import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { subjectName } from '../../../security/certificate-users/x500-name.ts';
 import type { ToolIo } from '../tool.ts';
-import { localSettingsFile, shellWord } from './local-settings.ts';
+import { localSettings, shellWord } from './local-settings.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -121,10 +121,11 @@ export function permissionAdvice(exchange: Exchange, io: ToolIo): string[] {
     const prefix = resource === 'group' ? RANDOM_GROUP.exec(name)?.[1] : undefined;
     const what = resource === 'cluster' ? 'the cluster' : `${resource.replace('-', ' ')} ${name}`;
     const isProducer = config.kind === 'producer' && resource === 'topic';
+    const local = localSettings(config.bootstrapServers, io);
     const words = [
       `kafka-acls --bootstrap-${config.usesControllers ? 'controller' : 'server'}`,
-      shellWord(config.bootstrapServers.join(',')),
-      `--command-config ${shellWord(localSettingsFile(config.bootstrapServers, io) ?? 'ADMIN.properties')}`,
+      shellWord(local?.address ?? config.bootstrapServers.join(',')),
+      `--command-config ${shellWord(local?.file ?? 'ADMIN.properties')}`,
       '--add --allow-principal',
       shellWord(principal ?? 'User:NAME'),
       isProducer ? '--producer' : `--operation ${operation}`,
