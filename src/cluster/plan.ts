@@ -43,10 +43,13 @@ const DECIDED_HERE: ReadonlySet<string> = new Set([
 ]);
 
 /** Throws ClusterError for a property that cannot be the same on all nodes. */
-export function checkOverrides(overrides: Readonly<Record<string, string>>): void {
+export function checkOverrides(
+  overrides: Readonly<Record<string, string>>,
+  advice = 'see --port and --data-dir',
+): void {
   const decided = Object.keys(overrides).find((name) => DECIDED_HERE.has(name));
   if (decided === undefined) return;
-  throw new ClusterError(`${decided} differs from node to node and cannot be overridden; see --port and --data-dir`);
+  throw new ClusterError(`${decided} differs from node to node and cannot be overridden; ${advice}`);
 }
 
 /**

@@ -2,6 +2,27 @@ import { readFileSync } from 'node:fs';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import { type Access, clientProperties, librdkafkaProperties } from '../security/setup/client-settings.ts';
+import { aclsOfRule } from './acl-rules.ts';
+
+/** ACLs in the words of `kafka-acls --add`: a principal, operations, and one or more resources. The name `*` means all. */
+export interface AclRule {
+  /** `User:name`, or `User:*` for everybody. */
+  readonly principal: string;
+  /** `Read`, `Write`, `Create`, `Describe`, `DescribeConfigs`, `All` and so on, or a list of them. */
+  readonly operation: string | readonly string[];
+  readonly topic?: string;
+  readonly group?: string;
+  readonly cluster?: boolean;
+  readonly transactionalId?: string;
+  readonly delegationToken?: string;
+  readonly userPrincipal?: string;
+  /** True for all resources whose names begin with the given ones. */
+  readonly prefixed?: boolean;
+  /** True to deny the operations. The default allows them. */
+  readonly deny?: boolean;
+  /** The IP address of the client. The default is every address. */
+  readonly host?: string;
+}
 
 /** The options that protect a broker or a cluster. */
 export interface SecurityOptions {
@@ -12,8 +33,11 @@ export interface SecurityOptions {
   readonly users?: Readonly<Record<string, string>>;
   /** True to encrypt all traffic, with a certificate that ottla makes. The default is false. */
   readonly tls?: boolean;
-  /** True to check ACLs: the first of `users` may do everything, the others what ACLs allow them. The default is false. */
-  readonly acls?: boolean;
+  /**
+   * True to check ACLs: the first of `users` may do everything, the others what ACLs allow them. A list also creates these ACLs:
+   * `[{ principal: 'User:bob', operation: 'Write', topic: 'orders' }]`. The default is false.
+   */
+  readonly acls?: boolean | readonly AclRule[];
 }
 
 /** The address, the login and the certificate to trust, in the forms that clients take. */
@@ -35,10 +59,24 @@ export interface ClientOptions {
 
 /** An error text for the first option of a wrong type; undefined when there is none. It never has a password. */
 export function wrongSecurity({ users, tls, acls }: SecurityOptions): string | undefined {
-  for (const [name, value] of Object.entries({ tls, acls })) {
-    if (value !== undefined && typeof value !== 'boolean')
-      return `${name} must be true or false, received a value of the type ${typeof value}`;
+  if (tls !== undefined && typeof tls !== 'boolean')
+    return `tls must be true or false, received a value of the type ${typeof tls}`;
+  return wrongAcls(acls) ?? wrongUsers(users);
+}
+
+function wrongAcls(acls: SecurityOptions['acls'] = false): string | undefined {
+  if (typeof acls === 'boolean') return undefined;
+  if (!Array.isArray(acls)) return `acls must be true, false or a list, received a value of the type ${typeof acls}`;
+  try {
+    for (const rule of acls) aclsOfRule(rule);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return error.message;
   }
+}
+
+function wrongUsers(users: SecurityOptions['users']): string | undefined {
   if (users === undefined) return undefined;
   const isPlain = Object.prototype.toString.call(users) === '[object Object]';
   if (!isPlain) return "users must be an object with the passwords by name, such as { alice: 'secret' }";
@@ -53,7 +91,7 @@ export function choiceOf({ users, tls, acls }: SecurityOptions): Partial<Securit
   return {
     ...(users && { users: Object.entries(users).map(([name, password]) => ({ name, password })) }),
     ...(tls === undefined ? {} : { tls }),
-    ...(acls === undefined ? {} : { acls }),
+    ...(acls === undefined ? {} : { acls: acls !== false }),
   };
 }
 

@@ -13,8 +13,10 @@ import type { SecuredBroker } from '../broker/own-security.ts';
 import { PageDoor } from '../page/door.ts';
 import { isSecured, NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
+import { createRules } from './acl-rules.ts';
 import { type FaultOptions, Faults } from './faults.ts';
 import { type ClearOptions, checkClear, wrongOption } from './options.ts';
+import { brokerRefusals } from './refusals.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
@@ -164,6 +166,7 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
     }
     const access = secured?.accessOf(server) ?? OPEN_ACCESS;
     const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
+    await createRules(broker, options.acls);
     await writeFirstRecords(broker, options.topics);
     return broker;
   } catch (error) {
@@ -247,6 +250,7 @@ class EmbeddedBroker implements Broker {
   readonly records: SuiteHelpers['records'];
   readonly waitForRecords: SuiteHelpers['waitForRecords'];
   readonly waitForGroup: SuiteHelpers['waitForGroup'];
+  readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#server, this.#clearedMs);
   readonly #clearRecords: SuiteHelpers['clear'];
   readonly #endCalls: () => void;
   readonly #server: BrokerServer;
@@ -255,6 +259,7 @@ class EmbeddedBroker implements Broker {
   readonly #faults: Faults;
   /** Set when the data must be removed at the end. */
   readonly #removalLogger: Logger | undefined;
+  #clearedMs = 0;
   #closing: Promise<void> | undefined;
 
   constructor(
@@ -280,6 +285,7 @@ class EmbeddedBroker implements Broker {
       'broker',
       () => bootstrapServers,
       () => access,
+      this.refusals,
     );
     this.clientOptions = clientOptions;
     this.#endCalls = endCalls;
@@ -305,6 +311,7 @@ class EmbeddedBroker implements Broker {
   async clear(options: ClearOptions = {}): Promise<void> {
     checkClear(options);
     this.#faults.clear();
+    this.#clearedMs = systemClock.nowMs();
     await this.#clearRecords(options);
   }
 

@@ -2,7 +2,9 @@ import { resolve } from 'node:path';
 import { ClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, type LaunchOptions, launchCluster } from '../cluster/running-cluster.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
+import { createRules } from './acl-rules.ts';
 import { wrongOption } from './options.ts';
+import { clusterRefusals } from './refusals.ts';
 import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
@@ -45,19 +47,23 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   if (wrong !== undefined) throw new ClusterError(wrong);
   const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) }, choiceOf(options));
   const closeNodes = cluster.close.bind(cluster);
+  // A client must also know the brokers that are down now.
+  const clientOptions = (user?: string) => clientOptionsOf(cluster.bootstrapServers, cluster.access, user);
   const { endCalls, ...helpers } = suiteHelpers(
     'cluster',
     () => runningBrokers(cluster),
     () => cluster.access,
+    // A doctor waits for frozen nodes, so the failing waits of an open cluster do without it.
+    async () =>
+      cluster.access.tls || cluster.access.users.length > 0 ? clusterRefusals(cluster, clientOptions().properties) : [],
   );
   const close = (): Promise<void> => {
     endCalls();
     return closeNodes();
   };
-  // A client must also know the brokers that are down now.
-  const clientOptions = (user?: string) => clientOptionsOf(cluster.bootstrapServers, cluster.access, user);
   const whole = Object.assign(cluster, { ...helpers, clientOptions, close, [Symbol.asyncDispose]: close });
   try {
+    await createRules(whole, options.acls);
     await writeFirstRecords(whole, options.topics);
   } catch (error) {
     await cluster.close();

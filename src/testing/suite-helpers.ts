@@ -38,6 +38,11 @@ export interface SuiteHelpers {
    */
   waitForGroup(groupId: string, expected?: GroupExpectation & WaitOptions): Promise<void>;
   /**
+   * Returns a sentence for each refusal of a client: a missing permission, a wrong password, missing TLS. A wait that fails
+   * names them, too. A broker returns those since `clear`; a cluster returns those that its doctor finds.
+   */
+  refusals(): Promise<string[]>;
+  /**
    * Removes all records, and all groups without members. Topics and client connections stay; offsets are not reset. Clients
    * continue with the next new records. The schemas of the registry stay, too, unless `schemas` is true. Open
    * transactions are aborted, and their producers are fenced.
@@ -50,6 +55,7 @@ export const HELPER_CLIENT_ID = 'ottla-test-suite';
 const DEFAULT_TIMEOUT_MS = 4000;
 const POLL_MS = 20;
 const SHOWN_RECORDS = 5;
+const SHOWN_REFUSALS = 10;
 const API_TIMEOUT_MS = '10000';
 /** A frozen broker does not answer; then another one is asked. */
 const REQUEST_TIMEOUT_MS = '2500';
@@ -68,12 +74,14 @@ class NetworkHelpers implements SuiteHelpers {
   readonly #what: string;
   readonly #bootstrapServers: () => string;
   readonly #access: () => Access;
+  readonly refusals: SuiteHelpers['refusals'];
   /** The clients of the calls that are not finished. */
   readonly #clients = new Set<Closable>();
   #isEnded = false;
   #lastTimestamp = 0;
 
-  constructor(what: string, bootstrapServers: () => string, access: () => Access) {
+  constructor(what: string, bootstrapServers: () => string, access: () => Access, refusals: SuiteHelpers['refusals']) {
+    this.refusals = refusals;
     this.#access = access;
     this.#what = what;
     this.#bootstrapServers = bootstrapServers;
@@ -127,8 +135,8 @@ class NetworkHelpers implements SuiteHelpers {
   }
 
   /**
-   * Repeats `attempt` until it returns a result. After `timeoutMs` it throws an error with the text of `describe`, also when an
-   * attempt gets no answer.
+   * Repeats `attempt` until it returns a result. After `timeoutMs` it throws an error with the text of `describe` and the
+   * refused clients, also when an attempt gets no answer.
    */
   async #until<T>(
     client: Closable,
@@ -150,7 +158,9 @@ class NetworkHelpers implements SuiteHelpers {
     } finally {
       timer.cancel();
     }
-    throw new KafkaError('REQUEST_TIMED_OUT', describe());
+    const refusals = (await this.refusals().catch(() => [])).slice(-SHOWN_REFUSALS);
+    const refused = refusals.length === 0 ? '' : [`; the ${this.#what} has refused clients:`, ...refusals].join('\n  ');
+    throw new KafkaError('REQUEST_TIMED_OUT', describe() + refused);
   }
 
   // Each record gets a different timestamp, which shows the order of records from different partitions.
@@ -272,8 +282,9 @@ export function suiteHelpers(
   what: 'broker' | 'cluster',
   bootstrapServers: () => string,
   access: () => Access,
+  refusals: SuiteHelpers['refusals'],
 ): SuiteHelpers & { readonly endCalls: () => void } {
-  const helpers = new NetworkHelpers(what, bootstrapServers, access);
+  const helpers = new NetworkHelpers(what, bootstrapServers, access, refusals);
   const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = helpers;
-  return { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls };
+  return { clientOptions, produce, records, waitForRecords, waitForGroup, refusals, clear, endCalls };
 }

@@ -57,6 +57,39 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
   });
 
+  test('protects the broker, and gives the command the way in', async () => {
+    const { stdout, stderr } = await ottla(
+      'ottla',
+      [
+        ...['exec', '--tls', '--acls', '--topic', 'orders', '--', 'sh', '-c'],
+        `${inner} topics --list
+        sed 's/"alice"/"bob"/' $OTTLA_COMMAND_CONFIG > $TMPDIR/bob.properties
+        echo "bob sees: $(${inner} topics --list --command-config $TMPDIR/bob.properties)."
+        echo $OTTLA_SECURITY_PROTOCOL $OTTLA_SASL_MECHANISM $OTTLA_SASL_USERNAME $OTTLA_SASL_PASSWORD \${SCHEMA_REGISTRY_URL%:*}
+        head -n 1 $OTTLA_CA_FILE; grep username $KCAT_CONFIG`,
+      ],
+      { env: { ...env, OTTLA_USERS: 'alice:secret,bob:secret' } },
+    );
+    expect(stderr).toBe('');
+    expect(stdout.split('\n')).toEqual([
+      ...['orders', 'bob sees: .', 'SASL_SSL PLAIN alice secret https://localhost'],
+      ...['-----BEGIN CERTIFICATE-----', 'sasl.username=alice', ''],
+    ]);
+    expect(ours()).toEqual([]);
+  });
+
+  test.each([
+    [[], 'alice', 'OTTLA_USERS must be name:password'],
+    [['--user', 'alice:'], '', 'the password of alice is empty'],
+    [['--override', 'listeners=SSL://:0'], '', 'see --user and --tls'],
+  ])('does not run the command with %j and OTTLA_USERS=%s', async (args, users, text) => {
+    const result = await ottla('ottla', ['exec', ...args, '--', 'echo', 'ran'], {
+      env: { ...env, OTTLA_USERS: users },
+    });
+    expect(result).toEqual({ stdout: '', stderr: expect.stringContaining(text), code: 1 });
+    expect(ours()).toEqual([]);
+  });
+
   test('forwards a signal, and ends with exit code 127 when the command does not exist', async () => {
     const script = `trap 'echo bye; exit 3' TERM; echo up $$; while :; do sleep 0.05; done`;
     const args = [join(repository, 'bin/ottla'), 'exec', '--', 'sh', '-c', script];
@@ -72,7 +105,7 @@ describe('exec', () => {
   });
 
   test('sets all variables; those for a single broker have the first address', () => {
-    const variables = addressVariables('a:1,b:2');
+    const variables = addressVariables('a:1,b:2', false);
     expect(Object.keys(variables)).toEqual([...ADDRESS_VARIABLES, ...REGISTRY_VARIABLES]);
     expect(variables).toMatchObject({ SPRING_KAFKA_BOOTSTRAP_SERVERS: 'a:1,b:2', KAFKA_BROKER: 'a:1' });
     expect(variables).toMatchObject({ SCHEMA_REGISTRY_URL: 'http://a:1', RPK_REGISTRY_HOSTS: 'a:1' });

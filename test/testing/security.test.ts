@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { alterUserScramCredentials } from '../../src/client/admin/scram.ts';
-import { type StartBrokerOptions, startBroker, startCluster } from '../../src/index.ts';
+import { type StartBrokerOptions, type SuiteHelpers, startBroker, startCluster } from '../../src/index.ts';
 import * as suite from '../../src/testing/setups/suite.ts';
-import { MECHANISMS, mechanismsOf, topicsSeen, withClient } from '../support/logins.ts';
+import { login, MECHANISMS, mechanismsOf, topicsSeen, withClient } from '../support/logins.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 const ODD_PASSWORD = 'pä"ss\\ wo:r=d;#€';
@@ -41,6 +41,45 @@ test('kafkajs and the helpers get in with every protection, and a user without A
   expect(() => broker.clientOptions('carol')).toThrow('there is no user "carol"');
   await broker.close();
   expect(existsSync(broker.dataDir)).toBe(false);
+});
+
+const BOB = { principal: 'User:bob', operation: 'Read' };
+
+test('the rules of acls are in force when the start resolves', async () => {
+  const acls = [
+    { ...BOB, topic: 'shop-', group: 'shop-', prefixed: true },
+    { ...BOB, operation: ['Describe', 'Write'], topic: 'shop-secret', deny: true },
+    { ...BOB, topic: 'audit', host: '10.0.0.1' },
+    { principal: 'User:*', operation: 'All', topic: 'news', cluster: true },
+  ];
+  const topics = ['audit', 'news', 'shop-orders', 'shop-secret'];
+  const broker = await started({ users: { alice: 'a', bob: 'b' }, acls, topics });
+  expect(await topicsSeen(broker.clientOptions('bob').properties)).toEqual(['news', 'shop-orders']);
+});
+
+/** Lets bob ask for a topic that he may not see, and log in with a wrong password. */
+async function getRefused({ clientOptions }: SuiteHelpers): Promise<void> {
+  const { kafkajs, properties } = clientOptions('bob');
+  const producer = new Kafka({ ...kafkajs, clientId: 'shop', logLevel: logLevel.NOTHING }).producer();
+  await producer.connect();
+  await expect(producer.send({ topic: 'audit', messages: [{ value: 'x' }] })).rejects.toThrow(/authoriz/);
+  await producer.disconnect();
+  expect(await topicsSeen({ ...properties, ...login('bob', 'wrong') })).toBe('refused');
+}
+
+async function expectRefusalsIn(wait: Promise<unknown>): Promise<void> {
+  const error = await wait.catch(String);
+  expect(error).toMatch(/lient "shop" .* "User:bob" may not DESCRIBE topic "audit"/);
+  expect(error).toMatch(/lient .* password/);
+}
+
+test('a wait that fails names the clients that were refused since clear', async () => {
+  const broker = await started({ users: { alice: 'a', bob: 'b' }, acls: [] });
+  await getRefused(broker);
+  await expectRefusalsIn(broker.waitForRecords('audit', 1, { timeoutMs: 0 }));
+  await expectRefusalsIn(broker.waitForGroup('shop', { timeoutMs: 0 }));
+  await broker.clear();
+  await expect(broker.waitForGroup('shop', { timeoutMs: 0 })).rejects.toThrow(/after 0 ms$/);
 });
 
 test.each([
@@ -101,6 +140,13 @@ test("a client.properties of the user's is neither replaced nor removed", async 
 
 test.each<[object, string]>([
   [{ acls: true }, 'ACLs need a user'],
+  [{ acls: 'yes' }, 'acls must be true, false or a list'],
+  [{ acls: [{ ...BOB, topic: 'a' }] }, 'ACLs need a user'],
+  [{ acls: [BOB] }, 'an ACL needs a resource'],
+  [{ acls: [{ ...BOB, topics: ['a'] }] }, 'did you mean topic?'],
+  [{ acls: [{ ...BOB, topic: ['a'] }] }, 'must be one name'],
+  [{ acls: [{ ...BOB, principal: 'bob', topic: 'a' }] }, "must be 'User:name'"],
+  [{ acls: [{ ...BOB, operation: 'Write', group: 'a' }] }, 'the operations on a group are'],
   [{ users: {} }, 'users is empty'],
   [{ users: ['alice:hunter2'] }, 'users must be an object'],
   [{ users: { 'alice:hunter2': 'x' } }, 'the name of user 1 must begin with a letter'],
@@ -114,24 +160,33 @@ test.each<[object, string]>([
 });
 
 test('the ready-made broker of a test runner is protected, too', async () => {
-  suite.rememberOptions({ users: { alice: 'a' }, tls: true, acls: true });
+  suite.rememberOptions({ users: { alice: 'a', bob: 'b' }, tls: true, acls: [{ ...BOB, topic: 'orders' }] });
   onTestFinished(await suite.startRun());
   await suite.prepareFile();
   await suite.broker.produce('orders', ['one']);
-  const { properties } = suite.broker.clientOptions();
+  const { properties } = suite.broker.clientOptions('bob');
   expect(properties['security.protocol']).toBe('SASL_SSL');
   expect(await topicsSeen(properties)).toEqual(['orders']);
+  expect(readFileSync(process.env['OTTLA_COMMAND_CONFIG'] ?? '', 'utf8')).toContain('"alice"');
+  await getRefused(suite.broker);
+  await expectRefusalsIn(suite.broker.waitForGroup('shop', { timeoutMs: 0 }));
 });
 
 test('a protected cluster replicates, and its controllers ask for a login, too', { timeout: 120_000 }, async () => {
   const topics = [{ name: 'orders', records: ['one'] }];
-  const cluster = await startCluster({ brokers: 2, users: { alice: 'a', bob: 'b' }, tls: true, acls: true, topics });
+  const acls = [{ ...BOB, principal: 'User:carol', topic: 'orders' }];
+  const users = { alice: 'a', bob: 'b', carol: 'c' };
+  const cluster = await startCluster({ brokers: 2, users, tls: true, acls, topics });
   onTestFinished(() => cluster.close());
-  const { properties } = cluster.clientOptions();
+  const { properties } = cluster.clientOptions('carol');
   for (const address of cluster.bootstrapServers.split(','))
     expect(await topicsSeen({ ...properties, 'bootstrap.servers': address })).toEqual(['orders']);
   expect(await topicsSeen(cluster.clientOptions('bob').properties)).toEqual([]);
   expect(await cluster.records('orders')).toMatchObject([{ value: 'one' }]);
+  await getRefused(cluster);
+  // A busy machine may be too slow for the first diagnosis, which loads the doctor.
+  await expect.poll(() => cluster.refusals(), { timeout: 60_000 }).toContainEqual(expect.stringContaining('password'));
+  await expectRefusalsIn(cluster.waitForGroup('shop', { timeoutMs: 0 }));
   const atController = { ...properties, 'bootstrap.servers': cluster.controllerBootstrapServers };
   expect(await mechanismsOf(atController, 'alice', 'wrong')).toEqual([]);
 });

@@ -38,11 +38,15 @@ function filterFields(filter: AclFilter) {
   };
 }
 
-/** The access control entries that match a filter. */
-export async function describeAcls(client: KafkaClient, filter: AclFilter, options: CallOptions = {}): Promise<Acl[]> {
+/** The access control entries that match a filter, as the given node or any node knows them. */
+export async function describeAcls(
+  client: KafkaClient,
+  filter: AclFilter,
+  options: CallOptions & { readonly node?: number } = {},
+): Promise<Acl[]> {
   const response = await client.request({
     name: 'describeAcls',
-    node: 'any',
+    node: options.node ?? 'any',
     timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: describeAclsRequest,

@@ -66,6 +66,25 @@ export function clientFilesIn(directory: string): ClientFiles {
   return { commandConfig: join(directory, client), kcatConfig: join(directory, kcat) };
 }
 
+/**
+ * The environment variables with which a test in any language gets in as the first user. A value that the listener does not need
+ * is undefined. The names do not begin with KAFKA_, because `ottla serve` reads such variables as its properties.
+ */
+export function clientVariables(access: Access, directory: string): Record<string, string | undefined> {
+  const properties = librdkafkaProperties(access);
+  const protocol = properties['security.protocol']?.toUpperCase();
+  const files = protocol === undefined ? undefined : clientFilesIn(directory);
+  return {
+    OTTLA_COMMAND_CONFIG: files?.commandConfig,
+    KCAT_CONFIG: files?.kcatConfig,
+    OTTLA_SECURITY_PROTOCOL: protocol,
+    OTTLA_SASL_MECHANISM: properties['sasl.mechanisms'],
+    OTTLA_SASL_USERNAME: properties['sasl.username'],
+    OTTLA_SASL_PASSWORD: properties['sasl.password'],
+    OTTLA_CA_FILE: access.caFile,
+  };
+}
+
 /** Throws KafkaError INVALID_CONFIG when {@link writeClientFiles} would replace a file of the user's. */
 export function checkClientFiles(fileSystem: FileSystem, directory: string): void {
   const foreign = Object.values(clientFilesIn(directory)).find((path) => isForeignFile(fileSystem, path));

@@ -4,7 +4,7 @@
  */
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { Access } from '../../security/setup/client-settings.ts';
+import { type Access, clientVariables } from '../../security/setup/client-settings.ts';
 import type { FaultOptions } from '../faults.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
 import { choiceOf } from '../security.ts';
@@ -31,17 +31,19 @@ export interface FileBroker extends SuiteHelpers {
 }
 
 type Request =
-  | { readonly what: 'start'; readonly worker: string }
+  | { readonly what: 'start' | 'refusals'; readonly worker: string }
   | { readonly what: 'clear'; readonly worker: string; readonly options: ClearOptions }
   | { readonly what: 'fail'; readonly worker: string; readonly fault: [string, string, FaultOptions] };
-interface Addresses {
+interface BrokerFacts {
   readonly bootstrapServers: string;
   /** Undefined when the broker has no page and no schema registry. */
   readonly url?: string | undefined;
   /** Undefined without TLS. */
   readonly caFile?: string | undefined;
+  readonly dataDir: string;
+  readonly refusals: string[];
 }
-type Answer = Addresses | { readonly error: string };
+type Answer = BrokerFacts | { readonly error: string };
 
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
@@ -76,14 +78,16 @@ class RunHost {
         (await before)?.fail(...request.fault);
       } else if (request.what === 'clear') {
         await (await before)?.clear(request.options);
-      } else if (before === undefined || !this.#isShared) {
+      } else if (request.what === 'start' && (before === undefined || !this.#isShared)) {
         this.#brokers.set(worker, this.#replace(before));
       }
       const broker = await this.#brokers.get(worker);
       const hasUrl = this.#options.page === true || this.#options.schemaRegistry === true;
       // The answer has no password, because every user of the machine can reach this port.
       const caFile = broker?.clientOptions().caFile;
-      return { bootstrapServers: broker?.bootstrapServers ?? '', url: hasUrl ? broker?.url : undefined, caFile };
+      const { bootstrapServers = '', dataDir = '' } = broker ?? {};
+      const refusals = (await broker?.refusals()) ?? [];
+      return { bootstrapServers, url: hasUrl ? broker?.url : undefined, caFile, dataDir, refusals };
     } catch (error) {
       return { error: error instanceof Error ? error.message : String(error) };
     }
@@ -144,7 +148,7 @@ export function endLastRun(): Promise<void> {
   return endRun();
 }
 
-async function requestBroker(request: Request): Promise<Addresses> {
+async function requestBroker(request: Request): Promise<BrokerFacts> {
   const port = process.env[PORT];
   if (port === undefined) throw new Error("there is no broker: ottla() is missing in the test runner's configuration");
   const socket = connect(Number(port), '127.0.0.1');
@@ -166,9 +170,12 @@ const worker = (): string => process.env['VITEST_POOL_ID'] ?? process.env['JEST_
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
 export async function prepareFile(): Promise<void> {
-  const { bootstrapServers, url, caFile = '' } = await requestBroker({ what: 'start', worker: worker() });
+  const { bootstrapServers, url, caFile = '', dataDir } = await requestBroker({ what: 'start', worker: worker() });
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
   process.env[CA_FILE] = caFile;
+  for (const [name, value] of Object.entries(clientVariables(ownAccess(), dataDir))) {
+    if (value !== undefined) process.env[name] = value;
+  }
   if (url !== undefined) for (const name of [SUITE_URL, URL_VARIABLE]) process.env[name] = url;
 }
 
@@ -184,7 +191,11 @@ function ownAccess(): Access {
   return { users, tls, caFile: process.env[CA_FILE] || undefined };
 }
 
-const { endCalls: _, ...helpers } = suiteHelpers('broker', ownServers, ownAccess);
+async function ownRefusals(): Promise<string[]> {
+  return (await requestBroker({ what: 'refusals', worker: worker() })).refusals;
+}
+
+const { endCalls: _, ...helpers } = suiteHelpers('broker', ownServers, ownAccess, ownRefusals);
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {

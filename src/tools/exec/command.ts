@@ -6,16 +6,18 @@ import {
   runOwnCommand,
   wholeNumber,
 } from '../shared/options/own-command.ts';
+import { addSecurityOptions, type SecurityOptions } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
   { does: 'run a test suite in any language with its own broker', line: 'ottla exec -- pytest' },
   { does: 'with topics', line: 'ottla exec --topic orders:3 --topic audit -- npm test' },
   { does: 'with a cluster of three', line: 'ottla exec --brokers 3 -- ./gradlew test' },
+  { does: 'with a login and TLS', line: 'ottla exec --user alice:secret --tls -- pytest' },
 ];
 
 /** The options of `ottla exec`. */
-export interface ExecOptions {
+export interface ExecOptions extends SecurityOptions {
   readonly brokers: number;
   readonly topic: readonly string[];
   readonly override: Readonly<Record<string, string>>;
@@ -35,11 +37,17 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { execute } = await import('./execute.ts');
       exitCode = await execute(command, options, io);
     });
+  addSecurityOptions(program);
   const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');
   program.addHelpText(
     'after',
     `\nThe command finds the broker in these variables:\n  ${ADDRESS_VARIABLES.join('\n  ')}
-\nand the schema registry in these:\n  ${REGISTRY_VARIABLES.join('\n  ')}\n`,
+\nand the schema registry in these:\n  ${REGISTRY_VARIABLES.join('\n  ')}
+\nWith --user or --tls it gets in as the first user with these:
+  OTTLA_COMMAND_CONFIG  a file of properties for Java clients and the tools
+  KCAT_CONFIG           a file of properties for kcat and librdkafka
+  OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
+  OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
   );
   const code = await runOwnCommand(program, argv);
   return code === 0 ? exitCode : code;

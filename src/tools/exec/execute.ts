@@ -1,11 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { KafkaError } from '../../base/kafka-error.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { parseTopicSpec } from '../serve/topic-spec.ts';
+import { usersOf } from '../shared/options/security-options.ts';
 import type { Interrupt, ToolIo } from '../shared/tool.ts';
 import type { ExecOptions } from './command.ts';
 import { startPrivateCluster } from './private-cluster.ts';
-import { addressVariables } from './variables.ts';
 
 const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
@@ -47,18 +48,17 @@ export async function execute(command: readonly string[], options: ExecOptions, 
   }, 'the brokers to stop cleanly');
   try {
     const topics = options.topic.map(parseTopicSpec);
-    const cluster = await startPrivateCluster({ ...options, topics }, io, () => interrupted !== undefined);
+    const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
+    const cluster = await startPrivateCluster({ ...options, topics, security }, io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return exitCodeOf(null, interrupted);
-      // The settings for another cluster's login would not fit the fresh brokers.
-      const env = { ...io.env, OTTLA_COMMAND_CONFIG: undefined, ...addressVariables(cluster.bootstrapServers) };
-      return await runCommand(command, env, io);
+      return await runCommand(command, { ...io.env, ...cluster.variables }, io);
     } finally {
       await cluster.close();
     }
   } catch (error) {
     if (interrupted !== undefined) return exitCodeOf(null, interrupted);
-    if (!(error instanceof ClusterError) && !(error instanceof RangeError)) throw error;
+    if (!(error instanceof ClusterError || error instanceof KafkaError || error instanceof RangeError)) throw error;
     io.stderr.write(`ottla exec: ${error.message}\n`);
     return 1;
   } finally {

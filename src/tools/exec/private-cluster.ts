@@ -4,30 +4,37 @@ import { join } from 'node:path';
 import { nodeFileSystem } from '../../base/file-system.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { createTopics } from '../../client/admin/topics.ts';
-import { KafkaClient } from '../../client/index.ts';
 import { Cluster } from '../../cluster/cluster.ts';
+import { clientOfAll } from '../../cluster/cluster-client.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
+import { checkOverrides } from '../../cluster/plan.ts';
+import { userAccess } from '../../cluster/security.ts';
+import type { SecurityChoice } from '../../security/setup/choice.ts';
+import { clientVariables } from '../../security/setup/client-settings.ts';
 import type { TopicSpec } from '../serve/topic-spec.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { addressVariables } from './variables.ts';
 
 export interface PrivateClusterOptions {
   readonly brokers: number;
   /** The properties of every broker. */
   readonly override: Readonly<Record<string, string>>;
   readonly topics: readonly TopicSpec[];
+  readonly security: SecurityChoice;
 }
 
 /** Brokers on free ports with a temporary data folder. */
 export interface PrivateCluster {
-  readonly bootstrapServers: string;
+  /** The environment variables for clients. Those that are undefined must be removed: they belong to another cluster. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
   /** Stops the brokers and removes their data. */
   close(): Promise<void>;
 }
 
-async function makeTopics(bootstrapServers: string, topics: readonly TopicSpec[]): Promise<void> {
+async function makeTopics(cluster: Cluster, topics: readonly TopicSpec[]): Promise<void> {
   if (topics.length === 0) return;
-  const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bootstrapServers]]));
+  const client = await clientOfAll(cluster);
   try {
     const wanted = topics.map(({ name, partitions, replicationFactor, configs }) => ({
       ...{ name, numPartitions: partitions, replicationFactor },
@@ -46,23 +53,26 @@ async function makeTopics(bootstrapServers: string, topics: readonly TopicSpec[]
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
 export async function startPrivateCluster(
-  { brokers, override, topics }: PrivateClusterOptions,
+  { brokers, override, topics, security }: PrivateClusterOptions,
   { clock, random }: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
+  checkOverrides(override, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
   const folder = mkdtempSync(join(tmpdir(), 'ottla-'));
   const command = ottlaCommand();
   const environment = { fileSystem: nodeFileSystem, clock, random, command, endsWithUs: true };
   try {
-    const cluster = await Cluster.create(folder, { brokers, port: 0, overrides: override }, environment);
+    const cluster = await Cluster.create(folder, { brokers, port: 0, overrides: override, security }, environment);
     try {
       await cluster.start(isCancelled);
-      await makeTopics(cluster.bootstrapServers, topics);
+      await makeTopics(cluster, topics);
     } catch (error) {
       await cluster.purge();
       throw error;
     }
-    return { bootstrapServers: cluster.bootstrapServers, close: async () => void (await cluster.purge()) };
+    const access = userAccess(cluster);
+    const variables = { ...addressVariables(cluster.bootstrapServers, access.tls), ...clientVariables(access, folder) };
+    return { variables, close: async () => void (await cluster.purge()) };
   } catch (error) {
     if (nodeFileSystem.exists(folder)) nodeFileSystem.removeDirectory(folder);
     throw error;

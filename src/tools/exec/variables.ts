@@ -33,10 +33,13 @@ const OF_ONE: ReadonlySet<string> = new Set(['KAFKA_BROKER', 'KAFKA_URL']);
  * Returns the environment variables for a command that uses the brokers at `bootstrapServers`. The first broker is the schema
  * registry, too.
  */
-export function addressVariables(bootstrapServers: string): Record<string, string> {
+export function addressVariables(bootstrapServers: string, hasTls: boolean): Record<string, string> {
   const [first = ''] = bootstrapServers.split(',');
   return Object.fromEntries([
     ...ADDRESS_VARIABLES.map((name) => [name, OF_ONE.has(name) ? first : bootstrapServers]),
-    ...REGISTRY_VARIABLES.map((name) => [name, name.endsWith('_URL') ? `http://${first}` : first]),
+    ...REGISTRY_VARIABLES.map((name) => [
+      name,
+      name.endsWith('_URL') ? `${hasTls ? 'https' : 'http'}://${first}` : first,
+    ]),
   ]);
 }

@@ -1,4 +1,4 @@
-/** The options `--user`, `--tls` and `--acls` of `ottla serve` and `ottla cluster start`. */
+/** The options `--user`, `--tls` and `--acls` of `ottla serve`, `ottla cluster start` and `ottla exec`. */
 import type { Command } from 'commander';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { User } from '../../../security/setup/choice.ts';

@@ -1,0 +1,82 @@
+/** The ACLs that a test declares in the option `acls`. */
+import { KafkaError } from '../base/kafka-error.ts';
+import { createAcls, describeAcls, operationOption } from '../client/admin/acls.ts';
+import { describeCluster } from '../client/admin/cluster.ts';
+import { KafkaClient } from '../client/index.ts';
+import {
+  type Acl,
+  AclOperation,
+  AclPattern,
+  AclPermission,
+  AclResource,
+  CLUSTER_NAME,
+  OPERATIONS_BY_RESOURCE,
+} from '../protocol/acls.ts';
+import { unknownOption } from './options.ts';
+import type { AclRule, SecurityOptions } from './security.ts';
+import type { SuiteHelpers } from './suite-helpers.ts';
+
+const RESOURCE_TYPES = [
+  ['topic', 'TOPIC'],
+  ['group', 'GROUP'],
+  ['cluster', 'CLUSTER'],
+  ['transactionalId', 'TRANSACTIONAL_ID'],
+  ['delegationToken', 'DELEGATION_TOKEN'],
+  ['userPrincipal', 'USER'],
+] as const;
+const RESOURCE_OPTIONS = RESOURCE_TYPES.map(([option]) => option);
+const RULE_OPTIONS = ['principal', 'operation', ...RESOURCE_OPTIONS, 'prefixed', 'deny', 'host'];
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 10;
+
+/** The ACLs of a rule: one for each resource and operation. Throws KafkaError INVALID_CONFIG. */
+export function aclsOfRule(rule: AclRule): Acl[] {
+  const refuse = (why: string): KafkaError =>
+    new KafkaError('INVALID_CONFIG', `${why}, received ${JSON.stringify(rule)}`);
+  if (typeof rule !== 'object' || rule === null) throw refuse('an ACL must be { principal, operation, topic, … }');
+  const unknown = unknownOption('an ACL', rule, RULE_OPTIONS);
+  if (unknown !== undefined) throw new KafkaError('INVALID_CONFIG', unknown);
+  const { principal, host = '*' } = rule;
+  if (!/^User:./.test(principal)) throw refuse("the principal of an ACL must be 'User:name' or 'User:*'");
+  const resources = RESOURCE_TYPES.filter(([option]) => rule[option]);
+  if (resources.length === 0) throw refuse(`an ACL needs a resource (${RESOURCE_OPTIONS.join(', ')})`);
+  const permissionType = rule.deny ? AclPermission.DENY : AclPermission.ALLOW;
+  return resources.flatMap(([option, type]) => {
+    const isCluster = type === 'CLUSTER';
+    const resourceName = isCluster ? CLUSTER_NAME : rule[option];
+    if (typeof resourceName !== 'string') throw refuse(`the ${option} of an ACL must be one name`);
+    const patternType = rule.prefixed && !isCluster ? AclPattern.PREFIXED : AclPattern.LITERAL;
+    const resource = { resourceType: AclResource[type], resourceName, patternType };
+    const valid = [...OPERATIONS_BY_RESOURCE[type], 'ALL' as const];
+    return [rule.operation].flat().map((text) => {
+      const name = valid.find((candidate) => operationOption(candidate) === text);
+      if (name === undefined)
+        throw refuse(`the operations on a ${option} are ${valid.map(operationOption).join(', ')}`);
+      return { ...resource, principal, host, operation: AclOperation[name], permissionType };
+    });
+  });
+}
+
+/** Creates the ACLs of the option `acls`. Resolves when every broker has them, because a client gives up at its first refusal. */
+export async function createRules(helpers: SuiteHelpers, rules: SecurityOptions['acls']): Promise<void> {
+  const acls = Array.isArray(rules) ? rules.flatMap(aclsOfRule) : [];
+  if (acls.length === 0) return;
+  const client = await KafkaClient.create('admin', new Map(Object.entries(helpers.clientOptions().properties)));
+  try {
+    const failure = (await createAcls(client, acls)).find((error) => error !== undefined);
+    if (failure !== undefined) throw new KafkaError('INVALID_CONFIG', `an ACL cannot be created: ${failure.message}`);
+    const { clock } = client.environment;
+    const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+    for (const { id: node } of (await describeCluster(client)).nodes) {
+      for (const acl of acls) {
+        while ((await describeAcls(client, acl, { node })).length === 0) {
+          if (clock.monotonicMs() > deadlineMs)
+            throw new KafkaError('REQUEST_TIMED_OUT', `broker ${node} does not get the ACLs`);
+          await client.sleep(POLL_MS);
+        }
+      }
+    }
+  } finally {
+    client.close();
+  }
+}
