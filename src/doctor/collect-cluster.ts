@@ -3,6 +3,7 @@ import { describeCluster, describeLogDirs } from '../client/admin/cluster.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/quorum.ts';
 import type { KafkaClient, Results } from '../client/index.ts';
+import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { PeerError } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { ClusterFacts, InsideFacts, LogDirFacts, NodeFacts, QuorumFacts, TopicFacts } from './facts.ts';
@@ -94,6 +95,18 @@ async function collectLogDirs(
   return { logDirs: dirs.length === 0 ? undefined : dirs, silent };
 }
 
+/** Finds the brokers that do not answer, for a user who may not ask for disks. */
+async function collectSilent(client: KafkaClient, ids: readonly number[]): ReturnType<typeof collectLogDirs> {
+  const silent = new Set<number>();
+  const question = { name: 'listNodes', timeoutMs: SILENCE_MS, request: metadataRequest, response: metadataResponse };
+  await Promise.all(
+    ids.map((node) =>
+      client.request({ ...question, node, body: () => ({ topics: [] }) }).catch(() => silent.add(node)),
+    ),
+  );
+  return { logDirs: undefined, silent };
+}
+
 /** The answers of brokers to the question for the quorum. */
 interface QuorumAnswers {
   /** Undefined when no broker has told. */
@@ -139,6 +152,7 @@ function quorumFacts({ leaderId, voters }: QuorumInfo): QuorumFacts {
 async function collectMinInsync(
   client: KafkaClient,
   topics: Iterable<TopicFacts>,
+  allowed: Allowed,
 ): Promise<Pick<ClusterFacts, 'minInsyncReplicas' | 'hasHiddenConfigs'>> {
   const isThin = ({ partitions }: TopicFacts) =>
     partitions.some(({ isr, replicas }) => isr.length < replicas.length || replicas.length === 1);
@@ -146,13 +160,17 @@ async function collectMinInsync(
   for (const topic of topics) {
     if (names.length < MAX_TOPICS_WITH_CONFIGS && isThin(topic)) names.push(topic.name);
   }
-  const resources = names.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
+  const resources = names
+    .filter((name) => allowed.onTopic('DESCRIBE_CONFIGS', name))
+    .map((name) => ({ type: ConfigResourceType.TOPIC, name }));
   const options = { timeoutMs: SILENCE_MS, names: ['min.insync.replicas'] };
-  const described = names.length === 0 ? [] : ((await ifAnswered(describeConfigs(client, resources, options))) ?? []);
+  const described =
+    resources.length === 0 ? [] : ((await ifAnswered(describeConfigs(client, resources, options))) ?? []);
   const minInsyncReplicas = new Map(
     described.flatMap(({ resource, entries }) => entries.map(({ value }) => [resource.name, Number(value)] as const)),
   );
-  const hasHiddenConfigs = described.some(({ error }) => error?.errorName === 'TOPIC_AUTHORIZATION_FAILED');
+  const hasHiddenConfigs =
+    resources.length < names.length || described.some(({ error }) => error?.errorName === 'TOPIC_AUTHORIZATION_FAILED');
   return { minInsyncReplicas, hasHiddenConfigs };
 }
 
@@ -164,10 +182,12 @@ export async function collectCluster(client: KafkaClient, inside?: InsideFacts):
   const nodes = inside?.nodes() ?? (await collectNodes(client));
   const topics = inside?.topics() ?? (await collectTopics(client));
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
+  const allowed = inside === undefined ? await allowedTo(client, { timeoutMs: QUESTION_MS }) : ALL_ALLOWED;
+  const isHidden = !allowed.onCluster('DESCRIBE');
   const [{ logDirs, silent }, firstLook, configs] = await Promise.all([
-    collectLogDirs(client, alive),
-    collectQuorum(client, alive),
-    collectMinInsync(client, topics.values()),
+    isHidden ? collectSilent(client, alive) : collectLogDirs(client, alive),
+    collectQuorum(client, isHidden ? [] : alive),
+    collectMinInsync(client, topics.values(), allowed),
   ]);
   // A controller that has just lost the others still believes for some seconds that it leads.
   const isDoubtful = silent.size > 0 && firstLook.quorum !== undefined;
@@ -175,5 +195,5 @@ export async function collectCluster(client: KafkaClient, inside?: InsideFacts):
   const { quorum, keptBy } = isDoubtful ? await collectQuorum(client, answering, SECOND_LOOK_MS) : firstLook;
   // A frozen broker takes any question and does not answer, so it tells nothing about the controllers.
   const hasNoLeader = quorum === undefined && keptBy.some((id) => !silent.has(id));
-  return { nodes, topics, logDirs, silent, quorum: hasNoLeader ? { leader: undefined } : quorum, ...configs };
+  return { nodes, topics, isHidden, logDirs, silent, quorum: hasNoLeader ? { leader: undefined } : quorum, ...configs };
 }

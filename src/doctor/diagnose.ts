@@ -282,6 +282,15 @@ function findingsOf(group: GroupFacts, facts: Facts, untrue = new Set<string>())
   });
 }
 
+/** Adds the findings that only brokers know. Several brokers may tell the same. */
+export function withInsideFindings(findings: readonly Finding[], ofBrokers: readonly Finding[]): Finding[] {
+  const all = [...findings];
+  for (const finding of ofBrokers) {
+    if (INSIDE_RULES.has(finding.rule) && !all.some(({ sentence }) => sentence === finding.sentence)) all.push(finding);
+  }
+  return all;
+}
+
 /** Problems first. Findings of one severity keep their order. */
 export function sorted(findings: readonly Finding[]): Finding[] {
   return SEVERITIES.flatMap((severity) => findings.filter((finding) => finding.severity === severity));

@@ -56,6 +56,8 @@ export interface ClusterFacts {
   readonly topics: ReadonlyMap<string, TopicFacts>;
   /** `min.insync.replicas` of the topics that have few replicas in sync. */
   readonly minInsyncReplicas: ReadonlyMap<string, number>;
+  /** True when the user may not describe the cluster. */
+  readonly isHidden?: boolean;
   /** True when the user may not read that config of some topics. */
   readonly hasHiddenConfigs?: boolean;
   readonly logDirs: readonly LogDirFacts[] | undefined;

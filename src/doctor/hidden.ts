@@ -68,14 +68,16 @@ export async function refusedGroups(client: KafkaClient, groupIds: readonly stri
  */
 export async function collectHidden(
   client: KafkaClient,
-  { nodes, topics, silent, hasHiddenConfigs }: ClusterFacts,
+  { nodes, topics, silent, isHidden, hasHiddenConfigs }: ClusterFacts,
   missingGroupIds: readonly string[],
 ): Promise<Hidden | undefined> {
   const answering = [...nodes.values()].flatMap(({ id, isFenced }) => (isFenced || silent.has(id) ? [] : id));
-  const refusal = await describeAcls(client, CLUSTER_ACLS, OPTIONS).then(
-    () => undefined,
-    (error: unknown) => (error instanceof KafkaError ? error.errorName : Promise.reject(error)),
-  );
+  const refusal = isHidden
+    ? 'CLUSTER_AUTHORIZATION_FAILED'
+    : await describeAcls(client, CLUSTER_ACLS, OPTIONS).then(
+        () => undefined,
+        (error: unknown) => (error instanceof KafkaError ? error.errorName : Promise.reject(error)),
+      );
   const isCluster = refusal === 'CLUSTER_AUTHORIZATION_FAILED';
   // The cluster has no authorizer, or it does not tell.
   if (refusal !== undefined && !isCluster) return undefined;
@@ -101,14 +103,16 @@ export function hiddenFinding({ isCluster, topicCount, groupCount, hasConfigs }:
   ].filter((text) => text !== false);
   const operations = ['--operation', 'Describe', '--operation', 'DescribeConfigs'];
   const resources = ['--cluster', '--topic', '*', '--group', '*'];
+  const { principal = 'User:NAME' } = terminal;
+  const forName = terminal.principal === undefined ? ', with your user for NAME' : '';
+  const ofAdministrator = { ...terminal, options: ['--command-config', 'ADMIN.properties'] };
   return {
     rule: 'not-examined',
     severity: 'warning',
     about: {},
-    sentence:
-      'This user may not see the whole cluster, so the doctor cannot tell whether all is well. Run the doctor as a super user, or ask an administrator for this command, with your user for NAME.',
+    sentence: `This user may not see the whole cluster, so the doctor cannot tell whether all is well. Run the doctor as a super user, or ask an administrator for this command${forName}.`,
     evidence: evidence.map((text, i) => (i === 0 ? `not seen: ${text}` : text)),
-    command: commandLine(terminal, 'acls', '--add', '--allow-principal', 'User:NAME', ...operations, ...resources),
+    command: commandLine(ofAdministrator, 'acls', '--add', '--allow-principal', principal, ...operations, ...resources),
   };
 }
 

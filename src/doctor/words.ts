@@ -51,6 +51,8 @@ export interface Terminal {
   readonly bootstrapServers: string;
   /** More options that each command needs, such as `--command-config client.properties`. */
   readonly options?: readonly string[];
+  /** The user that these options log in, such as `User:bob`, when it is known. */
+  readonly principal?: string | undefined;
 }
 
 function shellWord(word: string): string {

@@ -25,6 +25,8 @@ export interface Hello {
   readonly nodeId: number | null;
   /** True when the page is served by the broker itself, which knows its clients, writers and rebalances. */
   readonly isInside: boolean;
+  /** True when ACLs may hide topics and groups from the user of `ottla ui`. */
+  readonly isLimited: boolean;
   /** True when the page can kill, pause and cut off nodes, because `ottla cluster` started them. */
   readonly hasFaults: boolean;
   /** True when the page can show schemas. Only a page that is inside can also change them. */
@@ -310,6 +312,7 @@ export interface TopicPartitionDetail {
 export interface TopicDetail extends TopicSummary {
   readonly topicId: string;
   readonly partitions: readonly TopicPartitionDetail[];
+  /** Empty when the user may not read them. */
   readonly configs: readonly TopicConfig[];
   /** Sentences that say when retention and compaction act next. */
   readonly cleanup: readonly string[];

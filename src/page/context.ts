@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
+import type { Allowed } from '../client/refusals/allowed.ts';
 import type { Terminal } from '../doctor/words.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
 import type { Route } from './http/answer.ts';
@@ -21,6 +22,10 @@ export interface PageContext {
   readonly clientEnvironment: ClientEnvironment;
   /** A client that all parts share, for admin calls. It is created with the first call and closed with the page. */
   admin(): Promise<KafkaClient>;
+  /** A client for reading records. A quota can pause its connections for a long time. */
+  reader(): Promise<KafkaClient>;
+  /** The things that these clients may do. Those of a broker may do everything. */
+  allowed(): Promise<Allowed>;
   /** A client for changes that the active controller makes. Throws HttpError when no controller leads the cluster. */
   controller(): Promise<KafkaClient>;
   /** The schema registry of the cluster. It is loaded with the first call and closed with the page. */

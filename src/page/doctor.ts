@@ -1,13 +1,16 @@
 import type { BrokerServer } from '../broker/broker-server.ts';
 import type { ClientTrouble } from '../broker/listeners/client-troubles.ts';
 import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
-import { Doctor } from '../doctor/diagnose.ts';
+import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
+import { interBrokerAddress } from './access/own-client.ts';
 import type { Diagnosis } from './api.ts';
 import { processFacts } from './cluster/process-facts.ts';
 import type { PageContext, PagePart } from './context.ts';
+import { otherPages } from './hello.ts';
+import { askPage } from './http/ask-page.ts';
 
 const MIN_AGE_MS = 5000;
 /** The part of the processor's time that diagnoses may take. In large clusters they come less often. */
@@ -16,6 +19,8 @@ const MAX_LOAD = 0.02;
 const MAX_AGE_MS = 20_000;
 /** A client that is silent for this long after it asked for addresses does not only start slowly. */
 const SILENCE_MS = 10_000;
+/** A frozen broker must not hold up the diagnosis for longer than it does already. */
+const OTHER_BROKER_MS = 4000;
 const LOOP_COUNT = 3;
 /** Lost members count for this long. */
 const LOSSES_MS = 600_000;
@@ -27,7 +32,10 @@ export const doctor: PagePart = (context) => {
     {
       method: 'GET',
       path: '/_/doctor',
-      handle: async ({ query }) => ({ json: await practice.diagnosis(query.has('now')) }),
+      handle: async ({ query }) => {
+        const own = practice.diagnosis(query.has('now'));
+        return { json: await (query.has('own') ? own : withOtherBrokers(own, context)) };
+      },
     },
     {
       method: 'GET',
@@ -39,6 +47,31 @@ export const doctor: PagePart = (context) => {
     },
   ];
 };
+
+/** Adds the findings of the other brokers of a local cluster, because each knows only its own clients. */
+async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): Promise<Diagnosis> {
+  const { broker, clock } = context;
+  if (broker === undefined) return own;
+  const { loader, brokerRoute: route } = broker.internals;
+  const answers = otherPages(context).flatMap(({ nodeId }) => {
+    const address = interBrokerAddress(broker, nodeId);
+    if (address === undefined || loader.image.brokers.get(nodeId)?.fenced) return [];
+    return askPage({ address, route, clock }, '/_/doctor?own', OTHER_BROKER_MS);
+  });
+  const [{ findings, checked }, ...answered] = await Promise.all([own, ...answers]);
+  const others = answered.map(({ json }) => json as Diagnosis | undefined);
+  return {
+    findings: sorted(
+      withInsideFindings(
+        findings,
+        others.flatMap((other) => other?.findings ?? []),
+      ),
+    ),
+    checked: checked.filter(
+      (state) => !INSIDE_STATES.has(state) || others.every((other) => other?.checked.includes(state)),
+    ),
+  };
+}
 
 /** Keeps the last diagnosis for a while, because every open page asks for it. */
 class Practice {

@@ -13,14 +13,16 @@ export const hello: PagePart = (context) => [
 async function describeUs(context: PageContext): Promise<Hello> {
   const { broker, bootstrapServers, version, clusterDirectory } = context;
   const clusterId = broker?.clusterId ?? (await describeCluster(await context.admin())).clusterId;
+  const { isLimited, onTopic } = await context.allowed();
   return {
     version,
     bootstrapServers,
     clusterId,
     nodeId: broker?.node.nodeId ?? null,
     isInside: broker !== undefined,
+    isLimited,
     hasFaults: clusterDirectory !== undefined,
-    hasSchemas: broker !== undefined || (await hasSchemasTopic(context)),
+    hasSchemas: broker !== undefined || (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
     command: context.command,
     connectOptions: connectOptions(context.terminal),
     otherPages: otherPages(context),

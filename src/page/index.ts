@@ -24,6 +24,8 @@ export interface PageOptions {
   readonly command: string;
   /** The file with the client settings for the commands that the page offers. */
   readonly commandConfig?: string | undefined;
+  /** The user of `clientProperties`, such as `User:bob`, when it is known. */
+  readonly principal?: string | undefined;
   /** Host names that browsers may use for this server, beside those of this machine. */
   readonly allowedHosts: readonly string[];
 }

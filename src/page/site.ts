@@ -1,6 +1,8 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster.ts';
 import { KafkaClient } from '../client/index.ts';
+import { ALL_ALLOWED, allowedTo } from '../client/refusals/allowed.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
 import { ownCommandConfig, terminalOf } from './access/guard.ts';
 import { ownEnvironment, ownProperties } from './access/own-client.ts';
@@ -39,7 +41,7 @@ export class Site {
   readonly #context: PageContext;
   readonly #router: Router;
   readonly #closing: (() => void)[] = [];
-  #admin: Promise<KafkaClient> | undefined;
+  readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
 
   constructor(options: PageOptions) {
@@ -66,6 +68,8 @@ export class Site {
       version: options.version,
       command: options.command,
       admin: () => this.#sharedClient(),
+      reader: () => this.#sharedClient('reader'),
+      allowed: async () => (broker === undefined ? allowedTo(await this.#sharedClient()) : ALL_ALLOWED),
       controller: () => this.#clientOfController(),
       registry: () => this.#sharedRegistry(),
       onClose: (run) => void this.#closing.push(run),
@@ -75,17 +79,19 @@ export class Site {
 
   close(): void {
     for (const run of this.#closing) run();
-    void this.#admin?.then(
-      (client) => client.close(),
-      () => {},
-    );
+    for (const created of this.#clients.values()) {
+      void created.then(
+        (client) => client.close(),
+        () => {},
+      );
+    }
     void this.#registry?.then(
       (registry) => registry.close(),
       () => {},
     );
   }
 
-  #sharedClient(): Promise<KafkaClient> {
+  #sharedClient(use: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
     const { clientProperties, clientEnvironment, broker } = this.#context;
     const timeoutMs = String(broker === undefined ? TIMEOUT_OF_OTHER_KAFKA_MS : TIMEOUT_MS);
     const properties = new Map([
@@ -93,12 +99,13 @@ export class Site {
       ['request.timeout.ms', timeoutMs],
       ['default.api.timeout.ms', timeoutMs],
     ]);
-    this.#admin ??= KafkaClient.create('admin', properties, clientEnvironment).catch((error) => {
-      // The name of the broker may be known later.
-      this.#admin = undefined;
-      throw error;
-    });
-    return this.#admin;
+    return getOrInsert(this.#clients, use, () =>
+      KafkaClient.create('admin', properties, clientEnvironment).catch((error) => {
+        // The name of the broker may be known later.
+        this.#clients.delete(use);
+        throw error;
+      }),
+    );
   }
 
   async #clientOfController(): Promise<KafkaClient> {

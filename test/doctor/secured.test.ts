@@ -110,7 +110,8 @@ describe('a doctor that is let in', () => {
     ]);
     expect(checked).toContain('disks have space');
     expect(checked).not.toContain('every partition has a leader');
-    await runAsAdmin(findings[0]?.command?.replace('NAME', 'bob'));
+    expect(findings[0]?.command).toContain('--command-config ADMIN.properties --add --allow-principal User:bob ');
+    await runAsAdmin(findings[0]?.command);
     expect((await diagnose('bob')).rules).toEqual(['clients-not-examined']);
   });
 

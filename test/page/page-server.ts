@@ -6,7 +6,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import { Page } from '../../src/page/index.ts';
 
 /** Serves pages for a Kafka that is not in this process, as `ottla ui` does. They are closed after each test. */
-export function pageServers(): (bootstrapServers: string) => Promise<string> {
+export function pageServers(): (bootstrapServers: string, settings?: Record<string, string>) => Promise<string> {
   const started: { readonly page: Page; readonly server: Server }[] = [];
   afterEach(() => {
     for (const { page, server } of started.splice(0)) {
@@ -14,12 +14,12 @@ export function pageServers(): (bootstrapServers: string) => Promise<string> {
       server.close();
     }
   });
-  return async (bootstrapServers) => {
+  return async (bootstrapServers, settings = {}) => {
     const page = new Page({
       clock: systemClock,
       random: systemRandom,
       logger: silentLogger,
-      clientProperties: new Map([['bootstrap.servers', bootstrapServers]]),
+      clientProperties: new Map([...Object.entries(settings), ['bootstrap.servers', bootstrapServers]]),
       allowedHosts: [],
       version: '1',
       command: 'ottla',

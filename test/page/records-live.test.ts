@@ -85,7 +85,7 @@ async function startLive({ isRemote = false, readMs = 0 } = {}) {
     if (cluster.isGone) throw new KafkaError('REQUEST_TIMED_OUT', 'no answer');
     return [log, other];
   };
-  const logs = { isRemote, refresh };
+  const logs = { isRemote, refresh, unreadableTopics: [] };
   const decoding = new Decoding(async () => async () => undefined);
   const live = new LiveRecords({ clock, logs, decoding, keep: () => null });
   const query = await parseQuery('', 0);

@@ -28,6 +28,15 @@ test('each node changes schemas and topics, whichever node leads', { timeout: 18
       expect(readFileSync(connectOptions.split(' ').at(-1) ?? '', 'utf8')).toContain('SASL_SSL');
       expect((await http(`https://${address}/subjects`, { user: 'eve', ca })).status).toBe(403);
     }
+    const [first, second] = cluster.bootstrapServers.split(',');
+    expect((await http(`https://${second}/metrics`, { user: 'eve', ca })).status).toBe(403);
+    const refusals = await until('the first page tells of the refusal on the second broker', async () => {
+      const { findings }: Diagnosis = JSON.parse((await http(`https://${first}/_/doctor`, { user: 'admin', ca })).text);
+      const found = findings.filter(({ rule }) => rule === 'not-allowed').map(({ sentence }) => sentence);
+      return found.some((sentence) => sentence.includes('/metrics')) ? found : undefined;
+    });
+    // Both brokers have refused the schemas.
+    expect(refusals.filter((sentence) => sentence.includes('_schemas'))).toHaveLength(1);
   } finally {
     await cluster.close();
   }

@@ -80,6 +80,7 @@ describe('a listener with TLS, logins and ACLs', () => {
     const { status, headers, text } = await ask('/', { user: 'bob', headers: { Accept: 'text/html,*/*' } });
     expect([status, headers['content-type']]).toEqual([403, 'text/plain; charset=utf-8']);
     expect(text).toMatch(/^User:bob may not use the page\..* super\.users.* ui --bootstrap-server /);
+    expect(text).toMatch(/ --command-config YOUR\.properties\n$/);
   });
 
   test('metrics need DESCRIBE on the cluster, which does not open the page', async () => {

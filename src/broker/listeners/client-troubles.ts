@@ -20,6 +20,14 @@ export type ClientTroubleKind =
   | 'starved'
   | 'unreachable-address';
 
+/** A permission that a user lacks. */
+export interface Denied {
+  readonly principal: string;
+  readonly operation: Operation;
+  readonly resourceType: ResourceType;
+  readonly name: string;
+}
+
 /** The things that a trouble is about. */
 export interface TroubleSubject {
   readonly topic?: string;
@@ -34,12 +42,7 @@ export interface TroubleSubject {
   /** The name of the first request that was refused for {@link denied}. */
   readonly request?: string;
   /** The permission that the client lacks. */
-  readonly denied?: {
-    readonly principal: string;
-    readonly operation: Operation;
-    readonly resourceType: ResourceType;
-    readonly name: string;
-  };
+  readonly denied?: Denied;
 }
 
 /** The facts that name a client in a sentence. */
@@ -119,6 +122,15 @@ export class ClientTroubles {
       }
     }
     return trouble;
+  }
+
+  /** Notes that a request was refused for a missing permission. */
+  noteDenial(client: TroubledClient, clientId: string, request: string, denied: Denied): ClientTrouble {
+    const { principal, operation, resourceType, name } = denied;
+    const kind = resourceType.toLowerCase().replace('_', ' ');
+    const resource = resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoted(name)}`;
+    const describe = () => `is refused ${request}: ${quoted(principal)} may not ${operation} ${resource}`;
+    return this.note('not-allowed', client, clientId, describe, { denied, request });
   }
 
   /** Logs a trouble. Clients retry, so only its first time is a warning. */

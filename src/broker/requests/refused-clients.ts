@@ -1,7 +1,7 @@
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { RequestHeader } from '../../protocol/header.ts';
 import { principalText } from '../../security/principal.ts';
-import { type ClientTroubles, quoted } from '../listeners/client-troubles.ts';
+import type { ClientTroubles } from '../listeners/client-troubles.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { RegisteredHandler, RequestContext } from './handler.ts';
 import type { BrokerServices } from './services.ts';
@@ -47,15 +47,8 @@ export function reportDenial(
   resourceType: ResourceType,
   name: string,
 ): void {
-  const user = principalText(principal);
-  const resource = resourceType === 'CLUSTER' ? 'the cluster' : `${kindOf(resourceType)} ${quoted(name)}`;
-  const describe = () => `is refused ${requestName}: ${quoted(user)} may not ${operation} ${resource}`;
-  const denied = { principal: user, operation, resourceType, name };
+  const denied = { principal: principalText(principal), operation, resourceType, name };
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
-  const trouble = troubles.note('not-allowed', client, clientId, describe, { denied, request: requestName });
+  const trouble = troubles.noteDenial(client, clientId, requestName, denied);
   troubles.log(loggers.of('authorizer'), trouble);
-}
-
-function kindOf(resourceType: ResourceType): string {
-  return resourceType.toLowerCase().replace('_', ' ');
 }

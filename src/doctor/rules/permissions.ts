@@ -25,19 +25,24 @@ const FIRST_LOOKS: ReadonlySet<string | undefined> = new Set([
   'ListOffsets',
   'OffsetFetch',
 ]);
-/** ottla's producing tools ask these on their own, and do without the answer. */
-const OPTIONAL_FOR_PRODUCERS: ReadonlySet<string | undefined> = new Set(['DescribeConfigs', 'DescribeTopicPartitions']);
-const PRODUCING_TOOLS: ReadonlySet<string> = new Set(['console-producer', 'ottla-produce']);
+/** `ottla ui` shows all that its user may describe. For some groups and topics, only a try can tell. */
+const UI_CLIENT_ID = 'ottla-ui';
+/** The name of the requests that read from the schema registry, in a trouble. */
+export const SCHEMA_LOOKUP = 'a lookup of schemas';
+/** The first request of a serializer only reads. */
+export const SERIALIZER_ADVICE = 'A serializer that registers its schema also needs WRITE: add --operation Write.';
 const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
 
 /** The operation that the work of a client needs, as far as its name and its refusals tell. */
-function workOf({ clientId }: ClientTroubleFacts, refusals: readonly Denied[]): 'READ' | 'WRITE' | undefined {
+function workOf({ clientId, subject }: ClientTroubleFacts, refusals: readonly Denied[]): 'READ' | 'WRITE' | undefined {
   if (/admin/i.test(clientId)) return undefined;
   const writes =
     /produce/i.test(clientId) ||
     refusals.some(({ operation, resourceType }) => operation.endsWith('WRITE') || resourceType === 'TRANSACTIONAL_ID');
   const reads =
-    /consume|^ottla-schema-registry$/i.test(clientId) || refusals.some(({ resourceType }) => resourceType === 'GROUP');
+    subject.request === 'OffsetFetch' ||
+    /consume|^ottla-schema-registry$/i.test(clientId) ||
+    refusals.some(({ resourceType }) => resourceType === 'GROUP');
   if (reads === writes) return undefined;
   return reads ? 'READ' : 'WRITE';
 }
@@ -49,7 +54,7 @@ export function remedyOf(
   troubles: readonly ClientTroubleFacts[],
   terminal: Terminal,
 ): Remedy | undefined {
-  if (PRODUCING_TOOLS.has(trouble.clientId) && OPTIONAL_FOR_PRODUCERS.has(trouble.subject.request)) return undefined;
+  if (trouble.clientId === UI_CLIENT_ID && denied.operation.startsWith('DESCRIBE')) return undefined;
   const refusals = troubles
     .filter(({ clientId }) => clientId === trouble.clientId)
     .flatMap(({ subject }) => (subject.denied?.principal === denied.principal ? [subject.denied] : []));
@@ -61,12 +66,16 @@ export function remedyOf(
       command: grantCommand({ ...denied, operation: 'WRITE', resourceType: 'TOPIC', name: 'NAME' }, terminal),
     };
   }
+  if (trouble.subject.request === SCHEMA_LOOKUP) {
+    return { explanation: ` ${SERIALIZER_ADVICE}`, command: grantCommand(denied, terminal) };
+  }
   const isLook = denied.operation === 'DESCRIBE' && FIRST_LOOKS.has(trouble.subject.request);
   if (!isLook || /admin/i.test(trouble.clientId)) return { explanation: '', command: grantCommand(denied, terminal) };
   const operation = { GROUP: 'READ', TRANSACTIONAL_ID: 'WRITE' }[denied.resourceType] ?? work;
   if (operation === undefined) {
-    const explanation = ' In the place of Describe, a consumer needs Read, and a producer needs Write.';
-    return { explanation, command: grantCommand(denied, terminal) };
+    // Producers and consumers begin alike, and Describe helps neither.
+    const explanation = ' The command is for a producer; a consumer needs Read in the place of Write.';
+    return { explanation, command: grantCommand({ ...denied, operation: 'WRITE' }, terminal) };
   }
   return {
     explanation: ` A ${operation === 'READ' ? 'consumer needs Read' : 'producer needs Write'}, which includes that.`,

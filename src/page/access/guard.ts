@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/own-files.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { ClientTroubleKind, TroubledClient } from '../../broker/listeners/client-troubles.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import type { Terminal } from '../../doctor/words.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
@@ -14,6 +15,11 @@ import { credentialsOf, type LoginPeer, Logins } from './logins.ts';
 import { areaOf, denialOf } from './rules.ts';
 
 const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
+
+/** An HTTP client in a trouble. It has neither a client id nor a library. */
+function httpClientAt({ remoteAddress }: LoginPeer): TroubledClient {
+  return { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
+}
 
 /** True when clients of a broker need a login, TLS or permissions on any of its listeners. */
 export function isSecured({ node, internals }: BrokerServer): boolean {
@@ -37,6 +43,7 @@ export function terminalOf({
   commandConfig,
   clientProperties,
   clusterDirectory,
+  principal,
 }: PageOptions): Terminal {
   if (clusterDirectory !== undefined && broker?.node.listeners.some(({ name }) => name === INTERNAL_LISTENER)) {
     // The file of a compose project works only at the launcher's own listener.
@@ -50,6 +57,7 @@ export function terminalOf({
     command,
     bootstrapServers: broker?.bootstrapServers ?? clientProperties?.get('bootstrap.servers') ?? '',
     options: file === undefined ? [] : ['--command-config', file],
+    principal,
   };
 }
 
@@ -76,18 +84,28 @@ export class Guard {
     const principal = peer.listener.securityProtocol.startsWith('SASL')
       ? await this.#logIn(request, peer)
       : peer.principal;
-    const { authorizer } = this.#broker.internals;
+    const { authorizer, listeners } = this.#broker.internals;
     if (authorizer === undefined) return;
     const caller = { principal, address: peer.remoteAddress };
     // The advice for the page is for the refused user, whom the launcher's listener of a compose project does not know.
     const forUser = area === 'page' && { bootstrapServers: this.#broker.bootstrapServers };
     const denial = denialOf(request, caller, authorizer, { ...terminalOf(this.#options), ...forUser });
-    if (denial !== undefined) throw new HttpError(403, denial);
+    if (denial === undefined) return;
+    for (const denied of denial.missing) {
+      const trouble = listeners.troubles.noteDenial(httpClientAt(peer), '', denial.request, denied);
+      listeners.troubles.log(this.#options.logger, trouble);
+    }
+    throw new HttpError(403, denial.text);
   }
 
-  async #logIn({ headers }: RequestHead, peer: Peer): Promise<KafkaPrincipal> {
+  async #logIn(request: RequestHead, peer: Peer): Promise<KafkaPrincipal> {
+    const { headers } = request;
     const credentials = credentialsOf(headers.authorization ?? '');
     if (credentials === undefined) {
+      // A browser tries without a login first, and then asks its user.
+      if (areaOf(request) !== 'page' && headers.accept?.startsWith('text/html') !== true) {
+        this.#report('missing-login', peer, `asks for the ${areaOf(request)} by HTTP without a login`);
+      }
       throw new HttpError(401, 'This broker asks for a login, with the same users as for Kafka clients.', CHALLENGE);
     }
     const principal = await this.#logins.userOf(peer, credentials);
@@ -96,15 +114,24 @@ export class Guard {
     throw new HttpError(401, text, CHALLENGE);
   }
 
-  #check({ listener, remoteAddress }: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
+  #check(peer: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
     return new Promise((resolve) => {
-      this.#broker.internals.listeners.checkCredentials(listener.name, credentials, (result) => {
+      this.#broker.internals.listeners.checkCredentials(peer.listener.name, credentials, (result) => {
         const isRefused = result instanceof Error;
         // The name is left out, because people type passwords into the wrong field.
-        if (isRefused)
-          this.#options.logger.info(`an HTTP client at ${remoteAddress} failed to log in on ${listener.name}`);
+        const what = 'token' in credentials ? 'token' : 'user name or password';
+        if (isRefused) this.#report('wrong-password', peer, `failed to log in by HTTP: the ${what} is wrong`);
         resolve(isRefused ? undefined : result);
       });
     });
+  }
+
+  /** Notes a failed login for the doctor and in the log. */
+  #report(kind: ClientTroubleKind, peer: LoginPeer, refusal: string): void {
+    const { troubles } = this.#broker.internals.listeners;
+    troubles.log(
+      this.#options.logger,
+      troubles.note(kind, httpClientAt(peer), '', () => refusal, { refusal }),
+    );
   }
 }

@@ -1,6 +1,9 @@
 /** The one place that says who may use which address of the broker's HTTP side when the broker has an authorizer. */
+
+import type { Denied } from '../../broker/listeners/client-troubles.ts';
+import { SCHEMA_LOOKUP, SERIALIZER_ADVICE } from '../../doctor/rules/permissions.ts';
 import { commandLine, type Terminal } from '../../doctor/words.ts';
-import { CLUSTER_NAME } from '../../protocol/acls.ts';
+import { CLUSTER_NAME, type Operation, type ResourceType } from '../../protocol/acls.ts';
 import { type Authorizer, operationBit } from '../../security/acls/authorizer.ts';
 import { type KafkaPrincipal, principalText } from '../../security/principal.ts';
 import type { RequestHead } from '../http/security.ts';
@@ -34,34 +37,55 @@ export interface Caller {
   readonly address: string;
 }
 
-/** Returns the reason why a user may not send a request, with the remedy; undefined when it is allowed. */
+/** The refusal of a request. */
+export interface Denial {
+  /** The reason with its remedy, for the client. */
+  readonly text: string;
+  /** The name of the request, for the log. */
+  readonly request: string;
+  /** The permissions that would allow the request. No permission opens the page. */
+  readonly missing: readonly Denied[];
+}
+
+/** Returns undefined when a user may send a request. */
 export function denialOf(
   request: RequestHead,
   { principal, address }: Caller,
   authorizer: Authorizer,
   terminal: Terminal,
-): string | undefined {
+): Denial | undefined {
   if (authorizer.isSuperUser(principal)) return undefined;
   const user = principalText(principal);
   const permissions = authorizer.permissionsOf(principal, address);
+  const missingOn = (resourceType: ResourceType, name: string, operations: readonly Operation[]): Denied[] =>
+    operations
+      .filter((operation) => (permissions.on(resourceType, name) & operationBit(operation)) === 0)
+      .map((operation) => ({ principal: user, operation, resourceType, name }));
   const remedy = (...words: string[]): string =>
     `An administrator allows it with: ${commandLine(terminal, 'acls', '--add', '--allow-principal', user, ...words)}`;
   switch (areaOf(request)) {
     case 'health':
       return undefined;
-    case 'metrics':
-      if (permissions.on('CLUSTER', CLUSTER_NAME) & operationBit('DESCRIBE')) return undefined;
-      return `${user} may not read the metrics: that needs DESCRIBE on the cluster. ${remedy('--operation', 'Describe', '--cluster')}`;
+    case 'metrics': {
+      const missing = missingOn('CLUSTER', CLUSTER_NAME, ['DESCRIBE']);
+      const text = `${user} may not read the metrics: that needs DESCRIBE on the cluster. ${remedy('--operation', 'Describe', '--cluster')}`;
+      return missing.length === 0 ? undefined : { text, request: '/metrics', missing };
+    }
     case 'registry': {
       // The answer to a change can quote stored schemas, so a change needs READ, too.
       const isChange = isSchemaChange(request);
-      const needed = operationBit('READ') | (isChange ? operationBit('WRITE') : 0);
-      if ((permissions.on('TOPIC', SCHEMAS_TOPIC) & needed) === needed) return undefined;
-      const what = isChange ? 'change schemas: that needs READ and WRITE' : 'read schemas: that needs READ';
-      const operations = ['--operation', 'Read', ...(isChange ? ['--operation', 'Write'] : [])];
-      return `${user} may not ${what} on the topic ${SCHEMAS_TOPIC}. ${remedy(...operations, '--topic', SCHEMAS_TOPIC)}`;
+      const missing = missingOn('TOPIC', SCHEMAS_TOPIC, isChange ? ['READ', 'WRITE'] : ['READ']);
+      if (missing.length === 0) return undefined;
+      const text = isChange
+        ? `${user} may not change schemas: that needs READ and WRITE on the topic ${SCHEMAS_TOPIC}. ${remedy('--operation', 'Read', '--operation', 'Write', '--topic', SCHEMAS_TOPIC)}`
+        : `${user} may not read schemas: that needs READ on the topic ${SCHEMAS_TOPIC}. ${SERIALIZER_ADVICE} ${remedy('--operation', 'Read', '--topic', SCHEMAS_TOPIC)}`;
+      return { text, request: isChange ? 'a change of schemas' : SCHEMA_LOOKUP, missing };
     }
-    case 'page':
-      return `${user} may not use the page. It shows all topics, records and clients, so it is only for the users in super.users. Open it as one of them (a private window of the browser asks again), or see your own part of the cluster with: ${commandLine(terminal, 'ui')}`;
+    case 'page': {
+      // The file of the terminal is that of a super user.
+      const options = terminal.options?.length ? ['--command-config', 'YOUR.properties'] : [];
+      const text = `${user} may not use the page. It shows all topics, records and clients, so it is only for the users in super.users. Open it as one of them (a private window of the browser asks again), or see your own part of the cluster, with the settings of your own Kafka clients: ${commandLine({ ...terminal, options }, 'ui')}`;
+      return { text, request: 'the page', missing: [] };
+    }
   }
 }

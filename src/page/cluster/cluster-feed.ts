@@ -61,7 +61,7 @@ export class ClusterFeed {
 
   async #readView(): Promise<ClusterView> {
     const { broker, clock } = this.#context;
-    if (broker === undefined) return viewOfKafka(await this.#context.admin());
+    if (broker === undefined) return viewOfKafka(await this.#context.admin(), await this.#context.allowed());
     const { raft, loader } = broker.internals;
     const { leader, voters } = raft.status;
     const moment = {

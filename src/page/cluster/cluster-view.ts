@@ -4,6 +4,7 @@ import { describeCluster } from '../../client/admin/cluster.ts';
 import { describeMetadataQuorum } from '../../client/admin/quorum.ts';
 import { describeTopics, listTopics } from '../../client/admin/topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
+import type { Allowed } from '../../client/refusals/allowed.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { ClusterNode, ClusterView } from '../api.ts';
 import type { Slices } from '../slices.ts';
@@ -102,11 +103,11 @@ export async function viewOfImage(
 }
 
 /** The cluster as any Kafka describes it. */
-export async function viewOfKafka(client: KafkaClient): Promise<ClusterView> {
+export async function viewOfKafka(client: KafkaClient, allowed: Allowed): Promise<ClusterView> {
   const [cluster, quorum, topics] = await Promise.all([
     withFencedBrokers(client),
     // Kafka with ZooKeeper has no quorum.
-    describeMetadataQuorum(client).catch(() => undefined),
+    allowed.onCluster('DESCRIBE') ? describeMetadataQuorum(client).catch(() => undefined) : undefined,
     listTopics(client, { listInternal: true }),
   ]);
   const summary = new PartitionSummary();

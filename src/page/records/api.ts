@@ -67,6 +67,8 @@ export interface LiveStatus {
   /** All records that the topics hold, without internal topics. */
   readonly recordCount: number;
   readonly topicCount: number;
+  /** The topics that the user may describe but not read. They are not counted. */
+  readonly unreadableTopics: readonly string[];
 }
 
 /**

@@ -44,7 +44,7 @@ interface Audience {
 
 export interface LiveOptions {
   readonly clock: Clock;
-  readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote'>;
+  readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics'>;
   readonly decoding: Decoding;
   /** Keeps the rest of a scan, so that a search can continue it. Returns its cursor; null when nothing is left. */
   keep(scan: NewestFirst): string | null;
@@ -171,6 +171,7 @@ export class LiveRecords {
       recordsPerSecond: Math.round((this.#arrived * 1000) / elapsedMs),
       recordCount: ordinary.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0),
       topicCount: new Set(ordinary.map(({ topic }) => topic)).size,
+      unreadableTopics: this.#options.logs.unreadableTopics,
     };
     this.#arrived = 0;
     this.#statusMs = nowMs;

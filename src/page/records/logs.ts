@@ -4,7 +4,7 @@ import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { Partition } from '../../broker/partitions/partition.ts';
 import { listOffsets, OffsetSpec } from '../../client/admin/offsets.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
-import { fetchReplicas } from '../../client/replica-fetch.ts';
+import { fetchReplicas, type ReplicaRecords } from '../../client/replica-fetch.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { TransactionState } from '../api.ts';
 import type { PageContext } from '../context.ts';
@@ -96,6 +96,7 @@ class LocalLog implements ReadableLog {
 }
 
 const FETCH_TIMEOUT_MS = 10_000;
+const FETCH_ATTEMPTS = 3;
 /** The time between two looks at the topics and the starts of their logs on other brokers. */
 const TOPICS_AGE_MS = 3000;
 
@@ -109,11 +110,13 @@ class RemoteLog implements ReadableLog {
   endOffset = 0;
   newestMs: number | undefined;
   readonly #client: KafkaClient;
+  readonly #reader: KafkaClient;
 
-  constructor(client: KafkaClient, topic: string, partition: number) {
+  constructor(client: KafkaClient, reader: KafkaClient, topic: string, partition: number) {
     this.topic = topic;
     this.partition = partition;
     this.#client = client;
+    this.#reader = reader;
   }
 
   async read(offset: number, maxBytes: number): Promise<Buffer> {
@@ -127,7 +130,13 @@ class RemoteLog implements ReadableLog {
     }
     const limits = { partitionMaxBytes: maxBytes, maxWaitMs: 0, timeoutMs: FETCH_TIMEOUT_MS };
     const target = { topic, partition, topicId, fetchOffset: offset };
-    const found = (await fetchReplicas(this.#client, leader.id, [target], limits)).get(name);
+    let found: ReplicaRecords | undefined;
+    // Over a quota, the broker answers without the partition and pauses the connection.
+    for (let attempt = 0; found === undefined && attempt < FETCH_ATTEMPTS; attempt++) {
+      const pauseMs = this.#reader.network.ready(leader)?.throttleDelayMs ?? 0;
+      if (pauseMs > 0) await this.#reader.sleep(pauseMs);
+      found = (await fetchReplicas(this.#reader, leader.id, [target], limits)).get(name);
+    }
     if (found === undefined || found.highWatermark < 0) {
       throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${leader.id} cannot read ${name} at offset ${offset}`);
     }
@@ -148,6 +157,8 @@ export class ClusterLogs {
   readonly #local = new WeakMap<Partition, LocalLog>();
   #remote = new Map<string, RemoteLog>();
   #topicsReadMs = Number.NEGATIVE_INFINITY;
+  /** The topics that are left out, because the user may not read them. */
+  unreadableTopics: readonly string[] = [];
 
   constructor(context: PageContext) {
     this.#context = context;
@@ -205,14 +216,19 @@ export class ClusterLogs {
   async #refreshTopics(client: KafkaClient, broker: BrokerServer | undefined): Promise<void> {
     const deadlineMs = this.#context.clock.nowMs() + timeoutMs(client);
     const { topics } = await client.fetchMetadata(null, deadlineMs);
+    const { onTopic } = await this.#context.allowed();
+    this.unreadableTopics = topics
+      .flatMap(({ name }) => (name === null || isInternalTopic(name) || onTopic('READ', name) ? [] : name))
+      .sort();
+    const reader = await this.#context.reader();
     const before = this.#remote;
     this.#remote = new Map();
     for (const { name: topic, partitions } of topics) {
       for (const { partitionIndex: partition, leaderId } of partitions) {
-        if (topic === null || leaderId < 0) continue;
+        if (topic === null || leaderId < 0 || !onTopic('READ', topic)) continue;
         if (broker?.internals.replicaManager.get(topic, partition) !== undefined) continue;
         const name = partitionName(topic, partition);
-        this.#remote.set(name, before.get(name) ?? new RemoteLog(client, topic, partition));
+        this.#remote.set(name, before.get(name) ?? new RemoteLog(client, reader, topic, partition));
       }
     }
   }

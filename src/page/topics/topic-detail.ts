@@ -36,7 +36,11 @@ async function describeTopic(
   const [facts] = await readTopics(context, name);
   if (facts === undefined) return null;
   const client = await context.admin();
-  const [configs, oldestMs] = await Promise.all([topicConfigs(client, name), oldestRecordMs(client, facts)]);
+  const hasConfigs = (await context.allowed()).onTopic('DESCRIBE_CONFIGS', name);
+  const [configs, oldestMs] = await Promise.all([
+    hasConfigs ? topicConfigs(client, name) : [],
+    oldestRecordMs(client, facts),
+  ]);
   const rate = rates.of(facts, context.clock.monotonicMs());
   const summary = summaryOf(facts, rate, (await readers.known()).get(name) ?? []);
   const sizes = facts.partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
@@ -48,7 +52,13 @@ async function describeTopic(
     hasClosedFiles: hasClosedFiles(context, facts),
     nowMs: context.clock.nowMs(),
   });
-  return { ...summary, topicId: facts.topicId, partitions: facts.partitions, configs, cleanup };
+  return {
+    ...summary,
+    topicId: facts.topicId,
+    partitions: facts.partitions,
+    configs,
+    cleanup: hasConfigs ? cleanup : [],
+  };
 }
 
 async function topicConfigs(client: KafkaClient, name: string): Promise<TopicConfig[]> {

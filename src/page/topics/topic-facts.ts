@@ -32,7 +32,7 @@ export async function readTopics(context: PageContext, name?: string): Promise<T
   if (broker === undefined) {
     const client = await context.admin();
     const topics = await topicsOfKafka(client, name);
-    await askLeaders(client, remotePartitions(topics));
+    await askLeaders(client, remotePartitions(topics), (await context.allowed()).onCluster('DESCRIBE'));
     return topics;
   }
   const { loader, replicaManager } = broker.internals;
@@ -50,7 +50,7 @@ export async function readTopics(context: PageContext, name?: string): Promise<T
     if (slices.isOver) await slices.rest();
   }
   const remote = remotePartitions(topics);
-  if (remote.length > 0) await askLeaders(await context.admin(), remote);
+  if (remote.length > 0) await askLeaders(await context.admin(), remote, true);
   return topics;
 }
 
@@ -105,20 +105,24 @@ async function topicsOfKafka(client: KafkaClient, name: string | undefined): Pro
 }
 
 /** Completes partitions with the offsets and sizes that their leaders know. */
-async function askLeaders(client: KafkaClient, partitions: readonly PartitionOfTopic[]): Promise<void> {
+async function askLeaders(
+  client: KafkaClient,
+  partitions: readonly PartitionOfTopic[],
+  withSizes: boolean,
+): Promise<void> {
   const queries = (timestamp: number) =>
     partitions.map(({ topic, facts }) => ({ topic, partition: facts.partition, timestamp }));
   const [starts, ends, directories] = await Promise.all([
     listOffsets(client, queries(OffsetSpec.EARLIEST)),
     listOffsets(client, queries(OffsetSpec.LATEST)),
-    describeLogDirs(client, [...new Set(partitions.map(({ facts }) => facts.leader))]),
+    withSizes ? describeLogDirs(client, [...new Set(partitions.map(({ facts }) => facts.leader))]) : undefined,
   ]);
   for (const { topic, facts } of partitions) {
     const start = starts.get(`${topic}-${facts.partition}`);
     const end = ends.get(`${topic}-${facts.partition}`);
     if (start !== undefined && !(start instanceof KafkaError)) facts.startOffset = start.offset;
     if (end !== undefined && !(end instanceof KafkaError)) facts.endOffset = end.offset;
-    const described = directories.get(facts.leader);
+    const described = directories?.get(facts.leader);
     if (described === undefined || described instanceof KafkaError) continue;
     const replicas = described.map((directory) => directory.replicas.get(topic)?.get(facts.partition));
     facts.sizeBytes = replicas.find((replica) => replica?.isFuture === false)?.sizeBytes ?? null;

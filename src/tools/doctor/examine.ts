@@ -3,7 +3,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import type { NodeNews } from '../../client/environment.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { Doctor, type Examination, INSIDE_RULES, INSIDE_STATES, sorted } from '../../doctor/diagnose.ts';
+import { Doctor, type Examination, INSIDE_STATES, sorted, withInsideFindings } from '../../doctor/diagnose.ts';
 import { type GroupFacts, MIN_PAUSE_MS, nextRecords } from '../../doctor/facts.ts';
 import { DOCTOR_CLIENT_ID } from '../../doctor/rules/clients.ts';
 import type { Finding } from '../../doctor/types.ts';
@@ -12,6 +12,7 @@ import { chooseAddress } from '../shared/admin/default-address.ts';
 import { isListening } from '../shared/admin/local-broker.ts';
 import { printJson } from '../shared/json-output.ts';
 import { readCommandConfig } from '../shared/options/command-config.ts';
+import { principalOf } from '../shared/refusals/missing-permissions.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { DoctorCommandOptions } from './command.ts';
 import { CLIENTS_NOT_EXAMINED, insideFindings } from './inside.ts';
@@ -46,7 +47,7 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     };
     client = await KafkaClient.create('admin', properties, { clock, random, logger: { ...silentLogger, nodeNews } });
     const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
-    const terminal = { command: 'ottla', bootstrapServers: addresses, options: more };
+    const terminal = { command: 'ottla', bootstrapServers: addresses, options: more, principal: principalOf(client) };
     // Both wait a while when a broker does not answer.
     const [examination, inside] = await Promise.all([
       examineTwice(client, new Doctor(client, { terminal }), options.group, io),
@@ -84,7 +85,7 @@ function withInside(findings: readonly Finding[], inside: readonly Finding[]): F
       ? (inside.find(isSame) ?? finding)
       : finding;
   });
-  return [...better, ...inside.filter(({ rule }) => INSIDE_RULES.has(rule))];
+  return withInsideFindings(better, inside);
 }
 
 async function isAnyListening(addresses: string): Promise<boolean> {

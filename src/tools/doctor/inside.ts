@@ -26,7 +26,7 @@ export async function insideFindings(
   const pages = await localBrokers(client, io);
   const [path, timeoutMs] =
     groupId === undefined
-      ? ['/_/doctor?now', PATIENCE_MS]
+      ? ['/_/doctor?now&own', PATIENCE_MS]
       : [`/_/doctor/groups/${encodeURIComponent(groupId)}`, GROUP_PATIENCE_MS];
   const answers = await Promise.all(pages.map((page) => askPage(page, path, timeoutMs)));
   const diagnoses = answers.map(({ json }) => json).filter(isDiagnosis);

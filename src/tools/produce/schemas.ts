@@ -2,6 +2,7 @@ import type { Logger } from '../../base/logger.ts';
 import { describeTopics } from '../../client/admin/topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../client/record-json.ts';
+import { allowedTo } from '../../client/refusals/allowed.ts';
 import type { Properties } from '../../configs/properties.ts';
 import type { TopicDecoder, TopicEncoder } from '../../registry/index.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -42,8 +43,9 @@ export class Schemas {
     }
   }
 
-  /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes one request. */
+  /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes two requests. */
   async existFor(topic: string, client: KafkaClient): Promise<boolean> {
+    if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return false;
     const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
     if (found === undefined || found instanceof Error) return false;
     return (await (await this.#open()).idOf(`${topic}-value`)) !== undefined;

@@ -10,6 +10,7 @@ import { listOffsets, OffsetSpec } from '../../client/admin/offsets.ts';
 import { listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { describeTopics, listTopics, type TopicDescription } from '../../client/admin/topics.ts';
 import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../../client/index.ts';
+import { allowedTo } from '../../client/refusals/allowed.ts';
 import { kindOf } from '../shared/admin/group-tools.ts';
 import { isOpen, transactionalProducers } from '../shared/records/open-transactions.ts';
 
@@ -162,12 +163,15 @@ export async function topicOverviews(
   const partitions = described.flatMap(({ name, partitions: infos }) =>
     infos.filter(({ leader }) => leader !== null).map(({ partition }) => ({ topic: name, partition })),
   );
+  const allowed = await allowedTo(admin);
+  const withConfigs = topics.filter((topic) => allowed.onTopic('DESCRIBE_CONFIGS', topic));
+  const readable = partitions.filter(({ topic }) => allowed.onTopic('READ', topic));
   const [starts, ends, sizes, configs, producers] = await Promise.all([
     offsetsAt(admin, partitions, OffsetSpec.EARLIEST),
     offsetsAt(admin, partitions, OffsetSpec.LATEST),
-    sizesOf(admin),
-    configsOf(admin, topics),
-    transactionalProducers(admin, partitions).then(byTopic),
+    allowed.onCluster('DESCRIBE') ? sizesOf(admin) : undefined,
+    configsOf(admin, withConfigs),
+    transactionalProducers(admin, readable).then(byTopic),
   ]);
   const readers = await readersOf(admin, ends);
   return described.map(({ name, partitions: infos }) => {
@@ -182,7 +186,7 @@ export async function topicOverviews(
         return start === undefined || end === undefined ? undefined : end - start;
       }),
       ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
-      sizeBytes: sumOf(partitionNames, (partition) => sizes.get(partition)),
+      sizeBytes: sumOf(partitionNames, (partition) => sizes?.get(partition)),
       cleanupPolicy: config?.get('cleanup.policy') ?? '',
       retentionMs: Number(config?.get('retention.ms') ?? Number.NaN),
       retentionBytes: Number(config?.get('retention.bytes') ?? Number.NaN),

@@ -6,6 +6,7 @@ import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } f
 import { listPartitionReassignments, type PartitionReassignment } from '../../client/admin/partitions.ts';
 import type { TopicDescription, TopicPartitionInfo } from '../../client/admin/topics.ts';
 import { type KafkaClient, type Node, partitionName, type TopicPartition } from '../../client/index.ts';
+import { allowedTo } from '../../client/refusals/allowed.ts';
 import { printJson } from '../shared/json-output.ts';
 import { shownWidth } from '../shared/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
@@ -104,7 +105,7 @@ async function reassignmentsOf(
   partitions: readonly TopicPartition[],
 ): Promise<PartitionReassignment[]> {
   try {
-    return await listPartitionReassignments(admin, partitions);
+    return (await allowedTo(admin)).onCluster('DESCRIBE') ? await listPartitionReassignments(admin, partitions) : [];
   } catch (error) {
     const isNoAnswer =
       error instanceof KafkaError && ['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'].includes(error.errorName);

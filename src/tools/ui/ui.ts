@@ -1,10 +1,13 @@
 import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
 import { packageVersion } from '../../base/package-version.ts';
+import { allowedTo } from '../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../page/http/security.ts';
+import { withOwnAdmin } from '../shared/admin/own-admin.ts';
 import { runningNodes } from '../shared/admin/running-nodes.ts';
 import { commandConfigPath } from '../shared/options/command-config.ts';
 import { clientProperties, refusal } from '../shared/records/topic-client.ts';
+import { principalOf } from '../shared/refusals/missing-permissions.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 export interface UiOptions {
@@ -25,6 +28,12 @@ const MORE_PORTS = 20;
 export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const properties = await clientProperties(COMMAND, options, io);
   checkHost(options.host, properties);
+  const bootstrapServer = properties.get('bootstrap.servers') ?? '';
+  // A wrong password or missing settings end the command here.
+  const { isLimited, principal } = await withOwnAdmin(COMMAND, { ...options, bootstrapServer }, io, async (admin) => ({
+    isLimited: (await allowedTo(admin)).isLimited,
+    principal: principalOf(admin),
+  }));
   const { Page } = await import('../../page/index.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
   const commandConfig = commandConfigPath(options.commandConfig, io);
@@ -38,6 +47,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
     },
     clientProperties: properties,
     commandConfig: commandConfig && resolvePath(io.cwd, commandConfig),
+    principal,
     allowedHosts: options.allowedHost,
     version: packageVersion(),
     command: 'ottla',
@@ -47,11 +57,9 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const host = /^(?:127\.0\.0\.1|0\.0\.0\.0)$/.test(options.host) ? 'localhost' : options.host;
   const lent = proofIn(properties);
   const rights = lent ? ` (without a login of its own: every user of this machine can use it with your ${lent})` : '';
-  io.stdout.write(`${COMMAND}: ${properties.get('bootstrap.servers')} is on http://${host}:${port}${rights}\n`);
-  const own = runningNodes(io.env).find(
-    ({ bootstrapServers }) => bootstrapServers === properties.get('bootstrap.servers'),
-  );
-  if (own !== undefined && io.terminal.stderr) {
+  io.stdout.write(`${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${rights}\n`);
+  const own = runningNodes(io.env).find(({ bootstrapServers }) => bootstrapServers === bootstrapServer);
+  if (own !== undefined && !isLimited && io.terminal.stderr) {
     const scheme = schemeOf({ securityProtocol: properties.get('security.protocol')?.toUpperCase() ?? '' });
     warn(`this broker has its own page, which shows more: ${scheme}://${own.bootstrapServers}`);
   }

@@ -121,6 +121,21 @@ export function Lost({ connection }: { readonly connection: Connection }): JSX.E
   );
 }
 
+/** Stands in the place of data that have not arrived yet. */
+export function Loading(): JSX.Element {
+  return <p class="empty faint">Loading…</p>;
+}
+
+/** Stands in the place of an empty list when ACLs may hide its items. */
+export function NoneVisible({ what }: { readonly what: 'topics' | 'groups' }): JSX.Element {
+  return (
+    <div class="empty">
+      <h1>There are no {what}, or none that you may see</h1>
+      <p>Kafka lists only the {what} on which your user has the permission Describe.</p>
+    </div>
+  );
+}
+
 /** The reason why something could not be loaded. `useAnswer` tries again meanwhile. */
 export function Failed({ problem }: { readonly problem: string }): JSX.Element {
   return (

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { GroupSummary, GroupsEvent, Hello } from '../../api.ts';
 import { count } from '../format.ts';
-import { Command, Lost, Search } from '../parts/basics.tsx';
+import { Command, Loading, Lost, NoneVisible, Search } from '../parts/basics.tsx';
 import { List } from '../parts/list.tsx';
 import { parts, query, setQuery, to } from '../route.ts';
 import { useLive } from '../server.ts';
@@ -58,7 +58,7 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
           </>
         }
         row={groupCells}
-        empty={groups.value === undefined ? undefined : <NoGroups hello={hello} isEmpty={text === ''} />}
+        empty={groups.value === undefined ? <Loading /> : <NoGroups hello={hello} isEmpty={text === ''} />}
       />
     </>
   );
@@ -106,6 +106,7 @@ export function stateText(group: GroupSummary): string {
 
 function NoGroups({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
   if (!isEmpty) return <p class="empty">No group has this in its name or topics.</p>;
+  if (hello.isLimited) return <NoneVisible what="groups" />;
   return (
     <div class="empty">
       <h1>There are no groups yet</h1>

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { Hello, RecordSummary } from '../../api.ts';
 import { bytes, count, counted, time } from '../format.ts';
 import { useKeys } from '../keys.ts';
-import { Command, Lost, Search } from '../parts/basics.tsx';
+import { Command, Loading, Lost, NoneVisible, Search } from '../parts/basics.tsx';
 import { List } from '../parts/list.tsx';
 import { go, parts, query, setQuery, to } from '../route.ts';
 import { RecordDetails } from './records-detail.tsx';
@@ -13,6 +13,7 @@ import { keyOf, type RecordList, useRecords } from './records-state.ts';
 
 /** The time after the last key before a search starts. */
 const TYPING_MS = 250;
+const MAX_NAMED_TOPICS = 3;
 const EXAMPLES = [
   'topic:orders',
   'key:customer-7',
@@ -176,7 +177,7 @@ function StatusLine(props: {
 }): JSX.Element {
   const { list, isFiltered, showNewest } = props;
   const { status, waiting, skipped, isSearching, progress } = list;
-  const { recordsPerSecond = 0, recordCount = 0, topicCount = 0 } = status.value ?? {};
+  const { recordsPerSecond = 0, recordCount = 0, topicCount = 0, unreadableTopics = [] } = status.value ?? {};
   const rate = recordsPerSecond > 0 ? `, ${count(recordsPerSecond)} new each second` : '';
   const { scanned = 0, total = 0, nextCursor = null } = progress.value ?? {};
   const more = isSearching.value || nextCursor !== null ? ' so far' : '';
@@ -187,6 +188,15 @@ function StatusLine(props: {
           ? progress.value !== undefined && `${counted(list.records.value.length, 'record')} found${more}`
           : status.value !== undefined && `${counted(recordCount, 'record')} in ${counted(topicCount, 'topic')}${rate}`}
       </span>
+      {unreadableTopics.length > 0 && (
+        <span class="problem" title={unreadableTopics.join(', ')}>
+          Your user lacks the permission Read on{' '}
+          {unreadableTopics.length > MAX_NAMED_TOPICS
+            ? counted(unreadableTopics.length, 'topic')
+            : unreadableTopics.join(', ')}
+          .
+        </span>
+      )}
       {isSearching.value && (
         <span>
           Searched {count(scanned)} of {count(total)}{' '}
@@ -231,7 +241,12 @@ function Empty({ hello, list, text }: EmptyProps): JSX.Element | null {
     }
     return progress.value === undefined ? null : <NothingFound list={list} />;
   }
-  if (status.value === undefined || status.value.recordCount > 0 || isSearching.value) return null;
+  if (status.value === undefined || progress.value === undefined) return <Loading />;
+  if (status.value.recordCount > 0 || isSearching.value) return null;
+  if (hello.isLimited) {
+    const hasTopics = status.value.topicCount + status.value.unreadableTopics.length > 0;
+    return hasTopics ? <p class="empty">There are no records that you may read.</p> : <NoneVisible what="topics" />;
+  }
   const [create = '', ...others] = hello.firstCommands;
   return (
     <div class="empty">

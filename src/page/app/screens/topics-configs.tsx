@@ -15,6 +15,8 @@ export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element
   const setCount = topic.configs.filter(({ isSet }) => isSet).length;
   const { shown, more } = useFirst(topic.configs, FIRST_CONFIGS + setCount, 'configs');
   const config = topic.configs.find(({ name }) => name === changed.value);
+  if (topic.configs.length === 0)
+    return <p class="faint">The configs need the permission DescribeConfigs on this topic.</p>;
   return (
     <section class="panel">
       <table class="table">

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../api.ts';
 import { bytes, count } from '../format.ts';
 import { useKeys } from '../keys.ts';
-import { Command, Lost, Search } from '../parts/basics.tsx';
+import { Command, Loading, Lost, NoneVisible, Search } from '../parts/basics.tsx';
 import { FormDialog } from '../parts/form-dialog.tsx';
 import { List } from '../parts/list.tsx';
 import { go, parts, query, setQuery, to } from '../route.ts';
@@ -99,7 +99,7 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
           </>
         }
         row={topicCells}
-        empty={known === undefined ? undefined : <NoTopics hello={hello} isEmpty={text === ''} />}
+        empty={known === undefined ? <Loading /> : <NoTopics hello={hello} isEmpty={text === ''} />}
       />
       {isCreating.value && (
         <NewTopicDialog
@@ -141,6 +141,7 @@ export function trouble({ offline, underReplicated }: TopicSummary): string {
 
 function NoTopics({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
   if (!isEmpty) return <p class="empty">No topic has this in its name.</p>;
+  if (hello.isLimited) return <NoneVisible what="topics" />;
   return (
     <div class="empty">
       <h1>There are no topics yet</h1>

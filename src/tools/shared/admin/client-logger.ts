@@ -37,14 +37,11 @@ export function clientLogger(io: ToolIo): ClientLogger {
 
 /** Requests that tools send on their own. They do without the answer, so a refusal needs no advice. */
 const OPTIONAL_REQUESTS: ReadonlySet<string> = new Set(['ListPartitionReassignments', 'ListConfigResources']);
-/** A producing tool asks for the size limit of its topic, and whether `_schemas` exists. */
-const OPTIONAL_FOR_PRODUCERS: ReadonlySet<string> = new Set(['DescribeConfigs', 'DescribeTopicPartitions']);
 
 function adviser(io: ToolIo): (exchange: Exchange) => void {
   const isAskedFor = /reassign-partitions|client-metrics/.test(io.calledAs);
   return (exchange) => {
     if (OPTIONAL_REQUESTS.has(exchange.apiName) && !isAskedFor) return;
-    if (exchange.client.config.kind === 'producer' && OPTIONAL_FOR_PRODUCERS.has(exchange.apiName)) return;
     for (const text of permissionAdvice(exchange, io)) addAdvice(io, text);
   };
 }

@@ -3,6 +3,7 @@ import { parseHostPort } from '../../../client/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { javaMessageOf } from '../java/errors.ts';
 import { readCommandConfig } from '../options/command-config.ts';
+import type { ClusterOptions } from '../records/topic-client.ts';
 import { systemFailureOf } from '../system-failure.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientLogger } from './client-logger.ts';
@@ -37,7 +38,7 @@ export async function checkReachable(command: string, addresses: string, io: Too
  */
 export async function withOwnAdmin<T>(
   command: string,
-  options: { readonly bootstrapServer?: string; readonly commandConfig?: string },
+  options: Partial<ClusterOptions>,
   io: ToolIo,
   use: (admin: KafkaClient) => Promise<T>,
 ): Promise<T> {
@@ -50,6 +51,7 @@ export async function withOwnAdmin<T>(
       ['default.api.timeout.ms', TIMEOUT_MS],
       ['request.timeout.ms', TIMEOUT_MS],
       ...fromFile,
+      ...Object.entries(options.commandProperty ?? {}),
       ['bootstrap.servers', addresses],
     ]);
     admin = await KafkaClient.create('admin', properties, {

@@ -1,5 +1,6 @@
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import type { Producer } from '../../../client/producer.ts';
+import { allowedTo } from '../../../client/refusals/allowed.ts';
 
 /** The size limit of a batch. Larger batches are hardly faster, and a request holds at most 1 MiB. */
 const LARGE_BATCH_BYTES = 512 * 1024;
@@ -12,12 +13,13 @@ const SLACK_BYTES = 1024;
  */
 export async function allowLargeBatches(producer: Producer, topic: string): Promise<void> {
   try {
+    if (!(await allowedTo(producer.client)).onTopic('DESCRIBE_CONFIGS', topic)) return;
     const resources = [{ type: ConfigResourceType.TOPIC, name: topic }];
     const [described] = await describeConfigs(producer.client, resources);
     const limit = described?.entries.find((entry) => entry.name === 'max.message.bytes')?.value;
     if (limit === undefined || limit === null) return;
     producer.backlogBatchBytes = Math.max(0, Math.min(LARGE_BATCH_BYTES, Number(limit) - SLACK_BYTES));
   } catch {
-    // The user may not read the config. The producer then works as before.
+    // Without the limit, the producer works as before.
   }
 }

@@ -1,14 +1,11 @@
-import { AclOperation } from '../../../client/admin/acls.ts';
-import { describeCluster } from '../../../client/admin/cluster.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { allowedTo } from '../../../client/refusals/allowed.ts';
 
 const TIMEOUT_MS = 5000;
 
-/** True when ACLs may hide topics from a client. Super users, and all users of a cluster without ACLs, have ClusterAction. */
+/** True when ACLs may hide topics from a client. */
 export async function mayMissTopics(client: KafkaClient): Promise<boolean> {
-  const options = { includeAuthorizedOperations: true, timeoutMs: TIMEOUT_MS };
-  const operations = (await describeCluster(client, options).catch(() => undefined))?.authorizedOperations;
-  return operations !== undefined && (operations & (1 << AclOperation.CLUSTER_ACTION)) === 0;
+  return (await allowedTo(client, { timeoutMs: TIMEOUT_MS }).catch(() => undefined))?.isLimited === true;
 }
 
 /** The words to add to "there is no ..." for a client from which ACLs may hide topics and groups. */

@@ -102,7 +102,7 @@ function missingPermissions(exchange: Exchange): Permission[] {
 }
 
 /** The user of a client, as far as its settings tell. A token names a user that only the broker knows. */
-function principalOf({ config }: Exchange['client']): string | undefined {
+export function principalOf({ config }: Exchange['client']): string | undefined {
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
   if (config.securityProtocol === 'SSL') {
     if (!config.showsCertificate) return 'User:ANONYMOUS';

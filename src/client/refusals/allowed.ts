@@ -1,0 +1,58 @@
+/**
+ * Asks what a client may do (KIP-430). A broker logs each refused request, and the doctor calls it a problem. So a tool looks here
+ * before it asks for something that it can do without.
+ */
+
+import { KafkaError } from '../../base/kafka-error.ts';
+import { AclOperation, type Operation } from '../../protocol/acls.ts';
+import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
+import { describeCluster } from '../admin/cluster.ts';
+import type { CallOptions, KafkaClient } from '../index.ts';
+
+/** The operations that are worth a try. The broker may still refuse them. */
+export interface Allowed {
+  /** True when ACLs may hide topics and groups. */
+  readonly isLimited: boolean;
+  onCluster(operation: Operation): boolean;
+  /** False also for a topic that a limited client does not see. */
+  onTopic(operation: Operation, topic: string): boolean;
+}
+
+export const ALL_ALLOWED: Allowed = { isLimited: false, onCluster: () => true, onTopic: () => true };
+
+const FIRST_VERSION_WITH_OPERATIONS = 8;
+
+/** A negative number means that the broker does not tell. */
+function includes(operations: number, operation: Operation): boolean {
+  return operations < 0 || (operations & (1 << AclOperation[operation])) !== 0;
+}
+
+/** Takes one request for a client without limits, else two. Rejects with KafkaError when no broker answers. */
+export async function allowedTo(client: KafkaClient, options: CallOptions = {}): Promise<Allowed> {
+  try {
+    const { authorizedOperations = -1 } = await describeCluster(client, {
+      ...options,
+      includeAuthorizedOperations: true,
+    });
+    // Super users, and all users of a cluster without ACLs, have ClusterAction.
+    if (includes(authorizedOperations, 'CLUSTER_ACTION')) return ALL_ALLOWED;
+    const { topics } = await client.request({
+      ...options,
+      name: 'listTopics',
+      node: 'any',
+      request: metadataRequest,
+      response: metadataResponse,
+      minVersion: FIRST_VERSION_WITH_OPERATIONS,
+      body: () => ({ topics: null, includeTopicAuthorizedOperations: true }),
+    });
+    const byTopic = new Map(topics.map(({ name, topicAuthorizedOperations }) => [name, topicAuthorizedOperations]));
+    return {
+      isLimited: true,
+      onCluster: (operation) => includes(authorizedOperations, operation),
+      onTopic: (operation, topic) => includes(byTopic.get(topic) ?? 0, operation),
+    };
+  } catch (error) {
+    if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return ALL_ALLOWED;
+    throw error;
+  }
+}

@@ -1,0 +1,118 @@
+/** Goal: the doctor and the log have every real refusal, also by HTTP, and none for the extras of ottla's own tools. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { silentLogger } from '../../src/base/logger.ts';
+import type { KafkaClient } from '../../src/client/index.ts';
+import { type Broker, startBroker } from '../../src/index.ts';
+import type { Diagnosis, Hello, LiveStatus, TopicDetail } from '../../src/page/api.ts';
+import { loadTool } from '../../src/tools/tools.ts';
+import { EventReader } from '../page/event-reader.ts';
+import { pageServers } from '../page/page-server.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { allow, clientOf, http, loginOf, SECURED, settingsFile } from '../support/secured-http.ts';
+import { runCaptured } from '../support/tool-io.ts';
+
+const servePage = pageServers();
+let folder: string;
+let broker: Broker;
+let admin: KafkaClient;
+let warnings: string[];
+
+beforeEach(async () => {
+  folder = temporaryFolder();
+  warnings = [];
+  const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) };
+  broker = await startBroker({ page: true, keepAlive: true, config: SECURED, topics: ['orders'], logger });
+  admin = await clientOf(broker.bootstrapServers, loginOf('admin'));
+  await allow(admin, 'bob', 'WRITE', 'TOPIC', 'orders');
+});
+afterEach(async () => {
+  admin.close();
+  await broker.close();
+  removeFolder(folder);
+});
+
+const ask = (path: string, options = {}) => http(`https://${broker.bootstrapServers}${path}`, options);
+
+async function findings(): Promise<Diagnosis['findings']> {
+  return JSON.parse((await ask('/_/doctor?now', { user: 'admin' })).text).findings;
+}
+
+async function run(line: string, settings: Record<string, string>, terminal = true) {
+  const [name = '', ...argv] = line.split(' ');
+  const module = await loadTool(name);
+  if (module === undefined) throw new Error(`there is no tool ${name}`);
+  const connection = [
+    '--bootstrap-server',
+    broker.bootstrapServers,
+    '--command-config',
+    settingsFile(folder, settings),
+  ];
+  return runCaptured(module.tool, [...connection, ...argv], { stdin: 'one\n', terminal });
+}
+
+test('refusals by HTTP are problems, but the first request of a browser is not', async () => {
+  await ask('/');
+  await ask('/metrics', { headers: { Accept: 'text/html' } });
+  await ask('/', { user: 'bob' });
+  expect([await findings(), warnings]).toEqual([[], []]);
+
+  await ask('/subjects');
+  await ask('/', { user: 'bob:swordfish' });
+  await ask('/metrics', { user: 'bob' });
+  expect((await ask('/subjects', { user: 'bob' })).text).toMatch(/add --operation Write.* --operation Read /);
+  await ask('/subjects/a/versions', { user: 'bob', method: 'POST', json: { schema: '"int"' } });
+  expect((await findings()).map(({ rule, command }) => command?.split('User:bob ')[1] ?? rule)).toEqual([
+    'missing-login',
+    'wrong-password',
+    '--operation Describe --cluster',
+    '--operation Read --topic _schemas',
+    '--operation Write --topic _schemas',
+  ]);
+  expect(warnings).toHaveLength(5);
+  expect(warnings.join()).not.toContain('swordfish');
+});
+
+test('tools that succeed leave no refusal and give no advice', async () => {
+  expect((await run('produce orders', loginOf('bob'), false)).code).toBe(0);
+  expect(await run('topics', loginOf('bob'))).toMatchObject({ code: 0, stderr: '' });
+  expect((await run('doctor', loginOf('bob'))).code).toBe(0);
+  expect([await findings(), warnings]).toEqual([[], []]);
+
+  expect((await run('kafka-topics --describe --topic orders', loginOf('bob'))).code).toBe(1);
+  expect(await findings()).toMatchObject([{ command: expect.stringMatching(/DescribeConfigs --topic orders$/) }]);
+});
+
+test('ottla ui says what its user may not read, and leaves no refusal', async () => {
+  await run('produce orders', loginOf('bob'), false);
+  const url = await servePage(broker.bootstrapServers, loginOf('bob'));
+  const first = async <T>(path: string, event: string): Promise<T> => {
+    const stream = await EventReader.open(`${url}/_/${path}/live`);
+    return stream.next<T>(event).finally(() => stream.close());
+  };
+  const hello: Hello = JSON.parse((await http(`${url}/_/hello`)).text);
+  expect(hello.isLimited).toBe(true);
+  expect(await first<LiveStatus>('records', 'status')).toMatchObject({ recordCount: 0, unreadableTopics: ['orders'] });
+  expect(await first<TopicDetail>('topics/orders', 'topic')).toMatchObject({ recordCount: 1, configs: [] });
+  for (const screen of ['topics', 'groups', 'cluster']) await first(screen, screen);
+  expect((await http(`${url}/_/doctor`)).text).toContain('not-examined');
+  expect([await findings(), warnings]).toEqual([[], []]);
+});
+
+test.each([
+  [loginOf('bob', 'SASL_SSL', 'swordfish'), 'Invalid username or password'],
+  [{}, 'speaks TLS'],
+])('ottla ui does not start with settings that the broker refuses (%#)', async (settings, reason) => {
+  const { code, stdout, stderr } = await run('ui --port 0', settings, false);
+  expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining(reason)]);
+});
+
+test('an application that is refused its first look is offered more than Describe', async () => {
+  const client = await clientOf(broker.bootstrapServers, { ...loginOf('eve'), 'client.id': 'shop' });
+  await client.fetchMetadata(['orders'], Date.now() + 60_000).finally(() => client.close());
+  expect(await findings()).toMatchObject([
+    {
+      sentence: expect.stringContaining('a consumer needs Read'),
+      command: expect.stringMatching(/--operation Write --topic orders$/),
+    },
+  ]);
+});
