@@ -24,6 +24,8 @@ beforeEach(async () => {
   broker = await startBroker({ page: true, keepAlive: true, config: SECURED, topics: ['orders'], logger });
   admin = await clientOf(broker.bootstrapServers, loginOf('admin'));
   await allow(admin, 'bob', 'WRITE', 'TOPIC', 'orders');
+  // Only the warnings after the start count.
+  warnings = [];
 });
 afterEach(async () => {
   admin.close();
