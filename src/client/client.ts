@@ -21,7 +21,7 @@ import { ClientConfig, type ClientKind } from './client-config.ts';
 import type { ConfigDefinitions } from './config-parser.ts';
 import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
 import { ClusterMetadata, FIRST_VERSION_WITH_AUTO_TOPIC_CREATION, FIRST_VERSION_WITH_NULL_TOPICS } from './metadata.ts';
-import { Network } from './network.ts';
+import { Network, SLOW_CONNECTION_MS } from './network.ts';
 import { isAuthenticationFailure } from './open-connection.ts';
 import { ClientTimers } from './timers.ts';
 
@@ -223,8 +223,9 @@ export class KafkaClient {
     if (errors[0] !== undefined && !errors.includes(undefined)) throw errors[0];
   }
 
+  /** Undefined when the attempt has failed, or goes on for longer than the caller should wait. */
   async #tryConnect(node: Node, deadlineMs: number): Promise<Connection | undefined> {
-    const leftMs = deadlineMs - this.environment.clock.nowMs();
+    const leftMs = Math.min(deadlineMs - this.environment.clock.nowMs(), SLOW_CONNECTION_MS);
     let stop = (): void => {};
     const expired = new Promise<undefined>((resolve) => {
       const timer = this.environment.clock.schedule(leftMs, () => resolve(undefined));

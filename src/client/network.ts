@@ -10,12 +10,16 @@ type Suspicion = 'TLS' | 'login' | 'certificate';
 
 /** A broker that does not trust a certificate may hang up without a TLS alert. One hang-up alone can have other reasons. */
 const HANG_UPS_FOR_CERTIFICATE = 3;
+/** A frozen broker accepts connections and never answers. After this time, a call that any broker can serve tries another one. */
+export const SLOW_CONNECTION_MS = 1000;
 
 /** The state of the connection to one node. */
 interface Link {
   node: Node;
   connection: Connection | undefined;
   opening: Promise<Connection> | undefined;
+  /** Monotonic time from which the connection that is being opened counts as slow. */
+  slowFromMs?: number | undefined;
   /** Number of failures since the last success. */
   failures: number;
   /** Monotonic time before which no new attempt is made. */
@@ -94,7 +98,10 @@ export class Network {
     }
     if (best !== undefined) return best;
     const triable = nodes.filter((node) => this.backoffMs(node) === 0);
-    return triable[this.#environment.random.int(Math.max(triable.length, 1))];
+    const nowMs = this.#environment.clock.monotonicMs();
+    const quick = triable.filter(({ id }) => nowMs < (this.#links.get(id)?.slowFromMs ?? Number.POSITIVE_INFINITY));
+    const candidates = quick.length > 0 ? quick : triable;
+    return candidates[this.#environment.random.int(Math.max(candidates.length, 1))];
   }
 
   /** Assigns the connection of a bootstrap address to the broker that has this address. */
@@ -159,6 +166,7 @@ export class Network {
     const startedMs = this.#environment.clock.monotonicMs();
     const abort = new AbortController();
     this.#attempts.add(abort);
+    link.slowFromMs = startedMs + SLOW_CONNECTION_MS;
     this.#report(link.node, 'connecting');
     try {
       const setupTimeoutMs = this.#setupTimeout.delayMs(link.failures);
@@ -197,6 +205,7 @@ export class Network {
     } finally {
       this.#attempts.delete(abort);
       link.opening = undefined;
+      link.slowFromMs = undefined;
       link.isAccepted = false;
     }
   }

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
+import { systemRandom } from '../../src/base/random.ts';
 import { listTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/client.ts';
 import { exceptionName, isRetriable } from '../../src/network/errors.ts';
@@ -205,6 +206,17 @@ describe('a server that is not a working Kafka broker', () => {
       const client = await clientOf(`${broker.address},${cluster.bootstrap}`, settings);
       await expect(listTopics(client)).resolves.toEqual([]);
     }
+  });
+
+  test('is skipped when it is frozen, long before its request timeout', async () => {
+    const frozen = keep(await FakeBroker.start());
+    frozen.script(ApiKey.ApiVersions, () => 'silence');
+    const cluster = keep(await FakeCluster.start(1));
+    const patient = { 'request.timeout.ms': '3600000', 'default.api.timeout.ms': '3600000' };
+    // This client always chooses the first address that it may try.
+    const random = { ...systemRandom, int: () => 0 };
+    const settings = quickSettings(`${frozen.address},${cluster.broker(1).address}`, patient);
+    expect(await listTopics(keep(await KafkaClient.create('admin', settings, { random })))).toEqual([]);
   });
 
   test('is tried again: a proxy closes connections until its broker has started', async () => {
