@@ -15,9 +15,10 @@ import {
   temporaryFolder,
 } from '../../test/support/processes.ts';
 import { type Load, lines, load, WARM_UP_ROUNDS, warmPageCache } from '../broker-load.ts';
-import { type Broker, hasApacheKafka, median, type Row, type System, startBroker, systems } from '../support.ts';
+import { hasApacheKafka, median, type Row, type System, startBroker, systems } from '../support.ts';
 
 const RECORD_BYTES = 1024;
+const GOAL = { atMost: 0.5 };
 
 function writeStores(folder: string) {
   const common = { nowMs: Date.now(), random: systemRandom };
@@ -51,7 +52,7 @@ async function startWithTls(system: System, { caFile, keyStoreFile }: ReturnType
 }
 
 /** The broker's processor time in seconds for a GB from Java's producer, whose batches are as large as kcat's. */
-async function takeFromJava(broker: Broker, properties: string[], topic: string, sizeBytes: number): Promise<number> {
+async function takeFromJava({ broker, properties }: Started, topic: string, sizeBytes: number): Promise<number> {
   const records = [
     '--num-records',
     String(Math.floor(sizeBytes / RECORD_BYTES)),
@@ -75,44 +76,55 @@ async function takeFromJava(broker: Broker, properties: string[], topic: string,
   return ((broker.cpuSeconds() - before) * 1e9) / sizeBytes;
 }
 
-export async function cpuPerGigabyteOverTls(runs: number, roundBytes = 1e9): Promise<Row[]> {
-  if (!isInstalled('kcat')) throw new Error('kcat is not installed');
+type Started = Awaited<ReturnType<typeof startWithTls>>;
+
+/** Measures on fresh brokers. They take turns, so that other work on the machine affects both. */
+async function measureInTurns<T>(
+  runs: number,
+  measure: (started: Started, topic: string) => Promise<T>,
+): Promise<Record<System, T[]>> {
   const folder = temporaryFolder();
   const stores = writeStores(folder);
-  const input = lines(RECORD_BYTES, roundBytes);
-  const found: Record<System, Load[]> = { ottla: [], kafka: [] };
-  const fromJava: Record<System, number[]> = { ottla: [], kafka: [] };
-  const started: Awaited<ReturnType<typeof startWithTls>>[] = [];
+  const found: Record<System, T[]> = { ottla: [], kafka: [] };
+  const all: Started[] = [];
   try {
-    for (const system of systems) started.push(await startWithTls(system, stores));
-    // The brokers take turns, so that other work on the machine affects both.
+    for (const system of systems) all.push(await startWithTls(system, stores));
     for (let i = -WARM_UP_ROUNDS; i < runs; i++) {
-      for (const { broker, target, properties } of started) {
-        const measured = await load(broker, input, `tls-${i + WARM_UP_ROUNDS}`, target);
-        if (i >= 0) found[broker.system].push(measured);
-        if (i < -1 || !hasApacheKafka) continue;
-        const seconds = await takeFromJava(broker, properties, `java-${i + 1}`, roundBytes);
-        if (i >= 0) fromJava[broker.system].push(seconds);
+      for (const started of all) {
+        const measured = await measure(started, `tls-${i + WARM_UP_ROUNDS}`);
+        if (i >= 0) found[started.broker.system].push(measured);
       }
     }
   } finally {
-    for (const { broker } of started) await broker.stop();
+    for (const { broker } of all) await broker.stop();
     removeFolder(folder);
   }
+  return found;
+}
+
+async function javaRows(runs: number, roundBytes: number): Promise<Row[]> {
+  if (!hasApacheKafka) return [];
+  const { ottla, kafka } = await measureInTurns(runs, (started, topic) => takeFromJava(started, topic, roundBytes));
+  const name = `broker CPU to take a GB over TLS, ${RECORD_BYTES} B records, Java`;
+  return [{ name, unit: 's', ottla: median(ottla), kafka: median(kafka), goal: GOAL }];
+}
+
+export async function cpuPerGigabyteOverTls(runs: number, roundBytes = 1e9): Promise<Row[]> {
+  if (!isInstalled('kcat')) throw new Error('kcat is not installed');
+  const input = lines(RECORD_BYTES, roundBytes);
+  const found = await measureInTurns(runs, ({ broker, target }, topic) => load(broker, input, topic, target));
   const both = (pick: (load: Load) => number) => ({
     ottla: median(found.ottla.map(pick)),
     ...(hasApacheKafka ? { kafka: median(found.kafka.map(pick)) } : {}),
   });
   const how = `over TLS, ${RECORD_BYTES} B records, kcat`;
-  const goal = { atMost: 0.5 };
   const note = 'kcat shares the cores';
-  const java = { unit: 's', ottla: median(fromJava.ottla), kafka: median(fromJava.kafka), goal };
   return [
-    ...(hasApacheKafka ? [{ name: `broker CPU to take a GB over TLS, ${RECORD_BYTES} B records, Java`, ...java }] : []),
-    { name: `broker CPU to take a GB ${how}`, unit: 's', ...both((l) => l.produceCpu), goal },
-    { name: `broker CPU to serve a GB ${how}`, unit: 's', ...both((l) => l.consumeCpu), goal },
+    { name: `broker CPU to take a GB ${how}`, unit: 's', ...both((l) => l.produceCpu), goal: GOAL },
+    { name: `broker CPU to serve a GB ${how}`, unit: 's', ...both((l) => l.consumeCpu), goal: GOAL },
     { name: `both without the kernel's share, ${how}`, unit: 's', ...both((l) => l.userCpu) },
     { name: `produced ${how}`, unit: 'MB/s', ...both((l) => l.produceMBps), note },
     { name: `consumed ${how}`, unit: 'MB/s', ...both((l) => l.consumeMBps), note },
+    ...(await javaRows(runs, roundBytes)),
   ];
 }
