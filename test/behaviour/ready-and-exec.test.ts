@@ -78,6 +78,18 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
   });
 
+  test('lets the doctor see the clients that were refused, but not an earlier doctor', async () => {
+    const script = `sed 's/"alice"/"bob"/' $OTTLA_COMMAND_CONFIG > $TMPDIR/bob.properties
+      ${inner} doctor --command-config /dev/null > /dev/null
+      ${inner} topics --create --topic made --command-config $TMPDIR/bob.properties; ${inner} doctor --output json`;
+    const users = { OTTLA_USERS: 'alice:secret,bob:secret' };
+    const { stdout } = await ottla('ottla', ['exec', '--acls', '--', 'sh', '-c', script], {
+      env: { ...env, ...users },
+    });
+    expect(stdout).toContain('is refused CreateTopics');
+    expect(stdout).not.toMatch(/tls-client|missing-login/);
+  });
+
   test.each([
     [[], 'alice', 'OTTLA_USERS must be name:password'],
     [['--user', 'alice:'], '', 'the password of alice is empty'],

@@ -39,7 +39,7 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
     const { denied, quota } = subject;
     const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
     const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
-    if (clientId === DOCTOR_CLIENT_ID && (kind === 'not-allowed' || kind === 'unknown-topic')) continue;
+    if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'unknown-topic', 'missing-login'].includes(kind)) continue;
     const isSearch = kind === 'unknown-topic' && topic !== undefined;
     if (isSearch && nowMs - lastMs > RECENT_SEARCH_MS) continue;
     if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;

@@ -5,7 +5,7 @@ import type { Finding } from '../../doctor/types.ts';
 import type { Diagnosis } from '../../page/api.ts';
 import { askPage, type OtherPage, routeOf } from '../../page/http/ask-page.ts';
 import { PAGE_IS_OFF } from '../../page/http/security.ts';
-import { runningNodes } from '../shared/admin/running-nodes.ts';
+import { EXEC_CLUSTER_VARIABLE, runningNodes } from '../shared/admin/running-nodes.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 export const CLIENTS_NOT_EXAMINED = 'clients-not-examined';
@@ -54,7 +54,11 @@ function notExamined(reason: string): Finding {
 /** The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client. */
 export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<OtherPage[]> {
   const { clusterId, nodes } = await describeCluster(client);
-  const running = runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  // The nodes of `ottla exec` leave no notes, so that the tools of other terminals do not take them.
+  const running =
+    io.env[EXEC_CLUSTER_VARIABLE] === clusterId
+      ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
+      : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
   if (running.length === 0) return [];
   const route = await routeOf(client);
   return running.flatMap(({ nodeId, bootstrapServers }) => {

@@ -56,8 +56,10 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
   }
   const reason = javaMessageOf(error);
   const isTold = reason.includes(`${host}:${port} `) && reason.includes('it speaks TLS');
-  const protocol = isTold ? 'TLS' : await protocolAt(host, port, io.clock);
   const asksForLogin = attempt.hungUp.has(`${host}:${port}`);
+  // A broker would report a needless probe as a client with wrong settings.
+  const isKnownPlain = asksForLogin && !attempt.securityProtocol.endsWith('SSL');
+  const protocol = isTold ? 'TLS' : isKnownPlain ? undefined : await protocolAt(host, port, io.clock);
   const isPlain = protocol !== 'TLS' && !asksForLogin && !isSilence(error);
   const refusal =
     refusalOf(address, error, isPlain) ??

@@ -13,6 +13,7 @@ import { userAccess } from '../../cluster/security.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { clientVariables } from '../../security/setup/client-settings.ts';
 import type { TopicSpec } from '../serve/topic-spec.ts';
+import { EXEC_CLUSTER_VARIABLE } from '../shared/admin/running-nodes.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { addressVariables } from './variables.ts';
 
@@ -71,7 +72,11 @@ export async function startPrivateCluster(
       throw error;
     }
     const access = userAccess(cluster);
-    const variables = { ...addressVariables(cluster.bootstrapServers, access.tls), ...clientVariables(access, folder) };
+    const variables = {
+      ...addressVariables(cluster.bootstrapServers, access.tls),
+      ...clientVariables(access, folder),
+      [EXEC_CLUSTER_VARIABLE]: cluster.spec.clusterId,
+    };
     return { variables, close: async () => void (await cluster.purge()) };
   } catch (error) {
     if (nodeFileSystem.exists(folder)) nodeFileSystem.removeDirectory(folder);

@@ -34,6 +34,9 @@ export interface RunningNode extends ProcessIdentity {
   readonly network: string;
 }
 
+/** The variable in which `ottla exec` gives its command the id of its cluster. */
+export const EXEC_CLUSTER_VARIABLE = 'OTTLA_EXEC_CLUSTER_ID';
+
 /** The maximum number of notes to read. A tool must start quickly, no matter how many files are in the folder. */
 const MAX_NOTES = 100;
 
