@@ -1,3 +1,5 @@
+import { shellWord } from '../base/shell-word.ts';
+
 const number = new Intl.NumberFormat('en');
 /** Clients choose the names of groups, members and topics. A name with other characters is quoted, so that it cannot confuse. */
 const PLAIN_NAME = /^[\w.:/-]+$/;
@@ -53,10 +55,6 @@ export interface Terminal {
   readonly options?: readonly string[];
   /** The user that these options log in, such as `User:bob`, when it is known. */
   readonly principal?: string | undefined;
-}
-
-function shellWord(word: string): string {
-  return /^[\w.,:/@%+=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 /** A line to paste into a terminal. `command` runs ottla; the other words are quoted where a shell needs it. */

@@ -33,7 +33,7 @@ export async function clusterRefusals(
   const answers = nodes.map(async ({ host, port, state }) => {
     if (port === undefined || state !== 'running') return [];
     const page = { address: { host, port }, route, clock: systemClock };
-    const { json } = await askPage(page, '/_/doctor?now', DOCTOR_TIMEOUT_MS);
+    const { json } = await askPage(page, '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
     return (json as Diagnosis | undefined)?.findings ?? [];
   });
   const findings = (await Promise.all(answers)).flat().filter(({ rule }) => REFUSALS.has(rule));

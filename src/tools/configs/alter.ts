@@ -1,11 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { type AlterConfigOp, AlterConfigOpType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
 import { alterUserScramCredentials, describeUserScramCredentials, ScramMechanism } from '../../client/admin/scram.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../configs/client-metrics-configs.ts';
 import { readPropertiesFile } from '../../configs/properties.ts';
 import { asExecution, withAdmin } from '../shared/admin/admin-session.ts';
-import { shellWord } from '../shared/admin/way-in.ts';
 import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import type { ToolIo } from '../shared/tool.ts';

@@ -1,4 +1,5 @@
 /** The ready lines of a broker or a cluster that `--user` or `--tls` protects. They never have a password. */
+import { shellWord } from '../../../base/shell-word.ts';
 import { type Access, CLIENT_MECHANISM, clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { protocolName } from '../../../security/setup/node-properties.ts';
 
@@ -7,10 +8,6 @@ export interface WayIn extends Access {
   readonly directory: string;
   readonly bootstrapServers: string;
   readonly acls: boolean;
-}
-
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** One line about the protection. */

@@ -1,13 +1,10 @@
 import { existsSync } from 'node:fs';
+import { shellWord } from '../../../base/shell-word.ts';
 import { parseHostPort } from '../../../client/bootstrap.ts';
 import { runningNodes } from '../admin/running-nodes.ts';
 import type { ToolIo } from '../tool.ts';
 
 const LOCAL = /^(?:localhost|127\.0\.0\.1|::1)$/;
-
-export function shellWord(text: string): string {
-  return /^[\w.:@=,/+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
 
 function placeOf(address: string): string | undefined {
   const place = parseHostPort(address);

@@ -1,9 +1,10 @@
 /** Finds the permissions that a broker's response says are missing, and the kafka-acls command that grants each. */
+import { shellWord } from '../../../base/shell-word.ts';
 import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { subjectName } from '../../../security/certificate-users/x500-name.ts';
 import type { ToolIo } from '../tool.ts';
-import { localSettings, shellWord } from './local-settings.ts';
+import { localSettings } from './local-settings.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
