@@ -1,8 +1,8 @@
 import { statfsSync } from 'node:fs';
 import { type Clock, systemClock } from '../base/clock.ts';
-import { type FileSystem, nodeFileSystem } from '../base/file-system.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
+import { type FileSystem, nodeFileSystem } from '../base/system/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { type Connector, tcpConnector } from '../network/connector.ts';
 import type { BrokerServer } from './broker-server.ts';

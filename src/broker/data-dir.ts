@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
-import { systemErrorOf } from '../base/disk-error.ts';
-import type { FileSystem } from '../base/file-system.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { type Random, randomUuid } from '../base/random.ts';
+import { systemErrorOf } from '../base/system/disk-error.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { BOOTSTRAP_FEATURE_LEVELS } from '../configs/features.ts';
 import { parseProperties } from '../configs/properties.ts';

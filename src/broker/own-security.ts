@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path';
 import type { Callback } from '../base/callback.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/own-files.ts';
+import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { keepCertificates } from '../security/certificates/kept-certificates.ts';
 import { recordedPrincipal, tokenHmac } from '../security/delegation-tokens.ts';

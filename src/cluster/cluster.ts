@@ -1,8 +1,8 @@
 import { realpathSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
-import type { FileSystem } from '../base/file-system.ts';
-import { OWNER_ONLY } from '../base/own-files.ts';
 import type { Random } from '../base/random.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
+import { OWNER_ONLY } from '../base/system/own-files.ts';
 import { unregisterBroker } from '../client/admin/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { absentNodes, wayBack } from './absence.ts';

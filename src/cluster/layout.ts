@@ -1,8 +1,8 @@
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { FileInUseError } from '../base/file-lock.ts';
-import type { FileSystem } from '../base/file-system.ts';
 import type { ErrorCause } from '../base/kafka-error.ts';
+import { FileInUseError } from '../base/system/file-lock.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import {
   DATA_DIR_FILES,
   OWNER_ONLY,
@@ -10,7 +10,7 @@ import {
   removeDataDir,
   removeOwnFiles,
   SECURITY_FILES,
-} from '../base/own-files.ts';
+} from '../base/system/own-files.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 

@@ -2,16 +2,16 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Clock } from '../base/clock.ts';
-import { lockHolder } from '../base/file-lock.ts';
-import type { FileSystem } from '../base/file-system.ts';
 import { logDate } from '../base/log-date.ts';
+import { lockHolder } from '../base/system/file-lock.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import {
   identifyProcess,
   isSameProcess,
   type ProcessIdentity,
   printsTo,
   wasStartedWith,
-} from '../base/process-identity.ts';
+} from '../base/system/process-identity.ts';
 import { ClusterError, type ClusterLayout } from './layout.ts';
 
 /** The state of a node's process, seen from outside. */

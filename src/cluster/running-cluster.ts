@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { systemClock } from '../base/clock.ts';
-import { nodeFileSystem } from '../base/file-system.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { systemRandom } from '../base/random.ts';
-import { abandonedFolders, makeTemporaryFolder } from '../base/temporary-folder.ts';
+import { nodeFileSystem } from '../base/system/file-system.ts';
+import { abandonedFolders, makeTemporaryFolder } from '../base/system/temporary-folder.ts';
 import { createTopics } from '../client/admin/topic-changes.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import type { Access } from '../security/setup/client-settings.ts';

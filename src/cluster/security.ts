@@ -1,8 +1,8 @@
 /** The protection of a cluster: its users, its certificates, and the launcher's own way in. */
 import { join } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
-import { SECURITY_FILE_NAMES } from '../base/own-files.ts';
 import type { Random } from '../base/random.ts';
+import { SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
 import { type KeptCertificates, keepCertificates } from '../security/certificates/kept-certificates.ts';
 import {
   checkChoice,

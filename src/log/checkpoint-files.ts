@@ -1,5 +1,5 @@
-import type { FileSystem } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import { parseLines, replaceFile } from './text-file.ts';
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint';

@@ -1,4 +1,4 @@
-import { type SystemError, systemErrorOf } from '../base/disk-error.ts';
+import { type SystemError, systemErrorOf } from '../base/system/disk-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { DataDirectory } from './data-directory.ts';
 import { isDiskFailure, watchedFileSystem } from './disk-watch.ts';

@@ -1,6 +1,6 @@
-import type { FileLock } from '../base/file-lock.ts';
 import { METADATA_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import type { FileLock } from '../base/system/file-lock.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { parseProperties } from '../configs/properties.ts';
 import {

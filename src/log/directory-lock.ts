@@ -1,7 +1,7 @@
-import { FileInUseError, type FileLock } from '../base/file-lock.ts';
-import type { FileSystem } from '../base/file-system.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
+import { FileInUseError, type FileLock } from '../base/system/file-lock.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 
 const LOCK_FILE = '.lock';
 const IDENTITY_FILE = 'meta.properties';

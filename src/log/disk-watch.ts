@@ -1,5 +1,5 @@
-import { type SystemError, systemErrorOf } from '../base/disk-error.ts';
-import type { FileHandle, FileSystem } from '../base/file-system.ts';
+import { type SystemError, systemErrorOf } from '../base/system/disk-error.ts';
+import type { FileHandle, FileSystem } from '../base/system/file-system.ts';
 
 /** Temporary errors: the disk works, but it is full, or the process has too many open files. */
 const TEMPORARY: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR']);

@@ -1,4 +1,4 @@
-import type { FileHandle, FileSystem } from '../base/file-system.ts';
+import type { FileHandle, FileSystem } from '../base/system/file-system.ts';
 
 /** A file that is opened when it is used, and may be closed between two uses. */
 export class PooledFile {

@@ -1,4 +1,4 @@
-import type { FileSystem } from '../base/file-system.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import type { EpochAndOffset } from './partition-log-types.ts';
 import { parseLines, replaceFile } from './text-file.ts';
 

@@ -1,6 +1,6 @@
 import type { Timer } from '../base/clock.ts';
-import { systemErrorOf } from '../base/disk-error.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { systemErrorOf } from '../base/system/disk-error.ts';
 import type { CheckpointRow } from './checkpoint-files.ts';
 import {
   BYTES_PER_STEP,

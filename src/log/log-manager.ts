@@ -1,8 +1,8 @@
 import type { Timer } from '../base/clock.ts';
-import { type SystemError, systemErrorOf } from '../base/disk-error.ts';
 import { METADATA_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { isPartitionFolder } from '../base/own-files.ts';
+import { type SystemError, systemErrorOf } from '../base/system/disk-error.ts';
+import { isPartitionFolder } from '../base/system/own-files.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import { DataDirectories } from './data-directories.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
-import type { FileSystem } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import type { FilePool } from './file-pool.ts';

@@ -1,6 +1,6 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
-import type { FileHandle, FileSystem } from '../base/file-system.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import type { FileHandle, FileSystem } from '../base/system/file-system.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { PARTITION_METADATA } from './log-files.ts';
 import { replaceFile } from './text-file.ts';

@@ -1,5 +1,5 @@
-import type { FileSystem } from '../base/file-system.ts';
 import type { Logger } from '../base/logger.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import { DELETED_SUFFIX, offsetFileName, SNAPSHOT_SUFFIX } from './log-files.ts';
 import type { ActiveProducer, VerificationGuard } from './partition-log-types.ts';
 import {

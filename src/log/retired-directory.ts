@@ -1,4 +1,4 @@
-import { leftAlone, PARTITION_FILES, removeOwnFiles } from '../base/own-files.ts';
+import { leftAlone, PARTITION_FILES, removeOwnFiles } from '../base/system/own-files.ts';
 import { type DirectoryMark, retiredDirectoryName } from './log-files.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 

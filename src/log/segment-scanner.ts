@@ -1,5 +1,5 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
-import type { FileHandle } from '../base/file-system.ts';
+import type { FileHandle } from '../base/system/file-system.ts';
 import * as batch from '../records/record-batch.ts';
 import {
   type BatchHead,

@@ -1,4 +1,4 @@
-import type { FileSystem } from '../base/file-system.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 
 /**
  * Replaces a small file by a rename, without waiting for the disk. A killed process leaves the old file or the new one.

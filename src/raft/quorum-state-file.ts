@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { FileSystem } from '../base/file-system.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import { isUuid, ZERO_UUID } from '../base/uuid.ts';
 import { replaceFile } from '../log/text-file.ts';
 import { crc32c } from '../records/record-batch.ts';

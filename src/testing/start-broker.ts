@@ -1,11 +1,11 @@
 import { type Clock, systemClock } from '../base/clock.ts';
-import { FileInUseError } from '../base/file-lock.ts';
-import { nodeFileSystem } from '../base/file-system.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
-import { leftAlone, removeDataDir } from '../base/own-files.ts';
 import { packageVersion } from '../base/package-version.ts';
-import { makeBrokerFolder } from '../base/temporary-folder.ts';
+import { FileInUseError } from '../base/system/file-lock.ts';
+import { nodeFileSystem } from '../base/system/file-system.ts';
+import { leftAlone, removeDataDir } from '../base/system/own-files.ts';
+import { makeBrokerFolder } from '../base/system/temporary-folder.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';

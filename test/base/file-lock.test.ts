@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { FileInUseError, type FileLock, lockFile, lockHolder } from '../../src/base/file-lock.ts';
-import { identifyProcess, identifySelf } from '../../src/base/process-identity.ts';
+import { FileInUseError, type FileLock, lockFile, lockHolder } from '../../src/base/system/file-lock.ts';
+import { identifyProcess, identifySelf } from '../../src/base/system/process-identity.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 const folders: string[] = [];

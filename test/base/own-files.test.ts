@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { FileInUseError } from '../../src/base/file-lock.ts';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
-import { DATA_DIR_FILES, leftAlone, removeDataDir, removeOwnFiles } from '../../src/base/own-files.ts';
+import { FileInUseError } from '../../src/base/system/file-lock.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { DATA_DIR_FILES, leftAlone, removeDataDir, removeOwnFiles } from '../../src/base/system/own-files.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 let root: string;

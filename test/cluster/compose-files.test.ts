@@ -4,7 +4,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { type ComposeFile, type ComposeService, readComposeFile } from '../../src/cluster/compose/file.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 

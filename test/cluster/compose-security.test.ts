@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { seededRandom, systemRandom } from '../../src/base/random.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { planCompose } from '../../src/cluster/compose/plan.ts';
 import { splitWords } from '../../src/cluster/compose/shell.ts';

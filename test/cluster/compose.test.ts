@@ -3,8 +3,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { seededRandom } from '../../src/base/random.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import {
   type ComposePlan,

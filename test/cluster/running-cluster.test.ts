@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../src/base/process-identity.ts';
+import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import { describeTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../src/index.ts';

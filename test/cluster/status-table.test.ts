@@ -1,8 +1,8 @@
 /** Goal: the status of a cluster is readable in a window of any width. */
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { systemRandom } from '../../src/base/random.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { ZERO_UUID } from '../../src/base/uuid.ts';
 import { Cluster } from '../../src/cluster/cluster.ts';
 import { type ClusterStatus, withProcesses } from '../../src/cluster/status.ts';

@@ -3,9 +3,9 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { type FileSystem, nodeFileSystem } from '../../src/base/file-system.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
+import { type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/configs/topic-configs.ts';
 import { compact, dirtyRange } from '../../src/log/compaction.ts';
 import { LogManager } from '../../src/log/log-manager.ts';

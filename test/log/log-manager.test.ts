@@ -3,10 +3,10 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { lockFile } from '../../src/base/file-lock.ts';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
+import { lockFile } from '../../src/base/system/file-lock.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom } from '../../src/configs/topic-configs.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
 import type { LogManagerOptions } from '../../src/log/log-manager-options.ts';

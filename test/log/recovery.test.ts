@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/file-system.ts';
 import { seededRandom } from '../../src/base/random.ts';
+import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
 import type { PartitionLog } from '../../src/log/partition-log.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';

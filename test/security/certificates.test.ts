@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/file-system.ts';
 import { systemRandom } from '../../src/base/random.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { DAY_MS, makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
 import { keepAuthority, keepCertificates } from '../../src/security/certificates/kept-certificates.ts';
 

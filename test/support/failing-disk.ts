@@ -1,4 +1,4 @@
-import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/file-system.ts';
+import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
 
 type Operation = 'read' | 'write';
 type Answer = (error: Error | undefined) => void;

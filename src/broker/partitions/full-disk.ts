@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { systemErrorOf } from '../../base/disk-error.ts';
-import type { FileSystem } from '../../base/file-system.ts';
 import type { Logger } from '../../base/logger.ts';
+import { systemErrorOf } from '../../base/system/disk-error.ts';
+import type { FileSystem } from '../../base/system/file-system.ts';
 
 export interface FullDiskOptions {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { type Document, isScalar, parseDocument, stringify, visit } from 'yaml';
-import type { FileSystem } from '../../base/file-system.ts';
+import type { FileSystem } from '../../base/system/file-system.ts';
 import { ClusterError } from '../layout.ts';
 import { readEnvFile } from './env-file.ts';
 import { type Environment, interpolate } from './interpolation.ts';

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
-import type { FileSystem } from '../../base/file-system.ts';
+import type { FileSystem } from '../../base/system/file-system.ts';
 import { ClusterError } from '../layout.ts';
 import { readDocument } from './document.ts';
 import { readEnvFile } from './env-file.ts';

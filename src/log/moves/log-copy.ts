@@ -1,5 +1,5 @@
-import type { FileHandle, FileSystem } from '../../base/file-system.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import type { FileHandle, FileSystem } from '../../base/system/file-system.ts';
 import type { LogCore } from '../log-core.ts';
 import {
   LEADER_EPOCH_CHECKPOINT,

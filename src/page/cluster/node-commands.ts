@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { nodeFileSystem } from '../../base/file-system.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';

@@ -3,10 +3,10 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { domainToASCII } from 'node:url';
-import type { FileSystem } from '../../base/file-system.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/own-files.ts';
 import type { Random } from '../../base/random.ts';
+import type { FileSystem } from '../../base/system/file-system.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
 import { type CertifiedKey, DAY_MS, makeAuthority, makeCertificate } from './certificates.ts';
 
 export interface KeepCertificatesOptions {

@@ -1,5 +1,5 @@
-import { nodeFileSystem } from '../../base/file-system.ts';
 import { silentLogger } from '../../base/logger.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { listTopics } from '../../client/admin/topics.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { Option } from 'commander';
-import { nodeFileSystem } from '../../base/file-system.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import {
   collect,

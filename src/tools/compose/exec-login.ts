@@ -2,8 +2,8 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { nodeFileSystem } from '../../base/file-system.ts';
-import { OWNER_ONLY } from '../../base/own-files.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { OWNER_ONLY } from '../../base/system/own-files.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { pathHere } from '../../cluster/compose/container.ts';
 import { propertiesText, readPropertiesFile } from '../../configs/properties.ts';

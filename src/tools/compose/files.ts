@@ -1,5 +1,5 @@
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { nodeFileSystem } from '../../base/file-system.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { readEnvFile } from '../../cluster/compose/env-file.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 

@@ -1,4 +1,4 @@
-import { nodeFileSystem } from '../../base/file-system.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { delay } from '../../cluster/node-process.ts';
 import { Interruption } from '../cluster/interruption.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';

@@ -1,5 +1,5 @@
 import { lookup } from 'node:dns/promises';
-import { nodeFileSystem } from '../../base/file-system.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { type PlannedCluster, planCompose } from '../../cluster/compose/plan.ts';
 import { selectServices } from '../../cluster/compose/selection.ts';
 import { withLauncherLock } from '../../cluster/launcher-lock.ts';

@@ -1,5 +1,5 @@
 /** The verbs of `ottla compose` except up, logs and exec. Each returns its exit code. */
-import { leftAlone } from '../../base/own-files.ts';
+import { leftAlone } from '../../base/system/own-files.ts';
 import { documentText } from '../../cluster/compose/document.ts';
 import { kindOf } from '../../cluster/compose/images.ts';
 import { PortChoice } from '../../cluster/compose/port-choice.ts';

@@ -1,8 +1,8 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nodeFileSystem } from '../../base/file-system.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { createTopics } from '../../client/admin/topics.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { clientOfAll } from '../../cluster/cluster-client.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { nodeFileSystem } from '../../base/file-system.ts';
-import { SECURITY_FILE_NAMES } from '../../base/own-files.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { SecuredBroker } from '../../broker/own-security.ts';
 import { isSecured } from '../../security/setup/choice.ts';

@@ -1,11 +1,11 @@
 import { tmpdir } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { nodeFileSystem } from '../../base/file-system.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { logDate } from '../../base/log-date.ts';
 import type { Logger } from '../../base/logger.ts';
-import { DATA_DIR_FILES, removeOwnFiles } from '../../base/own-files.ts';
-import { makeBrokerFolder } from '../../base/temporary-folder.ts';
+import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
+import { makeBrokerFolder } from '../../base/system/temporary-folder.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { systemFailure } from '../shared/options/own-command.ts';

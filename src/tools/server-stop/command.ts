@@ -1,4 +1,4 @@
-import { isSameProcess } from '../../base/process-identity.ts';
+import { isSameProcess } from '../../base/system/process-identity.ts';
 import { type RunningNode, runningNodes } from '../shared/admin/running-nodes.ts';
 import { KAFKA_VERSION } from '../shared/java/kafka-version.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { identifySelf, isSameProcess, type ProcessIdentity } from '../../../base/process-identity.ts';
+import { identifySelf, isSameProcess, type ProcessIdentity } from '../../../base/system/process-identity.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../../../src/base/process-identity.ts';
+import { identifyProcess } from '../../../../src/base/system/process-identity.ts';
 import { defaultAddress } from '../../../../src/tools/shared/admin/default-address.ts';
 import { noteRunningNode } from '../../../../src/tools/shared/admin/running-nodes.ts';
 import { withAddress } from '../../../../src/tools/shared/options/address-option.ts';
