@@ -120,7 +120,7 @@ const BROKER_FOLDERS = [
 
 /** The npm packages that each folder may import. */
 const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
-  base: ['fs-native-extensions'],
+  base: ['fs-native-extensions', 'cross-spawn'],
   records: ['@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
   groups: ['re2js', '@node-rs/xxhash'],
   registry: ['re2js'],
