@@ -5,8 +5,14 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
-import { FileInUseError, type FileLock, lockFile, lockHolder } from '../../src/base/system/file-lock.ts';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import {
+  FileInUseError,
+  type FileLock,
+  lockFile,
+  lockFileAsItIs,
+  lockHolder,
+} from '../../src/base/system/file-lock.ts';
 import { identifyProcess, identifySelf } from '../../src/base/system/process-identity.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
@@ -44,6 +50,15 @@ describe('with file locks of the system', () => {
     first.release();
     expect(existsSync(path)).toBe(false);
     lock(path);
+  });
+
+  test.each(['EAGAIN', 'EBUSY'])('a lock that the system refuses with %s is in use', (code) => {
+    const path = newPath();
+    const refuse = (): boolean => {
+      throw Object.assign(new Error(code), { code });
+    };
+    expect(() => lock(path, refuse)).toThrowError(FileInUseError);
+    expect(() => lockFileAsItIs(path, refuse)).toThrowError(FileInUseError);
   });
 
   test('a symbolic link leads to the same lock', () => {
@@ -90,6 +105,18 @@ describe('without file locks of the system', () => {
     const left = newPath();
     writeFileSync(left, JSON.stringify({ ...text, pid: ended.pid }));
     lock(left, noLocks);
+  });
+
+  test('under Deno the native module is not loaded, because it ends the process there', async () => {
+    Object.defineProperty(process.versions, 'deno', { value: '2.9.0', configurable: true });
+    onTestFinished(() => void Reflect.deleteProperty(process.versions, 'deno'));
+    vi.resetModules();
+    const fresh = await import('../../src/base/system/file-lock.ts');
+    const path = newPath();
+    const taken = fresh.lockFile(path);
+    locks.push(taken);
+    expect(taken.weakness).toBe('Deno cannot load the module for file locks');
+    expect(() => fresh.lockFile(path)).toThrowError(`in use by process ${process.pid}`);
   });
 
   test.runIf(process.platform === 'linux')('a zombie process holds no lock', async () => {

@@ -43,7 +43,10 @@ interface LockText extends ProcessIdentity {
   readonly isEnforced: boolean;
 }
 
-/** Takes the system's lock on an open file; false when another process has it. Throws when there are no such locks. */
+/**
+ * Takes the system's lock on an open file. When another process has it, returns false or throws EAGAIN (EBUSY on Windows).
+ * Any other error means that there are no such locks.
+ */
 export type TryLock = (descriptor: number) => boolean;
 
 interface LockBinding {
@@ -59,6 +62,8 @@ let binding: LockBinding | undefined;
 function loadBinding(): LockBinding {
   // Node crashes with a segmentation fault when a module needs a newer Node-API than Node has.
   if (Number(process.versions.napi) < 9) throw new Error(`Node ${process.versions.node} is too old for file locks`);
+  // Deno lacks a function of libuv that the module calls. The process ends at that call, and nothing can catch it.
+  if (process.versions.deno !== undefined) throw new Error('Deno cannot load the module for file locks');
   const load = createRequire(import.meta.url);
   const folder = dirname(load.resolve('fs-native-extensions/package'));
   return load(join(folder, `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`)) as LockBinding;
@@ -69,13 +74,8 @@ function tryLockBySystem(descriptor: number): boolean {
   binding ??= loadBinding();
   // Windows does not let other processes read locked bytes. So only one byte far behind the text is locked.
   const [offset, length] = process.platform === 'win32' ? [2 ** 40, 1] : [0, 0];
-  try {
-    binding.tryLock(descriptor, offset, length, true);
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return false;
-    throw error;
-  }
+  binding.tryLock(descriptor, offset, length, true);
+  return true;
 }
 
 /** Locks a file and writes the lock's holder into it. Creates the file when it is missing. Throws FileInUseError. */
@@ -127,6 +127,8 @@ function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; wea
   try {
     return { isFree: tryLock(descriptor), weakness: undefined };
   } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EAGAIN' || code === 'EBUSY') return { isFree: false, weakness: undefined };
     return { isFree: true, weakness: error instanceof Error ? error.message : String(error) };
   }
 }
