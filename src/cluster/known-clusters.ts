@@ -1,15 +1,20 @@
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { defaultFolder } from '../base/system/user-folders.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { ClusterError, portsOf } from './layout.ts';
 
 /**
  * The clusters in the user's data folder: the one of `ottla cluster`, and one for each project of `ottla compose`.
  * Clusters in other folders are not recorded anywhere.
- * @param defaultDirectory see `defaultClusterDir`
  */
-export function knownClusters(defaultDirectory: string, environment: ClusterEnvironment): Cluster[] {
+export function knownClusters(
+  env: Readonly<Record<string, string | undefined>>,
+  environment: ClusterEnvironment,
+): Cluster[] {
   const { fileSystem } = environment;
-  const projects = join(dirname(defaultDirectory), 'compose');
+  const defaultDirectory = defaultFolder('cluster', env);
+  const projects = defaultFolder('compose', env);
+  if (defaultDirectory === undefined || projects === undefined) return [];
   const names = fileSystem.isDirectory(projects) ? fileSystem.list(projects).sort() : [];
   return [defaultDirectory, ...names.map((name) => join(projects, name))].flatMap((directory) => {
     try {

@@ -1,4 +1,3 @@
-import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { ErrorCause } from '../base/kafka-error.ts';
 import { FileInUseError } from '../base/system/file-lock.ts';
@@ -11,6 +10,7 @@ import {
   removeOwnFiles,
   SECURITY_FILES,
 } from '../base/system/own-files.ts';
+import { defaultFolder, NO_HOME_TEXT } from '../base/system/user-folders.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 
@@ -123,13 +123,14 @@ const NODE_FILES: OwnFiles = [
 /** The files of a cluster's folder. cluster.json is removed last, so that an interrupted removal can be repeated. */
 const CLUSTER_FILES: OwnFiles = [[/^node-\d+$/, NODE_FILES], ...SECURITY_FILES, [/^cluster\.json(\.tmp)?$/]];
 
-/** The default folder of a cluster: `ottla/cluster` in the user's data folder. */
-export function defaultClusterDir(env: Readonly<Record<string, string | undefined>>): string {
-  const xdg = env['XDG_DATA_HOME'];
-  if (xdg?.startsWith('/')) return join(xdg, 'ottla', 'cluster');
-  const local = env['LOCALAPPDATA'];
-  if (process.platform === 'win32' && local !== undefined && local !== '') return join(local, 'ottla', 'cluster');
-  return join(env['HOME'] || userInfo().homedir, '.local', 'share', 'ottla', 'cluster');
+/** The default folder of the cluster, or of all compose projects. Throws ClusterError when the user has no home folder. */
+export function requireDefaultFolder(
+  name: 'cluster' | 'compose',
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  const folder = defaultFolder(name, env);
+  if (folder === undefined) throw new ClusterError(NO_HOME_TEXT);
+  return folder;
 }
 
 /** The paths and files of a cluster's folder. */

@@ -1,5 +1,5 @@
+import { defaultFolder } from '../../base/system/user-folders.ts';
 import { absentNodes } from '../../cluster/absence.ts';
-import { defaultClusterDir } from '../../cluster/layout.ts';
 import type { ProcessFacts } from '../../doctor/facts.ts';
 import { shellLine } from '../../doctor/words.ts';
 import type { PageContext } from '../context.ts';
@@ -12,7 +12,7 @@ export function processFacts(context: PageContext): ProcessFacts | undefined {
   const running = new Set(cluster.runningIds());
   const hindered = absentNodes(cluster);
   const { directory } = cluster.layout;
-  const options = directory === defaultClusterDir(process.env) ? [] : ['--data-dir', directory];
+  const options = directory === defaultFolder('cluster', process.env) ? [] : ['--data-dir', directory];
   const line = (...words: string[]): string => shellLine(context.command, 'cluster', ...words, ...options);
   return {
     absent: new Set(cluster.nodes.flatMap(({ id }) => (running.has(id) && !hindered.has(id) ? [] : id))),

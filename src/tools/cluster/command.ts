@@ -42,7 +42,7 @@ interface CommonOptions {
 }
 
 async function makeContext(io: ToolIo, options: CommonOptions): Promise<VerbContext> {
-  const [{ Cluster }, { defaultClusterDir }, { ottlaCommand }] = await Promise.all([
+  const [{ Cluster }, { requireDefaultFolder }, { ottlaCommand }] = await Promise.all([
     import('../../cluster/cluster.ts'),
     import('../../cluster/layout.ts'),
     import('../../cluster/ottla-command.ts'),
@@ -54,7 +54,7 @@ async function makeContext(io: ToolIo, options: CommonOptions): Promise<VerbCont
     random: io.random,
     command: ottlaCommand(),
   };
-  const directory = resolve(io.cwd, options.dataDir ?? defaultClusterDir(io.env));
+  const directory = resolve(io.cwd, options.dataDir ?? requireDefaultFolder('cluster', io.env));
   return { io, environment, directory, output: options.output, open: () => Cluster.open(directory, environment) };
 }
 

@@ -1,12 +1,12 @@
 import type { ClusterEnvironment } from '../../cluster/cluster.ts';
 import { holderOf, knownClusters } from '../../cluster/known-clusters.ts';
-import { defaultClusterDir, type PortError } from '../../cluster/layout.ts';
+import type { PortError } from '../../cluster/layout.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { VerbContext } from './command.ts';
 
 /** Prints all clusters in the user's data folder, including those of compose projects, with their state and address. */
 export async function list({ io, environment, output }: VerbContext): Promise<number> {
-  const found = knownClusters(defaultClusterDir(io.env), environment).map((cluster) => ({
+  const found = knownClusters(io.env, environment).map((cluster) => ({
     directory: cluster.layout.directory,
     nodes: cluster.nodes.length,
     running: cluster.runningIds().length,
@@ -26,7 +26,7 @@ export async function list({ io, environment, output }: VerbContext): Promise<nu
 
 /** Explains why a port cannot be used and what the user can do. If a known cluster uses the port, the text names it. */
 export function explainPort(error: PortError, environment: ClusterEnvironment, io: ToolIo): string {
-  const holder = holderOf(error.port, knownClusters(defaultClusterDir(io.env), environment));
+  const holder = holderOf(error.port, knownClusters(io.env, environment));
   const problem =
     holder === undefined
       ? error.message

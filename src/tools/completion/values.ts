@@ -1,12 +1,13 @@
 import { silentLogger } from '../../base/logger.ts';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { defaultFolder } from '../../base/system/user-folders.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { listTopics } from '../../client/admin/topics.ts';
 import { listTransactions } from '../../client/admin/transactions.ts';
 import { parseHostPort } from '../../client/bootstrap.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { ClusterLayout, defaultClusterDir } from '../../cluster/layout.ts';
+import { ClusterLayout } from '../../cluster/layout.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { type GroupKind, kindOf } from '../shared/admin/group-tools.ts';
 import { isListening, LOCAL_BROKER } from '../shared/admin/local-broker.ts';
@@ -98,7 +99,9 @@ async function lookUp(names: Names, { before, io }: ValuePlace): Promise<string[
 
 /** The IDs of the nodes in the cluster that `ottla cluster` runs. */
 function clusterNodes({ io }: ValuePlace): string[] {
-  const layout = new ClusterLayout(defaultClusterDir(io.env), nodeFileSystem);
+  const folder = defaultFolder('cluster', io.env);
+  if (folder === undefined) return [];
+  const layout = new ClusterLayout(folder, nodeFileSystem);
   return layout.exists() ? layout.readSpec().nodes.map(({ id }) => String(id)) : [];
 }
 

@@ -253,7 +253,7 @@ class ComposeProgram {
     const options = this.#program.opts<GlobalOptions>();
     const { projectName, projectDirectory, profile, envFile, output } = options;
     const environment = projects.clusterEnvironment(io);
-    const folder = projects.projectsFolder(options.dataDir, io);
+    const folder = (): string => projects.projectsFolder(options.dataDir, io);
     const at = (path: string): string => resolve(io.cwd, path);
     let paths: string[];
     try {
@@ -261,7 +261,7 @@ class ComposeProgram {
     } catch (error) {
       // A project with a known name does not need its file for every command.
       if (projectName === undefined || !(error instanceof ClusterError)) throw error;
-      const project = new projects.ComposeProject(normalProjectName(projectName), folder, environment);
+      const project = new projects.ComposeProject(normalProjectName(projectName), folder(), environment);
       return { io, output, environment, project, file: undefined };
     }
     const file = readComposeFile(paths, nodeFileSystem, io.env, {
@@ -270,7 +270,15 @@ class ComposeProgram {
       profiles: profile,
       ...(envFile.length === 0 ? {} : { envFiles: envFile.map(at) }),
     });
-    return { io, output, environment, project: new projects.ComposeProject(file, folder, environment), file };
+    let project: ComposeContext['project'] | undefined;
+    return {
+      ...{ io, output, environment, file },
+      // `config` needs no folder, so it also works for a user without a home folder.
+      get project() {
+        project ??= new projects.ComposeProject(file, folder(), environment);
+        return project;
+      },
+    };
   }
 
   // An error that the user can correct is printed as one plain message.

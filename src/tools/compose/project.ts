@@ -4,7 +4,7 @@ import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../cluster/cluster.ts';
 import type { ComposeFile, ComposeService } from '../../cluster/compose/file.ts';
 import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../cluster/compose/plan.ts';
-import { ClusterError, ClusterLayout, defaultClusterDir } from '../../cluster/layout.ts';
+import { ClusterError, ClusterLayout, requireDefaultFolder } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
 import { launcherServers } from '../../cluster/security.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -45,7 +45,7 @@ export interface ProjectCluster extends FormerCluster {
 
 /** The folder with the data of all projects. */
 export function projectsFolder(dataDir: string | undefined, io: ToolIo): string {
-  return dataDir === undefined ? join(dirname(defaultClusterDir(io.env)), 'compose') : resolve(io.cwd, dataDir);
+  return dataDir === undefined ? requireDefaultFolder('compose', io.env) : resolve(io.cwd, dataDir);
 }
 
 export function clusterEnvironment(io: ToolIo): ClusterEnvironment {

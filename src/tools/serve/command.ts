@@ -1,4 +1,5 @@
 import { Option } from 'commander';
+import { defaultFolder } from '../../base/system/user-folders.ts';
 import {
   collect,
   collectPairs,
@@ -11,7 +12,6 @@ import {
 } from '../shared/options/own-command.ts';
 import { addSecurityOptions } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
-import { defaultDataDir } from './data-dir.ts';
 import { initialControllers } from './initial-controllers.ts';
 import type { ServeOptions } from './properties.ts';
 
@@ -30,11 +30,12 @@ const EXAMPLES: readonly Example[] = [
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
+  const dataDir = defaultFolder('broker', io.env) ?? 'ottla/broker in your data folder';
   const program = ownCommand('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
   program
     .option('--port <port>', 'port to listen on, 0 for a free one (default: 9092)', wholeNumber(0, 65_535))
     .option('--host <host>', 'address to listen on; 0.0.0.0 for all (default: 127.0.0.1)', notEmpty)
-    .option('--data-dir <dir>', `folder of the data (default: ${defaultDataDir(io.env)})`, notEmpty)
+    .option('--data-dir <dir>', `folder of the data (default: ${dataDir})`, notEmpty)
     .option('--ephemeral', 'keep the data in a temporary folder and remove it at the end')
     .option('--config <file>', "Kafka's server.properties", notEmpty)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})

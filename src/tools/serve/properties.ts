@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
+import { defaultFolder, NO_HOME_TEXT } from '../../base/system/user-folders.ts';
 import { readPropertiesFile } from '../../configs/properties.ts';
 import type { SecurityOptions } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';
-import { defaultDataDir } from './data-dir.ts';
 import { propertiesFromEnvironment } from './environment.ts';
 import type { InitialController } from './initial-controllers.ts';
 
@@ -65,8 +65,11 @@ export function brokerProperties(
   if (dataDir !== undefined) {
     properties.set('log.dirs', dataDir);
     properties.delete('metadata.log.dir');
-  } else if (!properties.has('log.dirs') && !properties.has('log.dir'))
-    properties.set('log.dirs', defaultDataDir(io.env));
+  } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
+    const folder = defaultFolder('broker', io.env);
+    if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
+    properties.set('log.dirs', folder);
+  }
   if (options.port !== undefined || options.host !== undefined || !properties.has('listeners')) {
     const host = options.host ?? DEFAULT_HOST;
     const listener = `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;

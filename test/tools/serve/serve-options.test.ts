@@ -1,7 +1,7 @@
 /** Goal: `ottla serve` reads its command line and environment variables as Kafka users expect. */
 import { userInfo } from 'node:os';
 import { describe, expect, test } from 'vitest';
-import { defaultDataDir } from '../../../src/tools/serve/data-dir.ts';
+import { defaultFolder } from '../../../src/base/system/user-folders.ts';
 import { propertiesFromEnvironment } from '../../../src/tools/serve/environment.ts';
 import { parseTopicSpec } from '../../../src/tools/serve/topic-spec.ts';
 
@@ -53,11 +53,13 @@ describe('--topic', () => {
 
 describe('the default data folder', () => {
   test('follows XDG, Windows or the home folder', () => {
-    expect(defaultDataDir({ XDG_DATA_HOME: '/x', HOME: '/h' }, 'linux')).toBe('/x/ottla/broker');
-    expect(defaultDataDir({ XDG_DATA_HOME: 'relative', HOME: '/h' }, 'linux')).toBe('/h/.local/share/ottla/broker');
+    expect(defaultFolder('broker', { XDG_DATA_HOME: '/x', HOME: '/h' }, 'linux')).toBe('/x/ottla/broker');
+    expect(defaultFolder('broker', { XDG_DATA_HOME: 'relative', HOME: '/h' }, 'linux')).toBe(
+      '/h/.local/share/ottla/broker',
+    );
     const home = userInfo().homedir;
-    expect(defaultDataDir({ HOME: '' }, 'linux')).toBe(`${home}/.local/share/ottla/broker`);
-    expect(defaultDataDir({}, 'linux')).toBe(`${home}/.local/share/ottla/broker`);
-    expect(defaultDataDir({ LOCALAPPDATA: '/l', HOME: '/h' }, 'win32')).toBe('/l/ottla/broker');
+    expect(defaultFolder('broker', { HOME: '' }, 'linux')).toBe(`${home}/.local/share/ottla/broker`);
+    expect(defaultFolder('broker', {}, 'linux')).toBe(`${home}/.local/share/ottla/broker`);
+    expect(defaultFolder('broker', { LOCALAPPDATA: '/l', HOME: '/h' }, 'win32')).toBe('/l/ottla/broker');
   });
 });

@@ -1,0 +1,35 @@
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The message for a user without a home folder, when a default folder is needed. */
+export const NO_HOME_TEXT = 'this user has no home folder for the data; set HOME or use --data-dir';
+
+/** The user's home folder. Undefined when the user has none, as a container's user without an entry in /etc/passwd. */
+export function homeFolder(env: Environment, platform: NodeJS.Platform = process.platform): string | undefined {
+  const named = (platform === 'win32' && env['USERPROFILE']) || env['HOME'];
+  try {
+    return named || userInfo().homedir || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * The path of `ottla/NAME` in the user's data folder: $XDG_DATA_HOME, by default ~/.local/share; on Windows %LOCALAPPDATA%.
+ * Undefined when the user has no such folder.
+ */
+export function defaultFolder(
+  name: 'broker' | 'cluster' | 'compose',
+  env: Environment,
+  platform: NodeJS.Platform = process.platform,
+): string | undefined {
+  const xdg = env['XDG_DATA_HOME'];
+  // The XDG specification requires that relative paths are ignored.
+  if (xdg?.startsWith('/')) return join(xdg, 'ottla', name);
+  const local = env['LOCALAPPDATA'];
+  if (platform === 'win32' && local) return join(local, 'ottla', name);
+  const home = env['HOME'] || homeFolder(env, platform);
+  return home === undefined ? undefined : join(home, '.local', 'share', 'ottla', name);
+}
