@@ -134,9 +134,11 @@ test('two folders of the same name are two projects, unless the user gives a pro
   expect((await composeIn('shop', '-p', 'common', 'down')).stdout).toBe('stopped, data removed\n');
 });
 
-test('data that an older version stored under the project name is found by the same file, not by another', async () => {
-  const withVolume = ', volumes: ["data:/var/lib/kafka/data"]';
-  write('shop/compose.yml', broker('kafka', port, withVolume));
+const WITH_VOLUME = ', volumes: ["data:/var/lib/kafka/data"]';
+
+/** Stores a project with the topic `old` in the way of the release 58032be: under its name alone, without its folder. */
+async function storeUnderPlainName(): Promise<void> {
+  write('shop/compose.yml', broker('kafka', port, WITH_VOLUME));
   await output('up', '-d');
   await partitionsOf('old');
   expect(await output('down')).toContain('data of volumes stays in');
@@ -146,11 +148,51 @@ test('data that an older version stored under the project name is found by the s
     { name: 'kafka', image: 'apache/kafka', environment: {}, ports: [{ host: port, container: 9092 }] },
   ];
   write('data/shop/compose.json', JSON.stringify({ keepsData: true, serviceNames: { 1: 'kafka' }, services }));
-  mkdirSync(join(folder, 'other', 'shop'), { recursive: true });
-  write('other/shop/compose.yml', broker('broker', await freePort()));
-  expect((await composeIn('other/shop', 'ps')).stdout).toContain('nothing of this file was started');
-  await output('up', '-d');
+}
+
+test('data under the plain project name belongs to its file, also after a change, and then to no other', async () => {
+  await storeUnderPlainName();
+  const [other, same] = [await freePort(), broker('kafka', port, WITH_VOLUME)];
+  const isFound = async (yaml: string): Promise<boolean> => {
+    write('shop/compose.yml', yaml);
+    return (await output('ps')).includes('stopped');
+  };
+  const variable = `${WITH_VOLUME}, environment: { KAFKA_NUM_PARTITIONS: 2 }`;
+  for (const yaml of [same, broker('kafka', port, variable), broker('kafka', other)])
+    expect(await isFound(yaml), yaml).toBe(true);
+  for (const yaml of [broker('broker', port), broker('kafka', other, variable)])
+    expect(await isFound(yaml), yaml).toBe(false);
+
+  write('shop/compose.yml', same.replace('apache/kafka', 'apache/kafka:4.1.0'));
+  write('shop/.env', 'COMPOSE_PROJECT_NAME=store');
+  expect((await compose('up', '-d')).stderr).toContain('the project continues with the data in');
   expect(await topicsAt(port)).toEqual(['old']);
+  expect(JSON.parse(await output('--output', 'json', 'ls'))).toMatchObject([{ name: 'store', running: 1 }]);
+  mkdirSync(join(folder, 'other', 'shop'), { recursive: true });
+  write('other/shop/compose.yml', same);
+  expect((await composeIn('other/shop', 'down', '-v')).stdout).toBe('there is nothing to stop\n');
+});
+
+test('up names the data under the plain project name that it does not take', async () => {
+  await storeUnderPlainName();
+  write('shop/compose.yml', broker('broker', port, WITH_VOLUME));
+  expect((await compose('up', '-d')).stderr).toMatch(/has data of kafka, .* ottla compose -p shop up\n/);
+  expect(await topicsAt(port)).toEqual([]);
+  await output('down', '-v');
+  expect(readdirSync(join(folder, 'data'))).toEqual(['shop']);
+});
+
+test('-f, --data-dir and --output may follow the verb; ps then prints the status of the cluster', async () => {
+  write('own.yml', broker('kafka', port, WITH_VOLUME));
+  const late = ['-f', 'own.yml', '--data-dir', 'data', '--output', 'json'];
+  const json = async (...args: string[]) =>
+    JSON.parse((await ottla('ottla', ['compose', ...args], { cwd: folder })).stdout);
+  expect(await json('ps', ...late)).toEqual({ event: expect.stringContaining('nothing of this file was started') });
+  const { clusterId } = await json('up', '-d', ...late);
+  expect(await json('ps', ...late)).toMatchObject({ clusterId, activeController: 1, nodes: [{ id: 1, port }] });
+  expect(await json(...late, 'ps')).toMatchObject([{ service: 'kafka', state: 'running' }]);
+  expect(await json('down', ...late)).toEqual({ event: expect.stringMatching(/^stopped; its data stays in /) });
+  expect(await json('down', '-v', ...late)).toEqual({ event: 'stopped, data removed' });
 });
 
 test('a second file in the folder leaves services alone that it does not name, but may create topics on them', async () => {

@@ -26,7 +26,7 @@ const IMAGE_VARIABLES =
   /^KAFKA_(?:HEAP_OPTS|OPTS|JVM_\w+|GC_\w+|JMX_\w+|\w*LOG4J_\w+|VERSION|HOME|DEBUG|ENABLE_KRAFT|KRAFT_\w+|CLUSTER_ID|CREATE_TOPICS\w*|CLIENT_\w+|INTER_BROKER_(?:USER|PASSWORD)|CONTROLLER_(?:USER|PASSWORD)|CERTIFICATE_PASSWORD|TLS_\w+|ZOOKEEPER_(?!CONNECT)\w+|\w+_(?:FILENAME|CREDENTIALS)|REST_\w+|CONFLUENT_\w+|METRIC_REPORTERS)$/;
 
 /** Returns the image's name without tag and digest. */
-function imageName(image: string): string {
+export function imageName(image: string): string {
   return image.replace(/@.*$/, '').replace(/:[^/]*$/, '');
 }
 

@@ -34,6 +34,9 @@ interface GlobalOptions {
   readonly output: 'text' | 'json';
 }
 
+/** The options of `ottla compose` that may also follow a verb. */
+type LateOptions = Partial<Pick<GlobalOptions, 'file' | 'dataDir' | 'output'>>;
+
 /** Options of `docker compose` that have no meaning without containers. They are accepted and ignored. */
 const WITHOUT_EFFECT: Readonly<Record<string, readonly string[]>> = {
   compose: ['--ansi <when>', '--progress <type>', '--parallel <n>', '--compatibility', '--all-resources'],
@@ -88,6 +91,7 @@ function acceptOptionsOf(name: string, command: Command): Command {
 class ComposeProgram {
   readonly #io: ToolIo;
   readonly #program: Command;
+  #late: LateOptions = {};
   #exitCode = 0;
 
   constructor(io: ToolIo) {
@@ -114,6 +118,28 @@ class ComposeProgram {
     this.#addLifeVerbs();
     this.#addViewVerbs();
     this.#addOtherVerbs();
+    this.#acceptLateOptions();
+  }
+
+  #acceptLateOptions(): void {
+    for (const verb of this.#program.commands) {
+      // `logs -f` and `rm -f` have Docker's meaning.
+      const file = verb.options.some(({ short }) => short === '-f') ? '--file <file>' : '-f, --file <file>';
+      verb
+        .addOption(new Option(file).argParser((text, before: string[] = []) => collect(text, before)).hideHelp())
+        .addOption(new Option('--data-dir <dir>').argParser(notEmpty).hideHelp())
+        .addOption(new Option('--output <format>').argParser(outputFormat).hideHelp());
+    }
+    this.#program.hook('preAction', (_, verb) => {
+      const given = Object.entries(verb.opts()).filter(([name]) => ['file', 'dataDir', 'output'].includes(name));
+      this.#late = Object.fromEntries(given);
+    });
+  }
+
+  /** The options before and after the verb. */
+  #options(): GlobalOptions {
+    const early = this.#program.opts<GlobalOptions>();
+    return { ...early, ...this.#late, file: [...early.file, ...(this.#late.file ?? [])] };
   }
 
   async run(argv: readonly string[]): Promise<number> {
@@ -207,7 +233,7 @@ class ComposeProgram {
       this.#guard(async () => {
         const { clusterEnvironment, projectsFolder } = await import('./project.ts');
         const { list } = await import('./verbs.ts');
-        const { dataDir, output } = this.#program.opts<GlobalOptions>();
+        const { dataDir, output } = this.#options();
         const context = { io: this.#io, output, environment: clusterEnvironment(this.#io) };
         return list(context, projectsFolder(dataDir, this.#io));
       }),
@@ -250,10 +276,11 @@ class ComposeProgram {
       import('node:path'),
     ]);
     const io = this.#io;
-    const options = this.#program.opts<GlobalOptions>();
+    const options = this.#options();
     const { projectName, projectDirectory, profile, envFile, output } = options;
     const environment = projects.clusterEnvironment(io);
     const folder = (): string => projects.projectsFolder(options.dataDir, io);
+    const common = { io, output, environment, hasLateOptions: Object.keys(this.#late).length > 0 };
     const at = (path: string): string => resolve(io.cwd, path);
     let paths: string[];
     try {
@@ -262,7 +289,7 @@ class ComposeProgram {
       // A project with a known name does not need its file for every command.
       if (projectName === undefined || !(error instanceof ClusterError)) throw error;
       const project = new projects.ComposeProject(normalProjectName(projectName), folder(), environment);
-      return { io, output, environment, project, file: undefined };
+      return { ...common, project, file: undefined };
     }
     const file = readComposeFile(paths, nodeFileSystem, io.env, {
       projectName,
@@ -272,7 +299,8 @@ class ComposeProgram {
     });
     let project: ComposeContext['project'] | undefined;
     return {
-      ...{ io, output, environment, file },
+      ...common,
+      file,
       // `config` needs no folder, so it also works for a user without a home folder.
       get project() {
         project ??= new projects.ComposeProject(file, folder(), environment);

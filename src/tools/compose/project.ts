@@ -2,12 +2,13 @@ import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../cluster/cluster.ts';
-import type { ComposeFile, ComposeService } from '../../cluster/compose/file.ts';
+import type { ComposeFile } from '../../cluster/compose/file.ts';
 import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../cluster/compose/plan.ts';
 import { ClusterError, ClusterLayout, requireDefaultFolder } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
 import { launcherServers } from '../../cluster/security.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
 
 /** Notes about a cluster, stored beside it in compose.json. */
 export interface ClusterNotes {
@@ -15,7 +16,7 @@ export interface ClusterNotes {
   readonly keepsData: boolean | 'always';
   /** The name of each service, by node ID. */
   readonly serviceNames: Readonly<Record<string, string>>;
-  /** The name and the folder of the project. Earlier versions stored the services instead. */
+  /** The name and the folder of the project. The release 58032be stored the services instead. */
   readonly project?: string;
   readonly folder?: string;
   readonly services?: unknown;
@@ -77,8 +78,7 @@ export function findClusters(
  */
 export class ComposeProject {
   readonly name: string;
-  readonly #folder: string | undefined;
-  readonly #services: readonly ComposeService[];
+  readonly #file: ComposeFile | undefined;
   /** The folder of the first cluster. Each further cluster adds the name of a service to this path. */
   readonly #base: string;
   readonly #environment: ClusterEnvironment;
@@ -87,10 +87,9 @@ export class ComposeProject {
   constructor(file: ComposeFile | string, projects: string, environment: ClusterEnvironment) {
     const named = typeof file === 'string' ? { project: file, isNamedByUser: true } : file;
     this.name = named.project;
-    this.#folder = typeof file === 'string' ? undefined : file.folder;
-    this.#services = typeof file === 'string' ? [] : file.services;
+    this.#file = typeof file === 'string' ? undefined : file;
     const key = createHash('sha256')
-      .update(this.#folder ?? '')
+      .update(this.#file?.folder ?? '')
       .digest('hex')
       .slice(0, 8);
     this.#base = join(projects, named.isNamedByUser ? this.name : `${this.name}-${key}`);
@@ -103,31 +102,35 @@ export class ComposeProject {
   }
 
   clusters(): ProjectCluster[] {
-    const own = basename(this.#base);
-    const found = findClusters(
+    const base = basename(this.#base);
+    const own = findClusters(
       dirname(this.#base),
       this.#environment,
-      (name) => name === own || name === this.name || name.startsWith(`${own}.`),
+      (name) => name === base || name.startsWith(`${base}.`),
     );
-    return found.filter(
-      ({ directory, notes }) => basename(directory) !== this.name || this.#isFromEarlierVersion(directory, notes),
-    );
+    return [...this.#withPlainName().filter((found) => this.#owns(found, own)), ...own];
   }
 
-  /** True when a folder named after the project alone belongs to this project; earlier versions used such names. */
-  #isFromEarlierVersion(directory: string, notes: ClusterNotes): boolean {
-    if (directory === this.#base) return true;
-    if (notes.folder !== undefined) return notes.folder === this.#folder;
-    const mainFields = (services: unknown): string =>
-      JSON.stringify(
-        (Array.isArray(services) ? services : []).map(({ name, image, environment, ports }) => [
-          name,
-          image,
-          environment,
-          ports,
-        ]),
-      );
-    return mainFields(notes.services) === mainFields(this.#services);
+  /** The clusters that may be this project's but are not used, because nothing shows to which folder they belong. */
+  unclaimed(): ProjectCluster[] {
+    const used = this.clusters().map(({ directory }) => directory);
+    return this.#withPlainName().filter(({ notes, directory }) => !notes.project && !used.includes(directory));
+  }
+
+  /** The clusters whose folder has a name without a key. The release 58032be stored every project in that way. */
+  #withPlainName(): ProjectCluster[] {
+    const names = [this.name, this.#file && plainProjectName(this.#file)];
+    const isWanted = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
+    return findClusters(dirname(this.#base), this.#environment, isWanted);
+  }
+
+  #owns({ notes, serviceNames }: ProjectCluster, own: readonly ProjectCluster[]): boolean {
+    const file = this.#file;
+    if (file === undefined || file.isNamedByUser) return false;
+    if (notes.project !== undefined) return notes.project === this.name && notes.folder === file.folder;
+    if (areSameServices(notes.services, file.services)) return true;
+    // A project that has started again without this data keeps its newer data.
+    return own.length === 0 && hasSameBroker(notes.services, [...serviceNames.values()], file.services);
   }
 
   /** Saves a new or changed cluster. Throws ClusterError when the folder contains other files. */
@@ -143,7 +146,7 @@ export class ComposeProject {
     const notes: ClusterNotes = {
       keepsData,
       project: this.name,
-      ...(this.#folder === undefined ? {} : { folder: this.#folder }),
+      ...(this.#file === undefined ? {} : { folder: this.#file.folder }),
       serviceNames: Object.fromEntries(serviceNames),
       quorum: [...new Set([...(before?.quorum ?? []), ...planned.quorum])],
       addresses: { ...before?.addresses, ...planned.addresses },

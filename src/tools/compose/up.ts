@@ -1,5 +1,7 @@
 import { lookup } from 'node:dns/promises';
+import { basename } from 'node:path';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { normalProjectName } from '../../cluster/compose/file.ts';
 import { type PlannedCluster, planCompose } from '../../cluster/compose/plan.ts';
 import { selectServices } from '../../cluster/compose/selection.ts';
 import { withLauncherLock } from '../../cluster/launcher-lock.ts';
@@ -91,6 +93,7 @@ async function startAll(
     const found = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
     throw new ClusterError(`no service of the file is a Kafka broker to start: ${found.join(', ')}`);
   }
+  for (const note of notesOnOldData(context, plan.clusters)) warn(note);
   await removeClusters(orphans, false);
   const started: Started[] = [];
   for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled));
@@ -111,6 +114,22 @@ async function startAll(
   }
   if (!runs && context.output === 'text') io.stdout.write('nothing to start: ZooKeeper needs no process here\n');
   return started;
+}
+
+/** Tells about data that is stored without the folder of its project: `up` takes it now, or starts without it. */
+function notesOnOldData({ project }: ComposeContext, planned: readonly PlannedCluster<ProjectCluster>[]): string[] {
+  const taken = planned.flatMap(({ former }) => (former && former.notes.project === undefined ? [former] : []));
+  const left = planned.some(({ former }) => former === undefined) ? project.unclaimed() : [];
+  return [
+    ...taken.map(({ directory }) => `the project continues with the data in ${directory}`),
+    ...left.map(({ directory, serviceNames }) => {
+      const data = `${directory} has data of ${[...serviceNames.values()].join(', ')}, which may be another project's`;
+      const name = basename(directory);
+      const remedy =
+        name === normalProjectName(name) ? `ottla compose -p ${name} up` : 'ottla cluster start --data-dir DIR';
+      return `${data} and is not used; to open it, run down and then: ${remedy}`;
+    }),
+  ];
 }
 
 // Nodes listen on localhost only, so another address of this machine does not count.

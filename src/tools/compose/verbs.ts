@@ -5,8 +5,10 @@ import { kindOf } from '../../cluster/compose/images.ts';
 import { PortChoice } from '../../cluster/compose/port-choice.ts';
 import { registryPort } from '../../cluster/compose/schema-registry.ts';
 import { ClusterError, portsOf } from '../../cluster/layout.ts';
+import { statusJson } from '../cluster/print.ts';
 import { askBeforeDeletion } from '../shared/terminal/terminal.ts';
 import {
+  allNodes,
   type ComposeContext,
   holderOf,
   nodesOf,
@@ -42,7 +44,8 @@ export async function down(
     orphans.some(({ directory }) => directory === cluster.directory);
   const whole = all.filter((cluster) => isWhole(cluster));
   const shared = all.filter((cluster) => !isWhole(cluster)).flatMap(nodesIn);
-  const results = whole.length === 0 ? [] : [await removeClusters(whole, options.volumes === true)];
+  const keptData = context.hasLateOptions && context.output === 'json' ? 'its data' : undefined;
+  const results = whole.length === 0 ? [] : [await removeClusters(whole, options.volumes === true, keptData)];
   if (shared.length > 0) {
     // The rest of the cluster belongs to another file and may need the data of these nodes.
     await Promise.all(shared.map(({ id, of }) => of.cluster.stopNode(id)));
@@ -83,7 +86,11 @@ const PURGE =
   ', because the file keeps it outside of its own volumes; to delete it: ottla cluster purge --data-dir DIR';
 
 /** Stops clusters and removes the data that is not kept in a volume. Returns a sentence about the result. */
-export async function removeClusters(clusters: readonly ProjectCluster[], removesVolumes: boolean): Promise<string> {
+export async function removeClusters(
+  clusters: readonly ProjectCluster[],
+  removesVolumes: boolean,
+  keptData = 'data of volumes',
+): Promise<string> {
   const kept: string[] = [];
   const left: string[] = [];
   for (const { cluster, notes, directory } of clusters) {
@@ -94,7 +101,7 @@ export async function removeClusters(clusters: readonly ProjectCluster[], remove
   }
   const parts = [
     kept.length === clusters.length ? 'stopped' : 'stopped, data removed',
-    ...(kept.length === 0 ? [] : [`data of volumes stays in ${kept.join(', ')}${removesVolumes ? PURGE : ''}`]),
+    ...(kept.length === 0 ? [] : [`${keptData} stays in ${kept.join(', ')}${removesVolumes ? PURGE : ''}`]),
     ...left,
   ];
   return parts.join('; ');
@@ -162,6 +169,8 @@ function namedRegistries(context: ComposeContext, names: readonly string[]): Ser
 
 export async function ps(context: ComposeContext, services: readonly string[], options: PsOptions): Promise<number> {
   const { io, output } = context;
+  if (output === 'json' && context.hasLateOptions && options.format === undefined)
+    return printStatus(context, services);
   const rows = [...nodesOf(context, services).map(serviceRow), ...namedRegistries(context, services).map(registryRow)];
   if (output === 'json' || options.format === 'json') {
     io.stdout.write(`${JSON.stringify(rows)}\n`);
@@ -177,8 +186,21 @@ export async function ps(context: ComposeContext, services: readonly string[], o
   return 0;
 }
 
+/** Prints a line for each cluster of the services, like `ottla cluster status --output json`. */
+async function printStatus(context: ComposeContext, services: readonly string[]): Promise<number> {
+  const nodes = services.length === 0 ? allNodes(context.project.clusters()) : nodesOf(context, services);
+  if (nodes.length === 0) return say(context, 'nothing of this file was started; do it with: ottla compose up -d');
+  const { clusterStatus } = await import('../../cluster/status.ts');
+  for (const { cluster } of new Set(nodes.map(({ of }) => of)))
+    context.io.stdout.write(statusJson(await clusterStatus(cluster)));
+  return 0;
+}
+
 /** Lists all projects on this machine. */
-export async function list(context: Omit<ComposeContext, 'project' | 'file'>, folder: string): Promise<number> {
+export async function list(
+  context: Pick<ComposeContext, 'io' | 'output' | 'environment'>,
+  folder: string,
+): Promise<number> {
   const { io, output, environment } = context;
   const projects = new Map<string, ProjectCluster[]>();
   for (const found of findClusters(folder, environment)) {
