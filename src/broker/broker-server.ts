@@ -7,7 +7,7 @@ import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import { type BrokerServerOptions, systemEnvironment } from './broker-options.ts';
 import { controlledShutdown } from './controller-link/controlled-shutdown.ts';
-import { openDataDirs } from './data-dir.ts';
+import { findMetadataLogDir, openDataDirs } from './data-dir.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpDoor } from './listeners/http-stream.ts';
 import { Listeners } from './listeners/listeners.ts';
@@ -66,7 +66,8 @@ export class BrokerServer {
     let server: BrokerServer;
     try {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
-      const absolute = { ...node, logDirs, metadataLogDir: resolve(node.metadataLogDir) };
+      const metadataLogDir = findMetadataLogDir(environment, resolve(node.metadataLogDir), logDirs);
+      const absolute = { ...node, logDirs, metadataLogDir };
       server = new BrokerServer(options, { ...environment, config, node: absolute, loader, tls, logins }, listeners);
     } catch (error) {
       await listeners.close(0);

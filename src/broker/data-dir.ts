@@ -165,6 +165,27 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
   return { clusterId, metadataDirectoryId, isNew: known === undefined, offline };
 }
 
+/**
+ * Returns the folder for the metadata log. This is `metadataLogDir`, unless only the first of `logDirs` has a log: the release
+ * 58032be wrote it there, whatever `metadata.log.dir` said.
+ */
+export function findMetadataLogDir(
+  { fileSystem, logger }: Pick<OpenDataDirsOptions, 'fileSystem' | 'logger'>,
+  metadataLogDir: string,
+  [first = metadataLogDir]: readonly string[],
+): string {
+  if (first === metadataLogDir || hasMetadataLog(fileSystem, metadataLogDir)) return metadataLogDir;
+  if (!hasMetadataLog(fileSystem, first)) return metadataLogDir;
+  logger.warn(`metadata.log.dir=${metadataLogDir} has no effect, because the metadata log is in ${first} already`);
+  return first;
+}
+
+/** False for a folder with only a snapshot, which `kafka-storage format` writes. */
+function hasMetadataLog(fileSystem: FileSystem, directory: string): boolean {
+  const metadata = join(directory, METADATA_DIRECTORY);
+  return fileSystem.isDirectory(metadata) && fileSystem.list(metadata).some((name) => name.endsWith('.log'));
+}
+
 // With a new, empty metadata log, all partitions would look like strays.
 function checkMetadataPlace(fileSystem: FileSystem, directories: readonly string[]): void {
   const holder = directories.find((directory) => fileSystem.exists(join(directory, METADATA_DIRECTORY)));
@@ -178,8 +199,7 @@ function checkMetadataPlace(fileSystem: FileSystem, directories: readonly string
  * would wait forever for a quorum that does not know it. A snapshot alone may come from an interrupted format.
  */
 function checkIsNew(fileSystem: FileSystem, directory: string): void {
-  const metadata = join(directory, METADATA_DIRECTORY);
-  if (!fileSystem.isDirectory(metadata) || !fileSystem.list(metadata).some((name) => name.endsWith('.log'))) return;
+  if (!hasMetadataLog(fileSystem, directory)) return;
   throw new KafkaError(
     'INVALID_CONFIG',
     `${directory} holds a broker's data but no ${META_PROPERTIES}. Restore it from a copy, or move the folder away to start with an empty one`,

@@ -203,6 +203,17 @@ test('metadata.log.dir gets the metadata log and no partition; a start that woul
   await expect(start(1)).rejects.toThrow(`Set metadata.log.dir=${metadata}`);
 });
 
+test('a metadata log in the first of log.dirs stays in use when metadata.log.dir has none', async () => {
+  const [metadata, data] = newDirs();
+  const before = await (await plan([lone({ 'log.dirs': data })])).start(1);
+  await createTopic(before, 't', 2);
+  await untilAssigned(before, data);
+  await before.close();
+  const after = await (await plan([lone({ 'log.dirs': data, 'metadata.log.dir': metadata })])).start(1);
+  expect([after.clusterId, after.node.metadataLogDir]).toEqual([before.clusterId, data]);
+  expect(readdirSync(data).filter((name) => /-\d$/.test(name))).toEqual(['__cluster_metadata-0', 't-0', 't-1']);
+});
+
 test('a broker stops when it cannot report a failed dir within log.dir.failure.timeout.ms', async () => {
   const [first, second] = newDirs();
   const disk = failingDisk(second);
