@@ -17,23 +17,31 @@ const OTHER_WORDS: Readonly<Record<string, string>> = {
   timeout: 'timeoutMs',
 };
 
-/** An error text for the first unknown name in `options`; undefined when all names are in `known`. */
-export function unknownOption(what: string, options: object, known: readonly string[]): string | undefined {
-  const wrong = Object.keys(options).find((name) => !known.includes(name));
-  if (wrong === undefined) return undefined;
-  const word = OTHER_WORDS[wrong.toLowerCase()] ?? '';
-  const [similar] = known.includes(word) ? [word] : closest(wrong, known);
-  const hint = similar === undefined ? `it takes ${known.join(', ')}` : `did you mean ${similar}?`;
-  return `${what} takes no option "${wrong}"; ${hint}`;
+/** A text for each name in `options` that is not in `known`. */
+function unknownOptions(what: string, options: object, known: readonly string[]): string[] {
+  return Object.keys(options)
+    .filter((name) => !known.includes(name))
+    .map((name) => {
+      const word = OTHER_WORDS[name.toLowerCase()] ?? '';
+      const [similar] = known.includes(word) ? [word] : closest(name, known);
+      const hint = similar === undefined ? `it takes ${known.join(', ')}` : `did you mean ${similar}?`;
+      return `${what} takes no option "${name}"; ${hint}`;
+    });
 }
 
-/** An error text for the first property that Kafka's brokers do not have; undefined when all exist. */
-function unknownProperty(config: Readonly<Record<string, unknown>>): string | undefined {
-  const wrong = Object.keys(config).find((name) => !isBrokerProperty(name));
-  if (wrong === undefined) return undefined;
-  const [similar] = closest(wrong, [...BROKER_TABLE.keys()]);
-  const hint = similar === undefined ? '' : `; did you mean ${similar}?`;
-  return `Kafka's brokers have no property "${wrong}"${hint}`;
+/** An error text for the first unknown name in `options`; undefined when all names are in `known`. */
+export function unknownOption(what: string, options: object, known: readonly string[]): string | undefined {
+  return unknownOptions(what, options, known)[0];
+}
+
+/** A text for each property that Kafka's brokers do not have. */
+function unknownProperties(config: object): string[] {
+  return Object.keys(config)
+    .filter((name) => !isBrokerProperty(name))
+    .map((name) => {
+      const [similar] = closest(name, [...BROKER_TABLE.keys()]);
+      return `Kafka's brokers have no property "${name}"${similar === undefined ? '' : `; did you mean ${similar}?`}`;
+    });
 }
 
 const TOPIC_OPTIONS = ['name', 'partitions', 'replicationFactor', 'configs', 'records'];
@@ -48,12 +56,11 @@ function wrongTopic(topics: unknown): string | undefined {
     if (typeof topic !== 'object' || topic === null) {
       return `a topic must be a name or { name, partitions, … }, received ${JSON.stringify(topic)}`;
     }
-    const wrong = unknownOption('a topic', topic, TOPIC_OPTIONS);
-    if (wrong !== undefined) return wrong;
     if (typeof topic.name !== 'string') return `a topic needs a name, received ${JSON.stringify(topic)}`;
     for (const name of ['partitions', 'replicationFactor'] as const) {
       const value = topic[name];
-      if (value === undefined || (Number.isInteger(value) && value > 0)) continue;
+      // In Kafka's protocol -1 asks for the default.
+      if (value === undefined || value === -1 || (Number.isInteger(value) && value > 0)) continue;
       return `${name} of the topic ${topic.name} must be a whole number, 1 or more; received ${JSON.stringify(value)}`;
     }
     if (topic.records !== undefined && !Array.isArray(topic.records)) {
@@ -96,13 +103,25 @@ interface CommonOptions {
   readonly topics?: unknown;
 }
 
-/** An error text for the first mistake in a function's options; undefined when there is none. */
-export function wrongOption(what: string, options: CommonOptions, known: readonly string[]): string | undefined {
+/**
+ * Checks the options of a start. Returns an error text for the first mistake, or undefined. An unknown option or property is no
+ * mistake: it gets a warning and is ignored, as in Kafka.
+ */
+export function reviewOptions(what: string, options: CommonOptions, known: readonly string[]): string | undefined {
   if (typeof options !== 'object' || options === null)
     return `${what} takes an object, received ${JSON.stringify(options)}`;
-  return (
-    unknownOption(what, options, known) ??
-    unknownProperty(options.config ?? {}) ??
-    (options.topics === undefined ? undefined : wrongTopic(options.topics))
-  );
+  const topics = options.topics ?? [];
+  const definitions = Array.isArray(topics) ? topics.filter((topic) => typeof topic === 'object' && topic) : [];
+  const unknown = new Set([
+    ...unknownOptions(what, options, known),
+    ...unknownProperties(options.config ?? {}),
+    ...definitions.flatMap((topic) => unknownOptions('a topic', topic, TOPIC_OPTIONS)),
+  ]);
+  for (const text of unknown) warnProcess(`ignored: ${text}`);
+  return wrongTopic(topics);
+}
+
+/** Emits a warning of the process, which Node.js prints. */
+export function warnProcess(text: string): void {
+  process.emitWarning(text, 'OttlaWarning');
 }

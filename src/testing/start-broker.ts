@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '../base/clock.ts';
+import { type Clock, systemClock, type Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { packageVersion } from '../base/package-version.ts';
@@ -15,7 +15,7 @@ import { isSecured, NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
 import { type FaultOptions, Faults } from './faults.ts';
-import { type ClearOptions, checkClear, wrongOption } from './options.ts';
+import { type ClearOptions, checkClear, reviewOptions, warnProcess } from './options.ts';
 import { brokerRefusals } from './refusals.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
@@ -60,8 +60,9 @@ export interface StartBrokerOptions extends SecurityOptions {
   readonly logger?: Logger;
   /**
    * True for a broker that works as a server: the process runs until the broker is closed, and a fetch waits for records as
-   * long as the client asks. The default is false: a test run ends even when a test forgot to close the broker, and a fetch
-   * waits for 200 ms at most, so that an idle consumer stops quickly.
+   * long as the client asks. False for a test: its run ends even when it forgot to close the broker, and a fetch waits for
+   * 200 ms at most, so that an idle consumer stops quickly. The default is false, with one exception: a broker on a fixed port
+   * keeps a script running, unless the script uses the calls for tests, such as `produce` and `records`.
    */
   readonly keepAlive?: boolean;
   /**
@@ -129,7 +130,7 @@ const backgroundClock: Clock = {
 /**
  * Starts a broker in this process. Resolves when clients can use it.
  *
- * Throws KafkaError with a readable message. Its `errorName` is INVALID_CONFIG for an unknown option or property, an
+ * Throws KafkaError with a readable message. Its `errorName` is INVALID_CONFIG for an
  * invalid value, or a folder that belongs to another node or cluster; KAFKA_STORAGE_ERROR for a folder that is in use,
  * not writable or on a full disk; NETWORK_EXCEPTION for a port that cannot be used.
  */
@@ -138,7 +139,7 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
 }
 
 async function start(options: StartBrokerOptions): Promise<Broker> {
-  const wrong = wrongOption('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
+  const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
   const isTemporary = options.dataDir === undefined;
   const dataDir = options.dataDir ?? makeBrokerFolder();
@@ -168,12 +169,24 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
     const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
     await createRules(broker, options.acls);
     await writeFirstRecords(broker, options.topics);
+    if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) broker.holdProcess();
     return broker;
   } catch (error) {
     await server?.close();
     if (isEphemeral) removeOwnData(dataDir, logger);
     throw error;
   }
+}
+
+/** True when other programs can know the port of a listener. */
+function hasFixedPort(properties: ReadonlyMap<string, string>): boolean {
+  const [first = ''] = (properties.get('listeners') ?? '').split(',');
+  return !/:0\s*$/.test(first);
+}
+
+/** Recognizes jest and mocha by their globals. Their variables would also reach the scripts that a test starts. */
+function isInTestRunner(): boolean {
+  return ['describe', 'it'].every((name) => typeof Reflect.get(globalThis, name) === 'function');
 }
 
 async function securityOf(
@@ -261,6 +274,8 @@ class EmbeddedBroker implements Broker {
   readonly #removalLogger: Logger | undefined;
   #clearedMs = 0;
   #closing: Promise<void> | undefined;
+  /** Set while the broker keeps the process running. */
+  #hold: Timer | undefined;
 
   constructor(
     server: BrokerServer,
@@ -289,14 +304,27 @@ class EmbeddedBroker implements Broker {
     );
     this.clientOptions = clientOptions;
     this.#endCalls = endCalls;
-    this.produce = produce;
-    this.records = records;
-    this.waitForRecords = waitForRecords;
-    this.waitForGroup = waitForGroup;
+    this.produce = this.#forTests(produce);
+    this.records = this.#forTests(records);
+    this.waitForRecords = this.#forTests(waitForRecords);
+    this.waitForGroup = this.#forTests(waitForGroup);
     this.#clearRecords = clear;
     if (removalLogger === undefined) return;
     if (toRemoveAtExit.size === 0) process.on('exit', removeAllAtExit);
     toRemoveAtExit.add(this);
+  }
+
+  /** Keeps the process running until the broker is closed or a call for tests is used. */
+  holdProcess(): void {
+    this.#hold = systemClock.schedule(VERY_LONG_MS, () => this.holdProcess());
+  }
+
+  /** Wraps a call that shows the program to be a test. A test must end without closing its broker. */
+  #forTests<A extends unknown[], R>(call: (...args: A) => R): (...args: A) => R {
+    return (...args) => {
+      this.#hold?.cancel();
+      return call(...args);
+    };
   }
 
   get url(): string {
@@ -305,21 +333,25 @@ class EmbeddedBroker implements Broker {
   }
 
   fail(api: string, errorName: string, options: FaultOptions = {}): void {
+    this.#hold?.cancel();
     this.#faults.add(api, errorName, options);
   }
 
   async clear(options: ClearOptions = {}): Promise<void> {
+    this.#hold?.cancel();
     checkClear(options);
     this.#faults.clear();
     this.#clearedMs = systemClock.nowMs();
     await this.#clearRecords(options);
   }
 
-  close(): Promise<void> {
+  // A property, so that it works without its object: `afterAll(broker.close)`.
+  readonly close = (): Promise<void> => {
+    this.#hold?.cancel();
     this.#endCalls();
     this.#closing ??= keepingProcess(this.#close());
     return this.#closing;
-  }
+  };
 
   async #close(): Promise<void> {
     this.#door?.close();
@@ -341,10 +373,7 @@ class EmbeddedBroker implements Broker {
 }
 
 function warnOfEnd(error: unknown): void {
-  process.emitWarning(
-    `the broker cannot go on: ${error instanceof Error ? error.message : String(error)}`,
-    'OttlaWarning',
-  );
+  warnProcess(`the broker cannot go on: ${error instanceof Error ? error.message : String(error)}`);
 }
 
 /** Removes the broker's files. Other files in the folder are kept, and so is the data of another broker. */

@@ -3,7 +3,7 @@ import { ClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, type LaunchOptions, launchCluster } from '../cluster/running-cluster.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import { createRules } from './acl-rules.ts';
-import { wrongOption } from './options.ts';
+import { reviewOptions } from './options.ts';
 import { clusterRefusals } from './refusals.ts';
 import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
@@ -39,11 +39,11 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
  * Starts a real cluster: one process for each node, a quorum of controllers, replicated partitions. Resolves when every
  * broker is unfenced. The nodes end when this process ends, even when it is killed.
  *
- * Throws ClusterError with a readable message: an unknown option, an impossible number of nodes, a port or folder in
+ * Throws ClusterError with a readable message: an invalid option, an impossible number of nodes, a port or folder in
  * use, a node that ended (with its last output), a topic that cannot be created.
  */
 export async function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
-  const wrong = wrongOption('startCluster', options, OPTION_NAMES) ?? wrongNumber(options) ?? wrongSecurity(options);
+  const wrong = reviewOptions('startCluster', options, OPTION_NAMES) ?? wrongNumber(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new ClusterError(wrong);
   const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) }, choiceOf(options));
   const closeNodes = cluster.close.bind(cluster);

@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import { describeTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
@@ -135,8 +135,19 @@ test('a second start in the same folder is refused, and the first cluster keeps 
 test('errors name the wrong option', async () => {
   await expect(startCluster({ brokers: 0 })).rejects.toThrow('brokers must be a whole number, 1 or more; received 0');
   await expect(startCluster({ brokers: 1, replicationFactor: 3 })).rejects.toThrow('replicationFactor must be');
-  const misspelt: object = { broker: 1 };
-  await expect(startCluster(misspelt)).rejects.toThrow('startCluster takes no option "broker"; did you mean brokers?');
+});
+
+test('an unknown option or property gets a warning, and the cluster starts', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const options: object = { brokers: 1, controlers: 1, config: { 'zookeeper.connect': 'x:1' } };
+  const started = await startCluster(options);
+  onTestFinished(() => started.close());
+  expect(started.nodes).toMatchObject([{ state: 'running' }]);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    'ignored: startCluster takes no option "controlers"; did you mean controllers?',
+    `ignored: Kafka's brokers have no property "zookeeper.connect"`,
+  ]);
 });
 
 test('a topic that cannot be created makes the start fail, and no node is left', async () => {

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import { freePort, ottla, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
@@ -73,10 +73,24 @@ test('a paused node ends when its process is killed', async () => {
   });
 });
 
-test('a broker with keepAlive keeps its process alive', async () => {
-  const child = await startScript(`const { port } = await startBroker({ keepAlive: true }); console.log(port);`);
-  await new Promise((resolve) => setTimeout(resolve, 300));
-  expect(child.exitCode).toBeNull();
+test.each([
+  ['keepAlive', 'keepAlive: true, port: PORT'],
+  ['a fixed port', 'port: PORT'],
+  ['a fixed port in its listeners', "config: { listeners: 'PLAINTEXT://localhost:PORT' }"],
+])('a script that only starts a broker with %s keeps serving', async (_what, options) => {
+  const port = String(await freePort());
+  await startScript(`await startBroker({ ${options.replace('PORT', port)}, topics: ['a'] }); console.log('ready');`);
+  expect((await ottla('kafka-topics', ['--bootstrap-server', `localhost:${port}`, '--list'])).stdout).toBe('a\n');
+});
+
+test.each([
+  ['keepAlive is false', 'await startBroker({ port, keepAlive: false });'],
+  ['it closes the broker', 'await (await startBroker({ port })).close();'],
+  ['it uses a call for tests', "await (await startBroker({ port, topics: ['a'] })).records('a');"],
+  ['a test runner has set its globals', 'globalThis.describe = globalThis.it = () => {}; await startBroker({ port });'],
+])('a script with a broker on a fixed port ends when %s', async (_when, code) => {
+  const script = scriptOf(`const port = ${await freePort()}; ${code}`);
+  expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: '', stderr: '', code: 0 });
 });
 
 test('the next start removes the folders of killed processes and nothing else', async () => {

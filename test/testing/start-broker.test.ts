@@ -1,6 +1,7 @@
 /** Goal: startBroker does what the authors of a test suite expect. */
+import { existsSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 
 const started: Broker[] = [];
@@ -30,13 +31,7 @@ const valuesOf = (records: readonly { readonly value: string | null }[]) => reco
 
 describe('options', () => {
   const mistakes: [object, string][] = [
-    [{ prot: 1 }, 'startBroker takes no option "prot"; did you mean port?'],
-    [{ config: { 'num.partition': 3 } }, 'no property "num.partition"; did you mean num.partitions?'],
     [{ topics: 'orders' }, 'topics must be a list of names or of { name, partitions, … }, received "orders"'],
-    [
-      { topics: [{ name: 'a', numPartitions: 3 }] },
-      'a topic takes no option "numPartitions"; did you mean partitions?',
-    ],
     [{ topics: [{ partitions: 3 }] }, 'a topic needs a name, received {"partitions":3}'],
     [{ topics: [{ name: 'a', partitions: 1.5 }] }, 'partitions of the topic a must be a whole number, 1 or more'],
     [{ logger: true }, 'logger must have the functions info, warn and error, received true'],
@@ -46,6 +41,27 @@ describe('options', () => {
   ];
   test.each(mistakes)('%j is refused, and the error names the mistake', async (options, message) => {
     await expect(start(options)).rejects.toThrow(message);
+  });
+
+  test('unknown options and properties are ignored, each with a warning that names the nearest one', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const config = { 'num.partition': 3, 'zookeeper.connect': 'x:1' };
+    const options: object = { prot: 1, config, topics: [{ name: 'a', numPartitions: 3 }] };
+    expect(await (await start(options)).records('a')).toEqual([]);
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([
+      'ignored: startBroker takes no option "prot"; did you mean port?',
+      `ignored: Kafka's brokers have no property "num.partition"; did you mean num.partitions?`,
+      `ignored: Kafka's brokers have no property "zookeeper.connect"`,
+      'ignored: a topic takes no option "numPartitions"; did you mean partitions?',
+    ]);
+  });
+
+  test('-1 asks for the default of a topic, and close works without its object', async () => {
+    const { close, records, dataDir } = await start({ topics: [{ name: 'a', partitions: -1, replicationFactor: -1 }] });
+    expect(await records('a')).toEqual([]);
+    await close();
+    expect(existsSync(dataDir)).toBe(false);
   });
 
   test('configs of a topic may be numbers', async () => {

@@ -101,7 +101,7 @@ class RunHost {
     );
     // The import is here because only the main process of the run needs a broker.
     const { startBroker } = await import('../start-broker.ts');
-    return startBroker(this.#options);
+    return startBroker({ ...this.#options, keepAlive: false });
   }
 
   /** Closes all brokers. The next request starts a new one. */

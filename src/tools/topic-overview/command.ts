@@ -12,8 +12,8 @@ const EXAMPLES: readonly Example[] = [
   { does: 'delete all records of a topic; the topic stays', line: 'ottla topics empty orders' },
 ];
 
-/** The actions of kafka-topics. A command line with one of them is passed to that tool. */
-const KAFKA_ACTION = /^--(?:list|create|delete|alter|describe|version)$/;
+/** The actions of kafka-topics, which takes one dash or two. A command line with one of them is passed to that tool. */
+const KAFKA_ACTION = /^--?(?:list|create|delete|alter|describe|version)(?:=|$)/;
 
 interface Options {
   readonly bootstrapServer?: string;

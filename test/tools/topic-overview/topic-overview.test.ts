@@ -20,6 +20,10 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
+test('an action of kafka-topics may have one dash, as in that tool', async () => {
+  expect((await bench.run(topics, ['-list', '-exclude-internal'])).stdout).toBe('orders\nstate\n');
+});
+
 describe('the overview', () => {
   test('shows partitions, records, size, retention and readers of every topic', async () => {
     const { stdout, code } = await bench.run(topics, []);
