@@ -1,20 +1,10 @@
-import { isAbsolute, posix } from 'node:path';
 import { parseProperties } from '../../configs/properties.ts';
 import type { ComposeService } from './file.ts';
 import { propertiesOf } from './images.ts';
+import { pathHere } from './mounts.ts';
 
 /** Reads a file of this machine; undefined when it does not exist. */
 export type ReadFile = (path: string) => string | undefined;
-
-/** The path on this machine of a path in a service's container; undefined when no folder or file is mounted there. */
-export function pathHere({ mounts }: ComposeService, inContainer: string): string | undefined {
-  const path = posix.normalize(inContainer);
-  const [mount] = mounts
-    .map(({ source, target }) => ({ source, target: target.replace(/\/+$/, '') }))
-    .filter(({ target }) => path === target || path.startsWith(`${target}/`))
-    .sort((one, other) => other.target.length - one.target.length);
-  return mount !== undefined && isAbsolute(mount.source) ? mount.source + path.slice(mount.target.length) : undefined;
-}
 
 /** A part of a file's security that ottla cannot provide. The message is the reason. */
 export class CannotHonour extends Error {}

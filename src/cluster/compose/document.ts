@@ -1,10 +1,12 @@
 import { dirname, resolve } from 'node:path';
 import { type Document, isScalar, parseDocument, stringify, visit } from 'yaml';
 import type { FileSystem } from '../../base/system/file-system.ts';
+import { homeFolder } from '../../base/system/user-folders.ts';
 import { ClusterError } from '../layout.ts';
 import { readEnvFile } from './env-file.ts';
 import { type Environment, interpolate } from './interpolation.ts';
-import { isMap, itemsOf, mountOf, variablesOf } from './yaml-values.ts';
+import { mountOf, withAbsoluteSource } from './mounts.ts';
+import { isMap, itemsOf, variablesOf } from './yaml-values.ts';
 
 type Path = readonly string[];
 type YamlMap = Record<string, unknown>;
@@ -106,7 +108,7 @@ function extendedService(
 ): unknown {
   const service = services[name];
   if (!isMap(service)) return service;
-  const { extends: base, ...own } = withAbsolutePaths(service, source.folder);
+  const { extends: base, ...own } = withAbsolutePaths(service, source);
   if (base === undefined || base === null) return own;
   if (seen.includes(name)) throw new ClusterError(`${path}: service ${name} extends itself`);
   const baseName = String(isMap(base) ? base['service'] : base);
@@ -123,14 +125,11 @@ function servicesOf(content: YamlMap): YamlMap {
   return isMap(content['services']) ? content['services'] : {};
 }
 
-function withAbsolutePaths(service: YamlMap, folder: string): YamlMap {
+function withAbsolutePaths(service: YamlMap, { folder, variables }: Source): YamlMap {
   const { env_file: files, volumes } = service;
   const absolute = (file: unknown): unknown =>
     isMap(file) ? { ...file, path: resolve(folder, String(file['path'])) } : resolve(folder, String(file));
-  const mounted = (volume: unknown): unknown =>
-    typeof volume === 'string' && /^\.{1,2}(?:\/|:)/.test(volume)
-      ? volume.replace(/^[^:]*/, (path) => resolve(folder, path))
-      : volume;
+  const mounted = (volume: unknown): unknown => withAbsoluteSource(volume, folder, homeFolder(variables));
   return {
     ...service,
     ...(files === undefined || files === null ? {} : { env_file: itemsOf(files).map(absolute) }),

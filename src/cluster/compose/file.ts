@@ -4,8 +4,9 @@ import { ClusterError } from '../layout.ts';
 import { readDocument } from './document.ts';
 import { readEnvFile } from './env-file.ts';
 import type { Environment } from './interpolation.ts';
+import { type Mount, mountOf } from './mounts.ts';
 import { splitWords } from './shell.ts';
-import { isMap, itemsOf, type Mount, mountOf, variablesOf } from './yaml-values.ts';
+import { isMap, itemsOf, variablesOf } from './yaml-values.ts';
 
 /** A port that a service publishes on this machine. */
 export interface PublishedPort {

@@ -10,6 +10,7 @@ import { clustersOf, quorumOf } from './groups.ts';
 import { keepsData, nodeIdOf } from './images.ts';
 import { portsOf, type ServicePorts } from './listeners.ts';
 import { scramUsersOfImage } from './logins.ts';
+import { pathHere } from './mounts.ts';
 import { PortChoice } from './port-choice.ts';
 import { sortServices } from './remarks.ts';
 import { placeRegistries, remarksOnRegistries } from './schema-registry.ts';
@@ -109,8 +110,8 @@ export async function planCompose<F extends FormerCluster>(
 ): Promise<ComposePlan<F>> {
   const ports = new PortChoice(context.heldPorts, context.holderOf);
   const scriptOf = (service: ComposeService) => (path: string) => {
-    const mount = service.mounts.find(({ target }) => path === target || path.startsWith(`${target}/`));
-    return mount && context.readScript(mount.source + path.slice(mount.target.length));
+    const here = pathHere(service, path);
+    return here && context.readScript(here);
   };
   const resultsOf = (service: ComposeService) => resultsOfCommand(service, scriptOf(service));
   const { brokers, commands, registries, notRun, remarks } = sortServices(file, resultsOf);

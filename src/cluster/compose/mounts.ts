@@ -1,0 +1,65 @@
+/** The `volumes` of a service. */
+import { isAbsolute, join, posix, resolve } from 'node:path';
+import { isMap } from './yaml-values.ts';
+
+/** A folder, file or volume that is mounted at `target` in the container. */
+export interface Mount {
+  /** A path on this machine, or the name of a volume; empty for a volume without a name. */
+  readonly source: string;
+  readonly target: string;
+  readonly isReadOnly: boolean;
+  /** True for a folder or file of this machine and for an external volume: `down -v` does not delete them. */
+  readonly isExternal: boolean;
+}
+
+/** A path of Windows with a drive or a server. */
+const WINDOWS_PATH = /^(?:[A-Za-z]:[\\/]|\\\\)/;
+/** A source that is a path, and not the name of a volume. */
+const PATH = /^(?:[./~\\]|[A-Za-z]:)/;
+/** `source:target[:mode]`. The colon of a drive belongs to the source; in `v:/data` and `v:/data:ro`, v is a volume. */
+const SHORT_FORM = /^([A-Za-z]:\\[^:]*|[A-Za-z]:\/[^:]*(?=:\/)|[^:]*):([^:]*)(?::(.*))?$/s;
+
+function partsOf(volume: unknown): { source: string; target: string; mode: string; isPath: boolean } {
+  if (isMap(volume)) {
+    const source = String(volume['source'] ?? '');
+    const mode = String(volume['read_only']) === 'true' ? 'ro' : '';
+    return { source, target: String(volume['target']), mode, isPath: volume['type'] === 'bind' || PATH.test(source) };
+  }
+  const [, source = '', target = String(volume), mode = ''] = SHORT_FORM.exec(String(volume)) ?? [];
+  return { source, target, mode, isPath: PATH.test(source) };
+}
+
+/** Reads `[source:]target[:mode]`, or a map with `target`. `volumes` are those of the whole file. */
+export function mountOf(volume: unknown, volumes: unknown = {}): Mount {
+  const { source, target, mode, isPath } = partsOf(volume);
+  const declared = isMap(volumes) ? volumes[source] : undefined;
+  return {
+    source,
+    target: posix.normalize(target).replace(/(?<=.)\/$/, ''),
+    isReadOnly: mode.split(',').includes('ro'),
+    isExternal: isPath || (isMap(declared) && Boolean(declared['external'])),
+  };
+}
+
+/** Makes the source of a mount absolute: a relative path starts at `folder`, and `~` is the home folder. */
+export function withAbsoluteSource(volume: unknown, folder: string, home: string | undefined): unknown {
+  const { source, target, mode, isPath } = partsOf(volume);
+  if (!isPath || source === '' || isAbsolute(source) || WINDOWS_PATH.test(source)) return volume;
+  const absolute = source.startsWith('~') ? home && join(home, source.slice(1)) : resolve(folder, source);
+  if (absolute === undefined) return volume;
+  if (isMap(volume)) return { ...volume, source: absolute };
+  const short = absolute + String(volume).slice(source.length);
+  if (partsOf(short).source === absolute) return short;
+  // The short form cannot hold a folder with a colon in its name.
+  return { type: 'bind', source: absolute, target, ...(mode.split(',').includes('ro') ? { read_only: true } : {}) };
+}
+
+/** The path on this machine of a path in a container; undefined when no folder or file is mounted there. */
+export function pathHere({ mounts }: { readonly mounts: readonly Mount[] }, inContainer: string): string | undefined {
+  const path = posix.normalize(inContainer);
+  const [mount] = mounts
+    .filter(({ target }) => path === target || path.startsWith(target === '/' ? target : `${target}/`))
+    .sort((one, other) => other.target.length - one.target.length);
+  if (mount === undefined || !isAbsolute(mount.source)) return undefined;
+  return join(mount.source, path.slice(mount.target.length));
+}
