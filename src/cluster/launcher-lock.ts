@@ -3,7 +3,7 @@ import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
-import { identifyProcess, isSameProcess } from '../base/system/process-identity.ts';
+import { identifySelf, isSameProcess } from '../base/system/process-identity.ts';
 import { ClusterError } from './layout.ts';
 import { delay } from './node-process.ts';
 
@@ -36,7 +36,7 @@ export async function withLauncherLock<T>(
 // The lock file is written under another name and then linked, so that nobody reads a lock without its owner.
 function tryLock(path: string): boolean {
   const own = `${path}.${process.pid}`;
-  writeFileSync(own, JSON.stringify(identifyProcess(process.pid)));
+  writeFileSync(own, JSON.stringify(identifySelf()));
   try {
     linkSync(own, path);
     return true;

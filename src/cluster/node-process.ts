@@ -1,17 +1,14 @@
-import { spawn } from 'node:child_process';
-import { closeSync, openSync, writeSync } from 'node:fs';
-import { Socket } from 'node:net';
+import { once } from 'node:events';
+import { closeSync, existsSync, openSync, realpathSync, writeSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import { logDate } from '../base/log-date.ts';
+import { startDetached } from '../base/system/detached.ts';
 import { lockHolder } from '../base/system/file-lock.ts';
 import type { FileSystem } from '../base/system/file-system.ts';
-import {
-  identifyProcess,
-  isSameProcess,
-  type ProcessIdentity,
-  printsTo,
-  wasStartedWith,
-} from '../base/system/process-identity.ts';
+import { holdsLock } from '../base/system/lock-proof.ts';
+import { printsTo } from '../base/system/proc-files.ts';
+import { findProcess, type ProcessIdentity } from '../base/system/process-identity.ts';
+import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../base/system/signals.ts';
 import { ClusterError, type ClusterLayout } from './layout.ts';
 
 /** The state of a node's process, seen from outside. */
@@ -24,8 +21,10 @@ export interface OttlaCommand {
 }
 
 interface ProcessFile extends ProcessIdentity {
-  /** True after `ottla cluster pause` (SIGSTOP). */
+  /** True after `ottla cluster pause`. */
   readonly isPaused: boolean;
+  /** The real path of the properties with which the launcher started the process. */
+  readonly config?: string | undefined;
 }
 
 const POLL_MS = 20;
@@ -34,6 +33,14 @@ const LAST_LINES = 15;
 const START_LINE = /^\[[^\]]+\] ---- node \d+ starts ----$/;
 /** The time at the start of each log line. */
 const TIME = /^\[\d{4}-[\d :,-]+\] /;
+
+/** Throws ClusterError on a system that cannot freeze a process. */
+export function checkCanPause(): void {
+  if (CAN_PAUSE) return;
+  throw new ClusterError(
+    'pause and resume do not work on Windows, which cannot freeze a process; stop the node, kill it or cut it off instead',
+  );
+}
 
 /** The process of one node. It outlives the launcher; later launchers find it through the files that it left. */
 export class NodeProcess {
@@ -63,19 +70,22 @@ export class NodeProcess {
     // start, and only an identity provider needs them. The users of a node are in its properties.
     const extraCertificates = this.#asksOverHttps() ? process.env['NODE_EXTRA_CA_CERTS'] : undefined;
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: extraCertificates, OTTLA_USERS: undefined };
-    const child = spawn(command.program, all, { detached: true, stdio: [stdin, log, log], env });
-    closeSync(log);
-    await new Promise<void>((resolve, reject) => {
-      child.once('spawn', () => resolve());
-      child.once('error', (error) => {
-        reject(new ClusterError(`node ${this.id} could not be started: ${error.message}`, { cause: error }));
-      });
-    });
-    child.unref();
-    if (child.stdin instanceof Socket) child.stdin.on('error', () => {}).unref();
-    const identity = child.pid === undefined ? undefined : identifyProcess(child.pid);
-    if (identity === undefined) throw new ClusterError(`node ${this.id} ended immediately: ${this.lastLines()}`);
-    this.#writeFile({ ...identity, isPaused: false });
+    try {
+      const { child, identity } = startDetached(command.program, all, { stdin, output: log, env });
+      if (identity !== undefined) this.#writeFile({ ...identity, isPaused: false, config: this.#configPath() });
+      await once(child, 'spawn');
+      if (identity !== undefined) return;
+    } catch (error) {
+      throw new ClusterError(`node ${this.id} could not be started: ${(error as Error).message}`, { cause: error });
+    } finally {
+      closeSync(log);
+    }
+    throw new ClusterError(`node ${this.id} ended immediately: ${this.lastLines()}`);
+  }
+
+  #configPath(): string {
+    const path = this.#layout.propertiesPath(this.id);
+    return existsSync(path) ? realpathSync(path) : path;
   }
 
   #asksOverHttps(): boolean {
@@ -98,53 +108,70 @@ export class NodeProcess {
   // A killed launcher may not have written the process file. The lock of the data folder then names the process.
   #find(): ProcessFile | undefined {
     const noted = this.#readFile();
-    if (noted !== undefined && this.#isNode(noted)) return noted;
+    if (noted !== undefined && this.#isNode(noted, noted)) return noted;
     const holder = this.#readLock();
-    return holder !== undefined && this.#isNode(holder) ? { ...holder, isPaused: false } : undefined;
+    return holder !== undefined && this.#isNode(holder, undefined) ? { ...holder, isPaused: false } : undefined;
   }
 
-  // The files of a copied folder name the original's nodes, and another program may use a node's data. So both are checked.
-  #isNode(identity: ProcessIdentity): boolean {
-    if (!isSameProcess(identity)) return false;
-    if (printsTo(identity.pid, this.#layout.logPath(this.id)) === true) return true;
-    return wasStartedWith(identity.pid, this.#layout.propertiesPath(this.id)) !== false;
+  /**
+   * True when a process is proven to be this node. The id may belong to a later process, the files of a copied folder name the
+   * original's nodes, and another program may use a node's data. Each system offers other proofs; one is enough.
+   */
+  #isNode(identity: ProcessIdentity, noted: ProcessFile | undefined): boolean {
+    const found = findProcess(identity);
+    if (found === undefined) return false;
+    const { isProven, commandLine } = found;
+    if (isProven && printsTo(identity.pid, this.#layout.logPath(this.id))) return true;
+    if (commandLine?.includes(' serve ') === false) return false;
+    const config = this.#configPath();
+    if (commandLine?.includes(` --config ${config} `)) return true;
+    if (noted === undefined) return false;
+    return (isProven && noted.config === config) || holdsLock(identity.pid, this.#layout.lockPath(this.id));
   }
 
   /** Asks the node to shut down cleanly and waits for its end. A paused node is resumed first. */
   async stop(timeoutMs: number): Promise<void> {
-    const identity = this.identity();
-    if (identity === undefined) return;
-    if (this.state() === 'paused') this.resume();
+    const found = this.#find();
+    if (found === undefined) {
+      this.#removeFile();
+      return;
+    }
+    if (found.isPaused && CAN_PAUSE) this.resume();
     this.#noteInLog('stopped');
-    this.#signal(identity, 'SIGTERM');
-    if (await this.#waitForEnd(identity, timeoutMs)) return;
-    this.#signal(identity, 'SIGKILL');
-    await this.#waitForEnd(identity, timeoutMs);
+    this.#send(askToStop, found);
+    if (await this.#waitForEnd(found, timeoutMs)) return;
+    // The process is proven again, because its id may be another's by now.
+    if (this.#find()?.pid !== found.pid) return;
+    this.#send(killProcess, found);
+    await this.#waitForEnd(found, timeoutMs);
     throw new ClusterError(`node ${this.id} did not stop within ${timeoutMs} ms and was killed`);
   }
 
-  /** Kills the node with SIGKILL, like a crash. Throws ClusterError when it does not run. */
+  /** Kills the node, like a crash. Throws ClusterError when it does not run. */
   async kill(): Promise<void> {
-    const identity = this.#running();
+    const found = this.#running();
     this.#noteInLog('killed');
-    this.#signal(identity, 'SIGKILL');
-    await this.#waitForEnd(identity, 10_000);
+    this.#send(killProcess, found);
+    await this.#waitForEnd(found, 10_000);
   }
 
-  /** Freezes the node (SIGSTOP). */
+  /** Freezes the node. Throws ClusterError when it does not run, and on Windows. */
   pause(): void {
-    const identity = this.#running();
-    this.#signal(identity, 'SIGSTOP');
+    checkCanPause();
+    const found = this.#running();
+    this.#send(pauseProcess, found);
     this.#noteInLog('paused');
-    this.#writeFile({ ...identity, isPaused: true });
+    this.#writeFile({ ...found, isPaused: true });
   }
 
-  /** Lets a frozen node continue (SIGCONT). */
+  /** Lets a frozen node continue. Throws ClusterError when it does not run, and on Windows. */
   resume(): void {
-    const identity = this.#running();
-    this.#noteInLog('resumed');
-    this.#signal(identity, 'SIGCONT');
-    this.#writeFile({ ...identity, isPaused: false });
+    checkCanPause();
+    const found = this.#running();
+    // The line comes first, so that it stands before the node's next output.
+    if (found.isPaused) this.#noteInLog('resumed');
+    this.#send(resumeProcess, found);
+    this.#writeFile({ ...found, isPaused: false });
   }
 
   /** Writes the launcher's own line into the node's log. */
@@ -200,29 +227,35 @@ export class NodeProcess {
       .map((line) => line.replace(TIME, ''));
   }
 
-  #running(): ProcessIdentity {
-    const identity = this.identity();
-    if (identity === undefined) throw new ClusterError(`node ${this.id} does not run`);
-    return identity;
+  #running(): ProcessFile {
+    const found = this.#find();
+    if (found !== undefined) return found;
+    this.#removeFile();
+    throw new ClusterError(`node ${this.id} does not run`);
   }
 
-  #signal(identity: ProcessIdentity, signal: NodeJS.Signals): void {
+  #send(act: (identity: ProcessIdentity) => void, identity: ProcessIdentity): void {
     try {
-      process.kill(identity.pid, signal);
+      act(identity);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ESRCH') return;
       throw new ClusterError(`node ${this.id} (pid ${identity.pid}) cannot be signalled: ${(error as Error).message}`);
     }
   }
 
+  // Windows releases the lock of a killed process a moment after the process counts as ended.
   async #waitForEnd(identity: ProcessIdentity, timeoutMs: number): Promise<boolean> {
     const deadline = this.#clock.monotonicMs() + timeoutMs;
-    while (isSameProcess(identity)) {
+    while (findProcess(identity) !== undefined || holdsLock(identity.pid, this.#layout.lockPath(this.id))) {
       if (this.#clock.monotonicMs() > deadline) return false;
       await delay(this.#clock, POLL_MS);
     }
-    this.#fileSystem.remove(this.#layout.processPath(this.id));
+    this.#removeFile();
     return true;
+  }
+
+  #removeFile(): void {
+    const path = this.#layout.processPath(this.id);
+    if (this.#fileSystem.exists(path)) this.#fileSystem.remove(path);
   }
 
   #readFile(): ProcessFile | undefined {
@@ -231,7 +264,7 @@ export class NodeProcess {
     try {
       const value = JSON.parse(this.#fileSystem.readFile(path).toString()) as Partial<ProcessFile>;
       if (typeof value.pid !== 'number' || typeof value.startedAt !== 'string') return undefined;
-      return { pid: value.pid, startedAt: value.startedAt, isPaused: value.isPaused === true };
+      return { pid: value.pid, startedAt: value.startedAt, isPaused: value.isPaused === true, config: value.config };
     } catch {
       return undefined;
     }
@@ -239,8 +272,12 @@ export class NodeProcess {
 
   #readLock(): ProcessIdentity | undefined {
     const path = this.#layout.lockPath(this.id);
-    if (!this.#fileSystem.exists(path)) return undefined;
-    return lockHolder(this.#fileSystem.readFile(path).toString());
+    try {
+      return this.#fileSystem.exists(path) ? lockHolder(this.#fileSystem.readFile(path).toString()) : undefined;
+    } catch {
+      // The node has removed the file just now, or a JVM has locked it on Windows.
+      return undefined;
+    }
   }
 
   #writeFile(file: ProcessFile): void {

@@ -1,9 +1,10 @@
-import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { systemRandom } from '../base/random.ts';
+import { guardFrozenProcess } from '../base/system/detached.ts';
 import { nodeFileSystem } from '../base/system/file-system.ts';
+import { blockUntilReleased, killProcess } from '../base/system/signals.ts';
 import { abandonedFolders, makeTemporaryFolder } from '../base/system/temporary-folder.ts';
 import { createTopics } from '../client/admin/topic-changes.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
@@ -92,7 +93,7 @@ export interface LaunchedCluster {
   readonly dataDir: string;
   /** The nodes and their present state. */
   readonly nodes: readonly ClusterNode[];
-  /** Kills a node with SIGKILL, like a crash. */
+  /** Kills a node, like a crash. */
   kill(id: number): Promise<void>;
   /** Stops a node cleanly; the node hands over its leaderships first. */
   stop(id: number): Promise<void>;
@@ -100,7 +101,7 @@ export interface LaunchedCluster {
   start(id: number): Promise<void>;
   /** Stops a node cleanly and starts it again. */
   restart(id: number): Promise<void>;
-  /** Freezes a node: it keeps its connections and does not answer. Not available on Windows. */
+  /** Freezes a node: it keeps its connections and does not answer. On Windows it throws ClusterError. */
   pause(id: number): Promise<void>;
   /** Lets a frozen node continue. */
   resume(id: number): Promise<void>;
@@ -222,27 +223,6 @@ async function createMissingTopics(cluster: Cluster, topics: readonly (ClusterTo
   }
 }
 
-/** Waits until the standard input ends, then kills the process, unless another one has its id by now. */
-const GUARD_SCRIPT = `started=$(ps -o lstart= -p "$0")
-while read -r _; do :; done
-[ "$started" = "$(ps -o lstart= -p "$0")" ] && kill -KILL "$0"`;
-
-/**
- * Kills a frozen process when this process ends, even after `kill -9`: a frozen process cannot notice that itself. Returns the
- * function that ends the guard.
- */
-function guardFrozenProcess(pid: number): () => void {
-  const guard = spawn('sh', ['-c', GUARD_SCRIPT, String(pid)], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
-  guard.on('error', () => {});
-  guard.stdin.on('error', () => {});
-  guard.unref();
-  if ('unref' in guard.stdin && typeof guard.stdin.unref === 'function') guard.stdin.unref();
-  return () => {
-    guard.kill('SIGKILL');
-    guard.stdin.destroy();
-  };
-}
-
 /** A cluster that belongs to this process. */
 class OwnedCluster implements LaunchedCluster {
   readonly #cluster: Cluster;
@@ -325,8 +305,8 @@ class OwnedCluster implements LaunchedCluster {
   async pause(id: number): Promise<void> {
     const process = this.#cluster.process(id);
     process.pause();
-    const pid = process.identity()?.pid;
-    if (pid !== undefined && !this.#guards.has(id)) this.#guards.set(id, guardFrozenProcess(pid));
+    const identity = process.identity();
+    if (identity !== undefined && !this.#guards.has(id)) this.#guards.set(id, guardFrozenProcess(identity));
   }
 
   async resume(id: number): Promise<void> {
@@ -366,12 +346,12 @@ class OwnedCluster implements LaunchedCluster {
   // An exit handler cannot wait. Nodes with kept data notice the end of this process and stop; a frozen one cannot, so it is
   // killed.
   #killNow(): void {
-    for (const { pid, state } of this.nodes) {
-      try {
-        if (pid !== undefined && (this.#isEphemeral || state === 'paused')) process.kill(pid, 'SIGKILL');
-      } catch {
-        // The process has ended already.
-      }
+    for (const { id } of this.#cluster.nodes) {
+      const node = this.#cluster.process(id);
+      const identity = this.#isEphemeral || node.state() === 'paused' ? node.identity() : undefined;
+      if (identity === undefined) continue;
+      killProcess(identity);
+      blockUntilReleased(identity);
     }
     if (this.#isEphemeral) this.#cluster.layout.remove();
   }

@@ -1,4 +1,4 @@
-import { shellWord } from '../base/shell-word.ts';
+import { shellWord } from '../base/system/shell-word.ts';
 
 const number = new Intl.NumberFormat('en');
 /** Clients choose the names of groups, members and topics. A name with other characters is quoted, so that it cannot confuse. */
@@ -59,7 +59,7 @@ export interface Terminal {
 
 /** A line to paste into a terminal. `command` runs ottla; the other words are quoted where a shell needs it. */
 export function shellLine(command: string, ...words: readonly string[]): string {
-  return [command, ...words.map(shellWord)].join(' ');
+  return [command, ...words.map((word) => shellWord(word))].join(' ');
 }
 
 /** The options with which a tool reaches the cluster, quoted for a shell. */

@@ -13,7 +13,7 @@ import {
 import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { identifySelf, isSameProcess, type ProcessIdentity } from './process-identity.ts';
+import { findProcess, identifySelf, type ProcessIdentity } from './process-identity.ts';
 
 /** A lock on a file. It ends with {@link FileLock.release} or when the process ends. */
 export interface FileLock {
@@ -209,7 +209,7 @@ function isHere(holder: LockText): boolean {
 
 /** True when a holder may still run. A holder in another container or machine counts as running, until a reboot. */
 function mayRun(holder: LockText): boolean {
-  if (isHere(holder)) return isSameProcess(holder);
+  if (isHere(holder)) return findProcess(holder) !== undefined;
   const { host, boot, pidNamespace } = ownIdentity();
   const hasRestarted = holder.host === host && holder.pidNamespace === pidNamespace && holder.boot !== boot;
   return !hasRestarted;

@@ -1,51 +1,34 @@
-import { readFileSync, realpathSync, statSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
 import { createRequire } from 'node:module';
-import { isAbsolute } from 'node:path';
+import { commandLineOf, startTicksOf } from './proc-files.ts';
+import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
 
 /**
- * A process. `startedAt` distinguishes it from a later process with the same id; its format depends on the system, so it
- * can only be compared.
+ * A process. `startedAt` distinguishes it from a later process with the same id. It has one of these forms:
+ * - a number: the start in ticks, where /proc can be read;
+ * - `mark PID PATH`: the file that the process keeps open, on Windows;
+ * - `seen MS`: a time at which the process ran, on other systems. A later process has started after that time.
+ *
+ * Any other text proves nothing. Version 0.1.0 wrote an empty one on macOS and Windows.
  */
 export interface ProcessIdentity {
   readonly pid: number;
   readonly startedAt: string;
 }
 
-/** The start time of the process `pid`; undefined when there is no such process. A zombie does not count. */
-function startOf(pid: number): string | undefined {
-  if (process.platform === 'linux') return startFromProc(pid);
-  if (process.platform === 'win32') return isRunning(pid) ? '' : undefined;
-  return outputOfPs('lstart=', pid);
+/** A process that has the id of an identity and is not known to be a later one. */
+export interface FoundProcess {
+  /** True when it is the identified process; false when the system does not tell. */
+  readonly isProven: boolean;
+  /** The program and its arguments, joined by spaces; undefined when the system does not tell. */
+  readonly commandLine: string | undefined;
 }
 
-/** One column of `ps` for a process; undefined when there is no such process. */
-function outputOfPs(column: string, pid: number): string | undefined {
-  try {
-    // The module is loaded only when it is needed, because this takes 2 ms.
-    const { execFileSync } = createRequire(import.meta.url)(
-      'node:child_process',
-    ) as typeof import('node:child_process');
-    const text = execFileSync('ps', ['-ww', '-o', column, '-p', String(pid)], { encoding: 'utf8' }).trim();
-    return text === '' ? undefined : text;
-  } catch {
-    return undefined;
-  }
-}
+const MAX_PID = 2 ** 31 - 1;
 
-function startFromProc(pid: number): string | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The name in parentheses may contain anything; the fields behind it are separated by single spaces.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    // The first thread may have ended while other threads still hold the process's files and locks.
-    const hasEnded = fields[0] === 'Z' && Number(fields[17]) <= 1;
-    return hasEnded ? undefined : fields[19];
-  } catch {
-    return undefined;
-  }
-}
-
-function isRunning(pid: number): boolean {
+/** True when some process has this id. Zero and negative numbers are no ids: a signal to them goes to many processes. */
+export function isIdInUse(pid: number): boolean {
+  if (!Number.isInteger(pid) || pid < 1 || pid > MAX_PID) return false;
   try {
     process.kill(pid, 0);
     return true;
@@ -54,52 +37,104 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** The identity of a running process; undefined when there is no such process. */
-export function identifyProcess(pid: number): ProcessIdentity | undefined {
-  const startedAt = startOf(pid);
-  return startedAt === undefined ? undefined : { pid, startedAt };
+let ownTicks: { readonly value: string | undefined } | undefined;
+
+/** The start of this process in ticks; undefined when /proc cannot be read. */
+function startTicksOfSelf(): string | undefined {
+  ownTicks ??= { value: startTicksOf(process.pid) };
+  return ownTicks.value;
 }
 
-/**
- * Tells whether a process was started with this file as an argument, under any name; undefined when the system does not
- * tell.
- */
-export function wasStartedWith(pid: number, path: string): boolean | undefined {
-  try {
-    if (process.platform === 'darwin') return outputOfPs('command=', pid)?.includes(realpathSync(path));
-    const { ino, dev } = statSync(path);
-    const isIt = (argument: string): boolean => {
-      const found = isAbsolute(argument) ? statSync(argument, { throwIfNoEntry: false }) : undefined;
-      return found?.ino === ino && found.dev === dev;
-    };
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').some(isIt);
-  } catch {
-    return undefined;
-  }
+/** The identity of the process that had this id at a time. */
+export function seenAt(pid: number, timeMs: number): ProcessIdentity {
+  return { pid, startedAt: `seen ${Math.ceil(timeMs)}` };
 }
 
-/**
- * Tells whether a process writes its standard output to this file, under any name; undefined when the system does not
- * tell. A moved file is still the same file, a copy is not.
- */
-export function printsTo(pid: number, path: string): boolean | undefined {
-  try {
-    const { ino, dev } = statSync(path);
-    const output = statSync(`/proc/${pid}/fd/1`);
-    return output.ino === ino && output.dev === dev;
-  } catch {
-    return undefined;
-  }
-}
+let self: ProcessIdentity | undefined;
 
-/** This process. `startedAt` is empty on systems where only another program could find it out. */
+/** This process. */
 export function identifySelf(): ProcessIdentity {
-  const startedAt = process.platform === 'linux' ? startFromProc(process.pid) : undefined;
-  return { pid: process.pid, startedAt: startedAt ?? '' };
+  const { pid } = process;
+  self ??= {
+    pid,
+    startedAt: process.platform === 'win32' ? markSelf() : (startTicksOfSelf() ?? seenAt(pid, Date.now()).startedAt),
+  };
+  return self;
 }
 
-/** True when the identified process still runs. An identity without `startedAt` is compared by process id only. */
+/** The `startedAt` of this process's children by their ids. No other process gets a child's id before its end is reported. */
+const children = new Map<number, string>();
+
+/** The identity of a child that was started just now, with its mark on Windows; undefined when it has ended or failed. */
+export function identifyChild(child: ChildProcess, markPath: string | undefined): ProcessIdentity | undefined {
+  const { pid } = child;
+  if (pid === undefined) return undefined;
+  if (markPath !== undefined) return { pid, startedAt: markText(pid, markPath) };
+  if (startTicksOfSelf() !== undefined) return identifyProcess(pid);
+  const identity = seenAt(pid, Date.now());
+  children.set(pid, identity.startedAt);
+  child.once('exit', () => children.delete(pid));
+  return identity;
+}
+
+/** The identity of the process that has this id now; undefined when there is none. On Windows it proves nothing. */
+export function identifyProcess(pid: number): ProcessIdentity | undefined {
+  if (pid === process.pid) return identifySelf();
+  if (startTicksOfSelf() !== undefined) {
+    const startedAt = startTicksOf(pid);
+    return startedAt === undefined ? undefined : { pid, startedAt };
+  }
+  if (findProcess({ pid, startedAt: '' }) === undefined) return undefined;
+  return process.platform === 'win32' ? { pid, startedAt: '' } : seenAt(pid, Date.now());
+}
+
+/** Looks for a process. Undefined when it has ended, also when a later process has its id. */
+export function findProcess({ pid, startedAt }: ProcessIdentity): FoundProcess | undefined {
+  const mark = parseMark(startedAt);
+  if (mark !== undefined) {
+    const isHeld = mark.pid === pid && isMarkHeld(mark.path);
+    return (isHeld ?? isIdInUse(pid)) ? { isProven: isHeld === true, commandLine: undefined } : undefined;
+  }
+  if (!isIdInUse(pid)) return undefined;
+  const seenMs = Number(/^seen (\d+)$/.exec(startedAt)?.[1]);
+  if (Number.isNaN(seenMs) && startTicksOfSelf() !== undefined) {
+    const ticks = startTicksOf(pid);
+    if (ticks === undefined || (startedAt !== '' && ticks !== startedAt)) return undefined;
+    return { isProven: startedAt !== '', commandLine: commandLineOf(pid) };
+  }
+  const isOwn = children.get(pid) === startedAt || (pid === self?.pid && startedAt === self.startedAt);
+  const listed = isOwn ? undefined : askPs(pid);
+  if (listed === undefined) return isIdInUse(pid) ? { isProven: isOwn, commandLine: commandLineOf(pid) } : undefined;
+  if (listed.isZombie || listed.startMs > seenMs + PS_PRECISION_MS) return undefined;
+  return { isProven: !Number.isNaN(seenMs), commandLine: listed.commandLine };
+}
+
+/** True when the identified process is proven to run. */
 export function isSameProcess(identity: ProcessIdentity): boolean {
-  if (identity.startedAt === '') return isRunning(identity.pid);
-  return startOf(identity.pid) === identity.startedAt;
+  return findProcess(identity)?.isProven === true;
+}
+
+/** `ps` prints whole seconds. */
+const PS_PRECISION_MS = 1000;
+
+/** Asks `ps` about a process; undefined when there is no answer. */
+function askPs(pid: number): { isZombie: boolean; startMs: number; commandLine: string } | undefined {
+  if (process.platform === 'win32') return undefined;
+  // The time must have a known form, and the command line must keep the user's letters.
+  const { LC_ALL, LC_CTYPE } = process.env;
+  const env = { ...process.env, LC_ALL: undefined, LC_CTYPE: LC_ALL || LC_CTYPE, LC_TIME: 'C', TZ: 'UTC0' };
+  const args = ['-ww', '-o', 'stat=', '-o', 'lstart=', '-o', 'command=', '-p', String(pid)];
+  try {
+    // The module is loaded only when it is needed, because this takes 2 ms.
+    const { execFileSync } = createRequire(import.meta.url)(
+      'node:child_process',
+    ) as typeof import('node:child_process');
+    const text = execFileSync('ps', args, { encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'ignore'] });
+    const [, state = '', start, commandLine = ''] = /^(\S+) +(\w+ \w+ +\d+ [\d:]+ \d+) *(.*)$/s.exec(text.trim()) ?? [];
+    const startMs = Date.parse(`${start} UTC`);
+    // An `l` says that other threads still run; they hold the process's files and locks.
+    return Number.isNaN(startMs) ? undefined : { isZombie: /^Z[^l]*$/.test(state), startMs, commandLine };
+  } catch {
+    return undefined;
+  }
 }

@@ -1,4 +1,5 @@
-import { userInfo } from 'node:os';
+import { lstatSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -32,4 +33,16 @@ export function defaultFolder(
   if (platform === 'win32' && local) return join(local, 'ottla', name);
   const home = env['HOME'] || homeFolder(env, platform);
   return home === undefined ? undefined : join(home, '.local', 'share', 'ottla', name);
+}
+
+/** The path of a temporary folder that is named after this user. On Windows each user has a temporary folder already. */
+export function userTemporaryFolder(kind: string, env: Environment): string {
+  return join(env['TMPDIR'] || tmpdir(), `ottla-${kind}-${process.getuid?.() ?? 'brokers'}`);
+}
+
+/** True when a path is a folder into which only this user can write. Throws when it does not exist. */
+export function isPrivateFolder(folder: string): boolean {
+  const found = lstatSync(folder);
+  if (!found.isDirectory()) return false;
+  return process.getuid === undefined || (found.uid === process.getuid() && (found.mode & 0o022) === 0);
 }

@@ -1,7 +1,8 @@
-import { spawn } from 'node:child_process';
+import { startDetached } from '../../base/system/detached.ts';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ClusterError } from '../../cluster/layout.ts';
+import { checkCanPause } from '../../cluster/node-process.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
 import type { PageContext } from '../context.ts';
@@ -64,6 +65,7 @@ export async function commandNode(context: PageContext, request: PageRequest): P
   }
   try {
     cluster.node(id);
+    if (known === 'pause') checkCanPause();
     if (id !== context.broker?.node.nodeId || !ENDS_ANSWERS.has(known)) {
       await run(cluster, id, known);
       return;
@@ -79,7 +81,7 @@ export async function commandNode(context: PageContext, request: PageRequest): P
 function commandOwnNode({ layout }: Cluster, id: number, action: Action): void {
   const { program, args } = ottlaCommand();
   const line = [...args, 'cluster', action, String(id), '--data-dir', layout.directory];
-  spawn(program, line, { detached: true, stdio: 'ignore' }).unref();
+  startDetached(program, line);
 }
 
 async function run(cluster: Cluster, id: number, action: Action): Promise<void> {

@@ -1,6 +1,6 @@
-import { readdir, readFile } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import type { Clock } from '../../base/clock.ts';
+import { processUsage } from '../../base/system/process-usage.ts';
 import type { Exposition } from './exposition.ts';
 
 /** The process of the broker. Some of these numbers exist only on Linux. */
@@ -28,7 +28,11 @@ export class ProcessMetrics {
     const help = 'The idle share of the time since the last scrape, from 0 to 1';
     gauge('kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', help, idle);
     gauge('kafka_network_socketserver_networkprocessoravgidle_percent', help, idle);
-    if (process.platform === 'linux') await writeLinux(exposition);
+    const { openFiles, readBytes, writtenBytes } = await processUsage();
+    if (openFiles !== undefined) gauge('process_open_fds', 'Open files and connections', openFiles);
+    const disk = 'kafka_server_kafkaserver_linux_disk';
+    if (readBytes !== undefined) gauge(`${disk}_read_bytes`, 'Bytes that the process read from disks', readBytes);
+    if (writtenBytes !== undefined) gauge(`${disk}_write_bytes`, 'Bytes that the process wrote to disks', writtenBytes);
   }
 
   #lagMs(): Promise<number> {
@@ -36,24 +40,5 @@ export class ProcessMetrics {
     return new Promise((resolve) => {
       this.#clock.schedule(0, () => resolve(this.#clock.monotonicMs() - startedMs), true);
     });
-  }
-}
-
-async function writeLinux(exposition: Exposition): Promise<void> {
-  try {
-    const files = await readdir('/proc/self/fd');
-    exposition.gauge('process_open_fds', 'Open files and connections').add(files.length);
-    const io = await readFile('/proc/self/io', 'utf8');
-    for (const [direction, help] of [
-      ['read', 'Bytes that the process read from disks'],
-      ['write', 'Bytes that the process wrote to disks'],
-    ] as const) {
-      const bytes = new RegExp(`^${direction}_bytes: (\\d+)$`, 'm').exec(io)?.[1];
-      if (bytes === undefined) continue;
-      const name = `kafka_server_kafkaserver_linux_disk_${direction}_bytes`;
-      exposition.gauge(name, help).add(Number(bytes));
-    }
-  } catch {
-    // A container may hide these files.
   }
 }

@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
 import { basename } from 'node:path';
+import { startCommand } from '../../base/system/user-command.ts';
 import { commandsOf } from '../../cluster/compose/shell.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
@@ -38,21 +38,12 @@ export async function exec(context: ComposeContext, service: string, command: re
     OTTLA_COMMAND_CONFIG: login.commandConfig,
   };
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
-  const child = spawn(program, [...first, name, ...addressesHere(login, clusters, service)], {
-    stdio: 'inherit',
+  const tool = startCommand(program, [...first, name, ...addressesHere(login, clusters, service)], {
     cwd: io.cwd,
     env,
   });
-  // At a terminal the tool gets Ctrl-C itself. This process ends when the tool ends.
-  const release = io.onInterrupt((signal) => {
-    if (signal !== 'SIGINT' || !io.terminal.stdin) child.kill(signal);
-  }, 'the command to end');
-  return new Promise<number>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('exit', (code, signal) => resolve(code ?? (signal === 'SIGKILL' ? 137 : 130)));
-  })
-    .finally(release)
-    .finally(login.remove);
+  const release = io.onInterrupt((signal) => tool.forward(signal, io.terminal.stdin), 'the command to end');
+  return tool.exitCode.finally(release).finally(login.remove);
 }
 
 function toolOf(words: readonly string[], service: string): { name: string; args: readonly string[] } {

@@ -63,8 +63,9 @@ function runTool({ spec, layout }: Cluster, command: readonly string[]): Promise
   const { program, args } = ottlaCommand();
   const commandConfig = spec.security === undefined ? '' : clientFilesIn(layout.directory).commandConfig;
   const all = [...args, ...command, '--bootstrap-server', launcherServers(spec)];
+  const env = { ...process.env, OTTLA_COMMAND_CONFIG: commandConfig };
   return new Promise((resolve) => {
-    execFile(program, all, { env: { ...process.env, OTTLA_COMMAND_CONFIG: commandConfig } }, (error, stdout, stderr) =>
+    execFile(program, all, { env, windowsHide: true }, (error, stdout, stderr) =>
       resolve(error === null ? undefined : (stderr + stdout).trim().split('\n')[0]),
     );
   });

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/system/shell-word.ts';
 import { type AlterConfigOp, AlterConfigOpType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
 import { alterUserScramCredentials, describeUserScramCredentials, ScramMechanism } from '../../client/admin/scram.ts';
 import type { KafkaClient } from '../../client/index.ts';

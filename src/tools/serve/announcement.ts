@@ -46,7 +46,7 @@ function noteNode(broker: BrokerServer, isSecured: boolean, io: ToolIo): void {
   const listeners = node.listeners.filter(({ type }) => type === 'broker');
   const addresses = listeners.map((listener) => clientAddress(listener, (name) => broker.port(name)));
   const internalAddress = addresses.find((_, i) => listeners[i]?.name === INTERNAL_LISTENER);
-  const forget = noteRunningNode(io.env, { ...note, addresses, internalAddress });
+  const forget = noteRunningNode(io.env, { ...note, dataDir, addresses, internalAddress });
   process.once('exit', forget);
 }
 

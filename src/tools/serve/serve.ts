@@ -5,6 +5,7 @@ import { logDate } from '../../base/log-date.ts';
 import type { Logger } from '../../base/logger.ts';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
+import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
 import { makeBrokerFolder } from '../../base/system/temporary-folder.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
@@ -13,7 +14,6 @@ import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { announce } from './announcement.ts';
 import { FaultFile } from './fault-file.ts';
 import { ServedPage } from './page.ts';
-import { stopWithParent } from './parent.ts';
 import { brokerProperties, type ServeOptions } from './properties.ts';
 import { checkProtection, securityOf } from './security.ts';
 import { parseTopicSpec, type TopicSpec } from './topic-spec.ts';
@@ -116,6 +116,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
     void opened?.close();
   };
   const unhook = io.onInterrupt(stop, 'the broker to stop cleanly');
+  const endStopRequests = acceptStopRequests(io.clock);
   if (options.untilStdinEnds === true) io.stdin.once('close', stop).resume();
   const onOpened = (server: BrokerServer): void => {
     opened = server;
@@ -156,6 +157,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
     if (!(error instanceof KafkaError) || error.errorName !== 'SHUTDOWN_IN_PROGRESS') throw error;
   } finally {
     unhook();
+    endStopRequests();
     faults?.stop();
     // The open stdin would keep the process alive.
     if (options.untilStdinEnds === true) io.stdin.destroy();

@@ -1,5 +1,6 @@
-import { isSameProcess } from '../../base/system/process-identity.ts';
-import { type RunningNode, runningNodes } from '../shared/admin/running-nodes.ts';
+import { findProcess } from '../../base/system/process-identity.ts';
+import { askToStop } from '../../base/system/signals.ts';
+import { isBrokerProcess, type RunningNode, runningNodes } from '../shared/admin/running-nodes.ts';
 import { KAFKA_VERSION } from '../shared/java/kafka-version.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 
@@ -26,12 +27,16 @@ function optionOf(argv: readonly string[], name: string): string | undefined {
   return argv[at]?.includes('=') === true ? argv[at]?.slice(name.length + 1) : at < 0 ? undefined : argv[at + 1];
 }
 
-function signal({ pid }: RunningNode): void {
+function stop(node: RunningNode, io: ToolIo): void {
   try {
-    process.kill(pid, 'SIGTERM');
-  } catch {
-    // The process has ended already.
+    askToStop(node);
+  } catch (error) {
+    io.stderr.write(`kafka-server-stop: process ${node.pid} cannot be asked to stop: ${(error as Error).message}\n`);
   }
+}
+
+function mayRun(node: RunningNode): boolean {
+  return findProcess(node) !== undefined;
 }
 
 /** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */
@@ -48,17 +53,19 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const nodeId = optionOf(argv, '--node-id');
   const nodes = runningNodes(io.env).filter(
     (node) =>
-      (role === undefined || node.roles.includes(role)) && (nodeId ?? String(node.nodeId)) === String(node.nodeId),
+      (role === undefined || node.roles.includes(role)) &&
+      (nodeId ?? String(node.nodeId)) === String(node.nodeId) &&
+      isBrokerProcess(node),
   );
   if (nodes.length === 0) {
     io.stdout.write('No kafka server to stop\n');
     return 1;
   }
-  for (const node of nodes) signal(node);
+  for (const node of nodes) stop(node, io);
   const deadlineMs = io.clock.monotonicMs() + TIMEOUT_MS;
-  while (nodes.some(isSameProcess)) {
+  while (nodes.some(mayRun)) {
     if (io.clock.monotonicMs() > deadlineMs) {
-      const pids = nodes.filter(isSameProcess).map(({ pid }) => pid);
+      const pids = nodes.filter(mayRun).map(({ pid }) => pid);
       io.stderr.write(`kafka-server-stop: still running after ${TIMEOUT_MS / 1000} s: process ${pids.join(', ')}\n`);
       return 1;
     }

@@ -1,16 +1,15 @@
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { holdsLock } from '../../../base/system/lock-proof.ts';
+import { networkNamespace } from '../../../base/system/proc-files.ts';
 import {
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  rmdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { identifySelf, isSameProcess, type ProcessIdentity } from '../../../base/system/process-identity.ts';
+  findProcess,
+  identifySelf,
+  isIdInUse,
+  type ProcessIdentity,
+  seenAt,
+} from '../../../base/system/process-identity.ts';
+import { defaultFolder, isPrivateFolder, userTemporaryFolder } from '../../../base/system/user-folders.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -24,6 +23,8 @@ export interface RunningNode extends ProcessIdentity {
   /** The cluster that the node belongs to. */
   readonly clusterId: string;
   readonly startedAtMs: number;
+  /** The node's first data folder. */
+  readonly dataDir?: string;
   /** The place of the client.properties that ottla writes for `--user` and `--tls`. The file may be missing. */
   readonly commandConfig?: string | undefined;
   /** The address that this file is for, when it is not `bootstrapServers`: a compose project has a listener for ottla alone. */
@@ -42,14 +43,7 @@ const MAX_NOTES = 100;
 
 /** The folder of the notes: a temporary one of this user on this machine, because the home folder may be shared or read-only. */
 function notesFolder(env: Environment): string {
-  return join(env['TMPDIR'] || tmpdir(), `ottla-running-${process.getuid?.() ?? 'brokers'}`);
-}
-
-/** True when only this user can write into the folder. This matters because tools send records to the addresses in it. */
-function isOurs(folder: string): boolean {
-  const found = lstatSync(folder);
-  if (!found.isDirectory()) return false;
-  return process.getuid === undefined || (found.uid === process.getuid() && (found.mode & 0o022) === 0);
+  return userTemporaryFolder('running', env);
 }
 
 /** Creates the folder if it is missing. With `recursive`, mkdir never returns when the kernel allows no folder there. */
@@ -58,14 +52,6 @@ function makeFolder(folder: string): void {
     mkdirSync(folder, { mode: 0o700 });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-  }
-}
-
-function thisNetwork(): string {
-  try {
-    return readlinkSync('/proc/self/ns/net');
-  } catch {
-    return '';
   }
 }
 
@@ -90,19 +76,70 @@ function readNote(path: string): RunningNode | undefined {
   }
 }
 
-/** The nodes of this user that run on this machine. Never throws. */
+/** The command line of a broker. */
+const BROKER_COMMAND = /ottla\S* serve(?: |$)|server-start/;
+
+/** The data folders that the node of a note may have. The notes of version 0.1.0 do not name it. */
+function dataDirsOf({ dataDir, commandConfig, nodeId }: RunningNode, env: Environment): string[] {
+  if (dataDir !== undefined) return [dataDir];
+  if (commandConfig === undefined) return [defaultFolder('broker', env) ?? []].flat();
+  return [dirname(commandConfig), join(dirname(commandConfig), `node-${nodeId}`, 'data')];
+}
+
+/** Tells whether the node of a note runs; undefined when that can neither be proven nor ruled out. */
+function isRunning(note: RunningNode, env: Environment): boolean | undefined {
+  const found = findProcess(note);
+  if (found === undefined || found.isProven) return found !== undefined;
+  if (found.commandLine !== undefined) {
+    if (!BROKER_COMMAND.test(found.commandLine)) return false;
+    // A broker with this id is the note's broker when it started before the note was written.
+    const writer = findProcess(seenAt(note.pid, note.startedAtMs));
+    if (writer === undefined || writer.isProven) return writer !== undefined;
+  }
+  return dataDirsOf(note, env).some((folder) => holdsLock(note.pid, join(folder, '.lock'))) || undefined;
+}
+
+/**
+ * True when the process of a running node may get a signal. A note may be older than the last boot, after which both the id and
+ * the start in ticks can occur again. So the command line must fit too, where the system tells it.
+ */
+export function isBrokerProcess(node: RunningNode): boolean {
+  const found = findProcess(node);
+  return found !== undefined && / serve(?: |$)|server-start/.test(found.commandLine ?? ' serve');
+}
+
+/** The nodes of this user that are proven to run on this machine. The notes of ended ones are removed. Never throws. */
 export function runningNodes(env: Environment): RunningNode[] {
-  const folder = notesFolder(env);
   try {
-    if (!isOurs(folder)) return [];
-    const network = thisNetwork();
-    return readdirSync(folder)
-      .slice(0, MAX_NOTES)
-      .flatMap((name) => readNote(join(folder, name)) ?? [])
-      .filter((note) => note.network === network && isSameProcess(note));
+    return keptNotes(notesFolder(env), (note) => isRunning(note, env));
   } catch {
     // Usually the folder is missing because no node has been started.
     return [];
+  }
+}
+
+/** Returns the notes for which `runs` is true, and removes those for which it is false. */
+function keptNotes(folder: string, runs: (note: RunningNode) => boolean | undefined): RunningNode[] {
+  // Tools send records to the addresses in the notes, so no other user may write them.
+  if (!isPrivateFolder(folder)) return [];
+  const network = networkNamespace();
+  return readdirSync(folder)
+    .slice(0, MAX_NOTES)
+    .flatMap((name) => {
+      const note = readNote(join(folder, name));
+      // Processes of another container are not visible here, so their notes stay.
+      if (note?.network !== network) return [];
+      const doesRun = runs(note);
+      if (doesRun === false) removeStaleNote(join(folder, name));
+      return doesRun === true ? note : [];
+    });
+}
+
+function removeStaleNote(path: string): void {
+  try {
+    rmSync(path, { force: true });
+  } catch {
+    // The folder is read-only here; the note does no harm.
   }
 }
 
@@ -118,9 +155,10 @@ export function noteRunningNode(
   const path = join(folder, `${process.pid}.json`);
   try {
     makeFolder(folder);
-    if (!isOurs(folder)) return () => {};
-    removeDeadNotes(folder);
-    writeFileSync(path, JSON.stringify({ ...identifySelf(), ...node, network: thisNetwork() }));
+    if (!isPrivateFolder(folder)) return () => {};
+    writeFileSync(path, JSON.stringify({ ...identifySelf(), ...node, network: networkNamespace() }));
+    // Only the ids are checked here, because a proof may need another program, and that would slow the start down.
+    keptNotes(folder, ({ pid }) => isIdInUse(pid));
   } catch {
     return () => {};
   }
@@ -132,15 +170,4 @@ export function noteRunningNode(
       // The folder still has the notes of other nodes.
     }
   };
-}
-
-/** Removes the notes of nodes that were killed. */
-function removeDeadNotes(folder: string): void {
-  const network = thisNetwork();
-  for (const name of readdirSync(folder)) {
-    const path = join(folder, name);
-    const note = readNote(path);
-    // Processes of another container are not visible here, so their notes stay.
-    if (note?.network === network && !isSameProcess(note)) rmSync(path, { force: true });
-  }
 }

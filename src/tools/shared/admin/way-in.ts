@@ -1,5 +1,5 @@
 /** The ready lines of a broker or a cluster that `--user` or `--tls` protects. They never have a password. */
-import { shellWord } from '../../../base/shell-word.ts';
+import { setVariableLine, shellWord } from '../../../base/system/shell-word.ts';
 import { type Access, CLIENT_MECHANISM, clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { protocolName } from '../../../security/setup/node-properties.ts';
 
@@ -28,7 +28,7 @@ export function protectionJson({ users, tls, acls, caFile, directory }: WayIn) {
 
 /** The line that lets ottla's tools in. */
 export function exportLine({ directory }: WayIn): string {
-  return `export OTTLA_COMMAND_CONFIG=${shellWord(clientFilesIn(directory).commandConfig)}`;
+  return setVariableLine('OTTLA_COMMAND_CONFIG', clientFilesIn(directory).commandConfig);
 }
 
 /** Lines to paste for Kafka's tools, kcat and kafkajs. */

@@ -3,6 +3,7 @@ import { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { ReadStream } from 'node:tty';
 import type { Timer } from '../../../base/clock.ts';
+import { signalSelf } from '../../../base/system/signals.ts';
 import type { ToolIo } from '../tool.ts';
 
 const HISTORY_LINES = 1000;
@@ -94,7 +95,7 @@ export class TypedLines {
   #editor: Interface | undefined;
 
   /** @param interrupt called on Ctrl-C; the terminal does not turn Ctrl-C into a signal while lines are edited */
-  constructor(io: ToolIo, prompt: string, interrupt: () => void = () => process.kill(process.pid, 'SIGINT')) {
+  constructor(io: ToolIo, prompt: string, interrupt: () => void = () => signalSelf('SIGINT')) {
     this.#io = io;
     this.#prompt = prompt;
     this.#interrupt = interrupt;

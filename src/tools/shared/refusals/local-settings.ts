@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { shellWord } from '../../../base/shell-word.ts';
+import { setVariableLine } from '../../../base/system/shell-word.ts';
 import { parseHostPort } from '../../../client/bootstrap.ts';
 import { runningNodes } from '../admin/running-nodes.ts';
 import type { ToolIo } from '../tool.ts';
@@ -37,5 +37,5 @@ export function localExportLine(addresses: readonly string[], io: Pick<ToolIo, '
   const local = localSettings(addresses, io);
   if (local === undefined || !isAmong(local.address, addresses) || local.file === io.env['OTTLA_COMMAND_CONFIG'])
     return undefined;
-  return `export OTTLA_COMMAND_CONFIG=${shellWord(local.file)}`;
+  return setVariableLine('OTTLA_COMMAND_CONFIG', local.file);
 }

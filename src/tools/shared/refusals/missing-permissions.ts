@@ -1,5 +1,5 @@
 /** Finds the permissions that a broker's response says are missing, and the kafka-acls command that grants each. */
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/system/shell-word.ts';
 import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { subjectName } from '../../../security/certificate-users/x500-name.ts';

@@ -1,0 +1,59 @@
+/** Processes that outlive the one that starts them. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync } from 'node:fs';
+import { identifyChild, type ProcessIdentity } from './process-identity.ts';
+import { MARK_VARIABLE, openMark } from './process-mark.ts';
+
+export interface DetachedOptions {
+  readonly stdin?: 'pipe' | 'ignore';
+  /** The descriptor of a file for stdout and stderr; by default they are dropped. */
+  readonly output?: number;
+  readonly env?: NodeJS.ProcessEnv;
+}
+
+/**
+ * Starts a program in its own session, and on Windows without a console window. It does not keep this process alive. The
+ * identity is undefined when the program has failed or ended at once.
+ */
+export function startDetached(
+  program: string,
+  args: readonly string[],
+  { stdin = 'ignore', output, env = process.env }: DetachedOptions = {},
+): { readonly child: ChildProcess; readonly identity: ProcessIdentity | undefined } {
+  const mark = process.platform === 'win32' ? openMark() : undefined;
+  try {
+    const child = spawn(program, args, {
+      detached: true,
+      windowsHide: true,
+      stdio: [stdin, output ?? 'ignore', output ?? 'ignore', ...(mark === undefined ? [] : [mark.descriptor])],
+      env: { ...env, [MARK_VARIABLE]: mark?.path },
+    });
+    child.unref();
+    const pipe = child.stdin?.on('error', () => {});
+    if (pipe !== undefined && 'unref' in pipe && typeof pipe.unref === 'function') pipe.unref();
+    return { child, identity: identifyChild(child, mark?.path) };
+  } finally {
+    if (mark !== undefined) closeSync(mark.descriptor);
+  }
+}
+
+/** Waits until the standard input ends, then kills the process $0 if its start is known and is still the same. */
+const GUARD_SCRIPT = `start() {
+  if read -r stat < "/proc/$0/stat"; then set -- \${stat##*) }; echo "\${20}"; else ps -o lstart= -p "$0"; fi
+}
+started=$(start)
+while read -r _; do :; done
+[ -n "$started" ] && [ "$started" = "$(start)" ] && kill -KILL "$0"`;
+
+/**
+ * Kills a frozen process when this process ends, even after `kill -9`: a frozen process cannot notice that itself. Returns the
+ * function that ends the guard.
+ */
+export function guardFrozenProcess({ pid }: ProcessIdentity): () => void {
+  const { child } = startDetached('sh', ['-c', GUARD_SCRIPT, String(pid)], { stdin: 'pipe' });
+  child.on('error', () => {});
+  return () => {
+    child.kill('SIGKILL');
+    child.stdin?.destroy();
+  };
+}

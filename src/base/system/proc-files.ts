@@ -1,0 +1,40 @@
+/** The facts about processes that Linux has in /proc. Other systems have no /proc, and a container may hide parts of it. */
+import { readFileSync, readlinkSync, statSync } from 'node:fs';
+
+function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** The start of a process in ticks since the boot. Undefined without /proc, and when the process has ended or is a zombie. */
+export function startTicksOf(pid: number): string | undefined {
+  const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  if (stat === undefined) return undefined;
+  // The name in parentheses may contain anything; the fields behind it are separated by single spaces.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  // The first thread may have ended while other threads still hold the process's files and locks.
+  const hasEnded = fields[0] === 'Z' && Number(fields[17]) <= 1;
+  return hasEnded ? undefined : fields[19];
+}
+
+/** The program and the arguments of a process, joined by spaces. Undefined also while the process ends. */
+export function commandLineOf(pid: number): string | undefined {
+  return attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trimEnd()) || undefined;
+}
+
+/**
+ * True when a process is known to write its standard output to this file, under any name. A moved file is still the same
+ * file, a copy is not.
+ */
+export function printsTo(pid: number, path: string): boolean {
+  const [file, output] = [path, `/proc/${pid}/fd/1`].map((name) => attempt(() => statSync(name)));
+  return file !== undefined && output?.ino === file.ino && output.dev === file.dev;
+}
+
+/** The network namespace of this process; empty when it is not known. */
+export function networkNamespace(): string {
+  return attempt(() => readlinkSync('/proc/self/ns/net')) ?? '';
+}

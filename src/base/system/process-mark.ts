@@ -1,0 +1,57 @@
+/**
+ * Windows tells Node nothing about another process but that its id is in use. So a process of ottla keeps a mark open there:
+ * an empty file with a random name in the user's temporary folder. Nobody else can open the file, and Windows removes it when
+ * the process ends, however it ends.
+ */
+import { closeSync, constants, openSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+/** libuv's flags UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY of Windows. Node passes them on, but has no names for them. */
+const NOT_SHARED = 0x1000_0000;
+const REMOVED_ON_CLOSE = 0x40;
+
+/** The variable with the path of the mark that a process has inherited, already open, from its launcher. */
+export const MARK_VARIABLE = 'OTTLA_PROCESS_MARK';
+
+/** Creates a mark. It lasts as long as its descriptor is open, in this process or in a child that got it. */
+export function openMark(): { readonly path: string; readonly descriptor: number } {
+  const path = join(tmpdir(), `ottla-process-${crypto.randomUUID()}`);
+  const { O_CREAT, O_EXCL, O_WRONLY } = constants;
+  return { path, descriptor: openSync(path, O_CREAT | O_EXCL | O_WRONLY | NOT_SHARED | REMOVED_ON_CLOSE) };
+}
+
+/** Tells whether a process keeps this mark open; undefined when this user may not find that out. */
+export function isMarkHeld(path: string): boolean | undefined {
+  try {
+    closeSync(openSync(path, 'r'));
+    // The file was left by a power failure.
+    return false;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    return code === 'EBUSY' ? true : code === 'ENOENT' ? false : undefined;
+  }
+}
+
+/** The `startedAt` of the process `pid` that holds a mark. */
+export function markText(pid: number, path: string): string {
+  return `mark ${pid} ${path}`;
+}
+
+/** Reads a {@link markText}; undefined for any other text. */
+export function parseMark(text: string): { readonly pid: number; readonly path: string } | undefined {
+  const [, pid, path] = /^mark (\d+) (.*ottla-process-[\da-f-]{36})$/s.exec(text) ?? [];
+  return path === undefined ? undefined : { pid: Number(pid), path };
+}
+
+/** The `startedAt` of this process: the mark from its launcher, or a new one. Empty when no mark can be made. */
+export function markSelf(): string {
+  const inherited = process.env[MARK_VARIABLE];
+  delete process.env[MARK_VARIABLE];
+  try {
+    const path = inherited ?? openMark().path;
+    return isMarkHeld(path) === true ? markText(process.pid, path) : '';
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,32 @@
+/** A command of the user's that runs in the foreground, with this process's streams. */
+import { constants } from 'node:os';
+import spawn from 'cross-spawn';
+
+export interface RunningCommand {
+  /** The exit code as a shell reports it. Rejects when the command cannot be started; the code is ENOENT when it is missing. */
+  readonly exitCode: Promise<number>;
+  /** Passes on a signal that this process got, unless the command got it too. A second one would end it before it cleans up. */
+  forward(signal: NodeJS.Signals, isAtTerminal: boolean): void;
+}
+
+/** Starts a command. Its arguments arrive unchanged, also in a .cmd or .bat file, which only cmd.exe can run. */
+export function startCommand(
+  file: string,
+  args: readonly string[],
+  options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
+): RunningCommand {
+  let child: ReturnType<typeof spawn> | undefined;
+  const exitCode = new Promise<number>((resolve, reject) => {
+    child = spawn(file, args, { ...options, stdio: 'inherit' });
+    child.once('error', reject);
+    child.once('exit', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
+  });
+  return {
+    exitCode,
+    forward(signal, isAtTerminal) {
+      // A terminal sends Ctrl-C to the command as well. On Windows every signal comes from the console, to all its processes.
+      const hasGotIt = process.platform === 'win32' || (signal === 'SIGINT' && isAtTerminal);
+      if (!hasGotIt) child?.kill(signal);
+    },
+  };
+}
