@@ -356,7 +356,7 @@ export class Cluster {
     layout.checkIsOwn();
     const processes = layout.nodeIds().map((id) => new NodeProcess(id, layout, fileSystem, clock));
     const running = processes.filter((process) => process.state() !== 'stopped');
-    await settleAll(running.map((process) => process.kill()));
+    await settleAll(running.map((node) => node.kill()));
     for (const { id } of processes) layout.removeData(id);
     return layout.remove();
   }

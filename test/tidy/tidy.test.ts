@@ -264,6 +264,8 @@ describe('bans', () => {
     readonly what: string;
     readonly pattern: RegExp;
     readonly except: RegExp;
+    /** True when the pattern is also looked for in strings. */
+    readonly inStrings?: true;
   }
   const BANS: Ban[] = [
     {
@@ -288,16 +290,26 @@ describe('bans', () => {
       pattern: /\brm(?:Sync|dirSync)?\([^\n]*\brecursive\b|\brimraf\b/,
       except: /^$/,
     },
+    {
+      what: 'difference between systems or runtimes outside base/system/',
+      pattern:
+        /\bprocess\.(?:platform|kill|ppid|gete?[ug]id|versions\.(?:bun|deno))\b|\b(?:userInfo|homedir)\b|\b(?:detached|shell): true|\.kill\((?:signal|'SIG)|['"`]\/proc\b|'(?:win32|darwin|linux|SIGKILL|SIGSTOP|SIGCONT|HOME|USERPROFILE|LOCALAPPDATA|XDG_\w+|node:process)'/,
+      // load-bundle.ts only puts the system's name into the name of a file.
+      except: /^base\/system\/|^tools\/load-bundle\.ts$/,
+      inStrings: true,
+    },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },
     { what: 'cast that silences the compiler', pattern: /\bas unknown as\b/, except: /^$/ },
     { what: 'unfinished work', pattern: /\bnot implemented\b/i, except: /^$/ },
   ];
 
-  test.each(BANS)('no $what', ({ pattern, except }) => {
+  test.each(BANS)('no $what', ({ pattern, except, inStrings }) => {
     const offenders: string[] = [];
     for (const file of sourceFiles) {
       if (except.test(file.path)) continue;
-      file.code.split('\n').forEach((line, i) => {
+      const withoutComments = (): string =>
+        file.text.replace(/^\s*?(?:\/\/|\/?\*).*$/gm, (line) => line.replace(/./g, ''));
+      (inStrings ? withoutComments() : file.code).split('\n').forEach((line, i) => {
         if (pattern.test(line)) offenders.push(`${file.path}:${i + 1} ${line.trim()}`);
       });
     }

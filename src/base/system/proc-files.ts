@@ -1,5 +1,5 @@
 /** The facts about processes that Linux has in /proc. Other systems have no /proc, and a container may hide parts of it. */
-import { readFileSync, readlinkSync, statSync } from 'node:fs';
+import { promises, readFileSync, readlinkSync, statSync } from 'node:fs';
 
 function attempt<T>(read: () => T): T | undefined {
   try {
@@ -37,4 +37,26 @@ export function printsTo(pid: number, path: string): boolean {
 /** The network namespace of this process; empty when it is not known. */
 export function networkNamespace(): string {
   return attempt(() => readlinkSync('/proc/self/ns/net')) ?? '';
+}
+
+/** The files and the disk traffic of this process. A number is undefined where /proc does not tell it. */
+export interface ProcessUsage {
+  /** The number of open files and connections. */
+  readonly openFiles: number | undefined;
+  readonly readBytes: number | undefined;
+  readonly writtenBytes: number | undefined;
+}
+
+export async function processUsage(): Promise<ProcessUsage> {
+  const files = await promises.readdir('/proc/self/fd').catch(() => undefined);
+  const io = await promises.readFile('/proc/self/io', 'utf8').catch(() => '');
+  const numberOf = (pattern: RegExp): number | undefined => {
+    const text = pattern.exec(io)?.[1];
+    return text === undefined ? undefined : Number(text);
+  };
+  return {
+    openFiles: files?.length,
+    readBytes: numberOf(/^read_bytes: (\d+)$/m),
+    writtenBytes: numberOf(/^write_bytes: (\d+)$/m),
+  };
 }
