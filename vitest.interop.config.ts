@@ -4,6 +4,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/{interop,platforms,releases}/**/*.test.ts'],
+    env: { KAFKA_QUICK: '1' },
     testTimeout: 120_000,
     hookTimeout: 120_000,
     fileParallelism: false,

@@ -42,7 +42,7 @@ export interface Broker {
   stop(options?: { signal?: NodeJS.Signals; keepFolder?: boolean }): Promise<void>;
 }
 
-export const hasApacheKafka = isInstalled(apacheKafka) && isInstalled('java');
+export const hasApacheKafka = isInstalled(apacheKafka);
 
 /** The systems to measure, ottla first. */
 export const systems: readonly System[] = hasApacheKafka ? ['ottla', 'kafka'] : ['ottla'];

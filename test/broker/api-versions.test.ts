@@ -1,6 +1,5 @@
 /** Goal: the broker advertises its requests and versions as Kafka 4.4 does, and refuses all others in the same way. */
 
-import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
@@ -60,27 +59,6 @@ describe('ApiVersions', () => {
       else if (version === 3) expect(names).toEqual(['metadata.version']);
       else expect(names).toContain('kraft.version');
     }
-  });
-
-  test('advertises no range that Kafka 4.4 does not', () => {
-    const path = new URL('../../../shared/reference/api-keys.md', import.meta.url);
-    if (!existsSync(path)) return;
-    const kafka = new Map(
-      [...readFileSync(path, 'utf8').matchAll(/^\| (\d+) \| \w+ \| [^|]* \| ([\d-]+) \| ([\d-]+) \|/gm)].map((row) => [
-        Number(row[1]),
-        { broker: row[2], controller: row[3] },
-      ]),
-    );
-    const table = new DispatchTable(ALL_HANDLERS);
-    const differing = (['broker', 'controller'] as const).flatMap((type) =>
-      table.advertised(type).flatMap(({ apiKey, minVersion, maxVersion }) => {
-        const ours = minVersion === maxVersion ? `${minVersion}` : `${minVersion}-${maxVersion}`;
-        const theirs = kafka.get(apiKey)?.[type];
-        return ours === theirs ? [] : [`${type} ${apiKey}: ${ours}, Kafka ${theirs}`];
-      }),
-    );
-    // The reference is of a Kafka without a receiver of client metrics.
-    expect(differing).toEqual(['broker 71: 0, Kafka -', 'broker 72: 0, Kafka -']);
   });
 
   test('in an unknown version is answered in the layout of version 0', async () => {

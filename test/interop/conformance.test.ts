@@ -1,18 +1,17 @@
 /**
  * Goal: sessions of the kafka-* tools look the same with ottla's or Kafka's tools and ottla's or Kafka's broker. Our
- * tools run the whole kit against one ottla broker, and half of it each day against Apache Kafka's broker and against
- * three of ours. Apache Kafka's tools run a few cases against ottla (a JVM call costs over a second).
+ * tools run the whole kit against one ottla broker, against three, and against Apache Kafka's broker.
+ * Apache Kafka's tools run a few cases against ottla, because each step starts a JVM.
  * OTTLA_CONFORMANCE=whole runs everything everywhere, even cases known to fail, and reports those that pass now.
  */
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../support/clusters.ts';
-import { caseNames, casesForSeveralBrokers, type KitRun, quickJavaTools, runKit } from '../support/conformance.ts';
+import { caseNames, casesForSeveralBrokers, type KitRun, runKit } from '../support/conformance.ts';
 import {
   apacheKafka,
   BackgroundProcess,
-  conformanceKit,
   freePort,
   isMissing,
   removeFolder,
@@ -26,7 +25,7 @@ import { until } from '../support/wait.ts';
 
 const isWhole = process.env['OTTLA_CONFORMANCE'] === 'whole';
 
-/** Cases that fail, each with its reason; docs/compatibility.md lists them for users. */
+/** Cases that fail, each with its reason. */
 type Known = Readonly<Record<string, string>>;
 
 /**
@@ -67,33 +66,14 @@ const CHOICE = [
   'streams/running',
 ];
 
-/** Half of the cases today, the other half tomorrow, for pairings with few differences; all with OTTLA_CONFORMANCE=whole. */
-function halfOf(names: readonly string[]): readonly string[] {
-  const day = Math.floor(Date.now() / 86_400_000);
-  return isWhole ? names : names.filter((_, i) => i % 2 === day % 2);
-}
-
-/** Cases wait for real timeouts while others share the two cores. This many may fail if they pass in a second run. */
-const MAX_SECOND_RUNS = 2;
-
-/** Runs the cases, which must pass. Cases known to fail run only with OTTLA_CONFORMANCE=whole. */
+/** Runs the cases, which must pass at the first try. Cases known to fail run only with OTTLA_CONFORMANCE=whole. */
 async function expectPasses(kit: KitRun, names: readonly string[], known: Known = {}): Promise<void> {
   const good = names.filter((name) => known[name] === undefined);
   const { failed, passed, reports, output } = await runKit({ ...kit, only: isWhole ? names : good });
   // The kit runs every case whose name contains a given name, so more cases may run than requested.
-  const unexpected = failed.filter((name) => good.includes(name));
-  const report = unexpected.map((name) => reports.get(name)).join('\n');
-  expect(unexpected.length, report).toBeLessThanOrEqual(MAX_SECOND_RUNS);
-  if (unexpected.length > 0) {
-    console.warn(`These cases failed and run again:\n${report}`);
-    const second = await runKit({ ...kit, only: unexpected });
-    expect(second.passed, second.output).toBeGreaterThanOrEqual(unexpected.length);
-    expect(
-      second.failed.filter((name) => good.includes(name)),
-      [...second.reports.values()].join('\n'),
-    ).toEqual([]);
-  }
-  expect(passed + unexpected.length, output).toBeGreaterThanOrEqual(good.length);
+  const unexpected = failed.filter((name) => known[name] === undefined);
+  expect(unexpected, unexpected.map((name) => reports.get(name)).join('\n')).toEqual([]);
+  expect(passed, output).toBeGreaterThanOrEqual(good.length);
   if (!isWhole) return;
   const mended = names.filter((name) => known[name] !== undefined && !failed.includes(name));
   expect(mended, 'these pass now').toEqual([]);
@@ -102,7 +82,7 @@ async function expectPasses(kit: KitRun, names: readonly string[], known: Known 
 const HOUR_MS = 3_600_000;
 const ourTools = join(repository, 'bin');
 
-describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () => {
+describe.skipIf(isMissing('python3'))('the conformance kit', () => {
   const folders: string[] = [];
   const stops: (() => Promise<unknown>)[] = [];
   let names: string[] = [];
@@ -145,7 +125,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
       stops.push(() => cluster.purge());
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
       const meant = names.filter((name) => !WITHOUT_BROKERS.test(name));
-      await expectPasses(kit, halfOf(meant), ONE_BROKER);
+      await expectPasses(kit, meant, ONE_BROKER);
     },
     HOUR_MS,
   );
@@ -154,8 +134,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
     "Apache Kafka's tools on an ottla broker",
     async () => {
       const { broker, dataDir } = await ourBroker();
-      const env = await quickJavaTools(newFolder(), broker.bootstrap);
-      const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2, env };
+      const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2 };
       const meant = isWhole ? names : names.filter((name) => CHOICE.some((part) => name.includes(part)));
       await expectPasses(kit, meant);
     },
@@ -176,7 +155,7 @@ describe.skipIf(isMissing(conformanceKit, 'python3'))('the conformance kit', () 
         60_000,
       );
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(folder, 'data') };
-      await expectPasses(kit, halfOf(names), {});
+      await expectPasses(kit, names);
     },
     HOUR_MS,
   );

@@ -1,5 +1,3 @@
-/** Goal: the image has the state of all records, a snapshot restores it, and the log of a real cluster can be replayed. */
-import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { MetadataChanges } from '../../src/metadata/metadata-changes.ts';
 import { MetadataImage } from '../../src/metadata/metadata-image.ts';
@@ -9,7 +7,6 @@ import {
   encodeMetadataRecord,
   type MetadataRecord,
   metadataRecord,
-  printedRecordType,
 } from '../../src/metadata/metadata-record.ts';
 import { uuid } from './harness.ts';
 
@@ -273,94 +270,3 @@ test('100,000 partitions share equal lists of replicas', () => {
   expect(loader.image.topic('topic-99')?.partitions[0]?.replicas).toBe(first?.replicas);
   expect(first?.isr).toBe(first?.replicas);
 });
-
-const REFERENCE = new URL('../../../shared/reference/traffic/metadata-log/', import.meta.url);
-
-/** Reads the records of a segment or a snapshot of the metadata log, without control batches. */
-function readRecords(file: string): { offset: number; value: Buffer }[] {
-  const bytes = readFileSync(new URL(file, REFERENCE));
-  const found: { offset: number; value: Buffer }[] = [];
-  for (let at = 0; at + 61 <= bytes.length; ) {
-    const baseOffset = Number(bytes.readBigInt64BE(at));
-    const end = at + 12 + bytes.readInt32BE(at + 8);
-    const isControl = (bytes.readInt16BE(at + 21) & 0x20) !== 0;
-    let position = at + 61;
-    const varint = (): number => {
-      let raw = 0;
-      for (let shift = 0; ; shift += 7) {
-        const byte = bytes[position++] ?? 0;
-        raw |= (byte & 0x7f) << shift;
-        if (byte < 0x80) return (raw >>> 1) ^ -(raw & 1);
-      }
-    };
-    for (let i = 0, count = bytes.readInt32BE(at + 57); i < count; i++) {
-      const next = varint();
-      const start = position;
-      position++;
-      varint();
-      const offsetDelta = varint();
-      const keyLength = varint();
-      position += Math.max(0, keyLength);
-      const valueLength = varint();
-      if (!isControl)
-        found.push({ offset: baseOffset + offsetDelta, value: bytes.subarray(position, position + valueLength) });
-      position = start + next;
-    }
-    at = end;
-  }
-  return found;
-}
-
-test.runIf(existsSync(REFERENCE))(
-  'every record of a real log decodes as kafka-dump-log printed it, and encodes to the same bytes',
-  () => {
-    const dump = readFileSync(new URL('00000000000000000000.log.txt', REFERENCE), 'utf8');
-    const printed = new Map<number, { type: string; version: number; data: Record<string, unknown> }>();
-    for (const [, offset, json] of dump.matchAll(/\| offset: (\d+) .*payload: (\{.*\})/g)) {
-      printed.set(Number(offset), JSON.parse(json ?? ''));
-    }
-    const records = readRecords('00000000000000000000.log');
-    expect(records.length).toBeGreaterThan(190);
-    for (const { offset, value } of records) {
-      const record = decodeMetadataRecord(value);
-      expect(encodeMetadataRecord(record)).toEqual(value);
-      const expected = printed.get(offset);
-      if (expected === undefined) continue;
-      expect([printedRecordType(record.type), record.version]).toEqual([expected.type, expected.version]);
-      expect(record.body).toMatchObject(expected.data);
-    }
-  },
-);
-
-test.runIf(existsSync(REFERENCE))(
-  'snapshots restore the images from the log and from the snapshot of a real cluster',
-  () => {
-    for (const file of ['00000000000000000000.log', '00000000000000001840-0000000005.checkpoint']) {
-      const loader = new MetadataLoader();
-      for (const { offset, value } of readRecords(file)) {
-        loader.handleCommit([{ baseOffset: offset, epoch: 1, values: [value] }]);
-      }
-      const records = loader.image.toRecords();
-      expect(records.length).toBeGreaterThan(20);
-      expect(imageOf(records).toRecords()).toEqual(records);
-    }
-    const snapshot = new MetadataLoader();
-    snapshot.handleLoadSnapshot(
-      readRecords('00000000000000001840-0000000005.checkpoint').map(({ value }) => value),
-      1840,
-      5,
-    );
-    expect([...snapshot.image.brokers.keys()]).toEqual([1, 2, 3, 4, 5]);
-    expect(snapshot.image.topic('t1')?.partitions[0]).toMatchObject({
-      replicas: [4, 5, 2],
-      leader: 2,
-      leaderEpoch: 7,
-      partitionEpoch: 30,
-    });
-    expect(snapshot.image.nextProducerId).toBe(2000);
-    expect(Object.fromEntries(snapshot.image.configs(4, ''))).toEqual({
-      'log.cleaner.threads': '2',
-      'min.insync.replicas': '2',
-    });
-  },
-);

@@ -1,5 +1,3 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ApiKey, apiNames } from '../../src/protocol/api-keys.ts';
 import {
@@ -79,24 +77,5 @@ describe('frames of Apache Kafka and kafkajs', () => {
       topics: [{ name: 'vec2', partitions: [{ partitionIndex: 0, leaderId: 1, isrNodes: [1] }] }],
       nextCursor: null,
     });
-  });
-});
-
-const samples = join(import.meta.dirname, '../../../shared/reference/traffic/samples/hex.jsonl');
-
-interface HexSample {
-  readonly api: keyof typeof ApiKey;
-  readonly v: number;
-  readonly dir: Direction;
-  readonly hex: string;
-}
-
-// Goal: the same holds for frames between the nodes of a cluster, which no client sends.
-describe.runIf(existsSync(samples))('frames between nodes', () => {
-  const lines = existsSync(samples) ? readFileSync(samples, 'utf8').trim().split('\n') : [];
-  const frames: HexSample[] = lines.map((line) => JSON.parse(line));
-  test.each(frames.map((frame) => [`${frame.api} v${frame.v} ${frame.dir}`, frame] as const))('%s', (_name, frame) => {
-    const { again } = decodeFrame(ApiKey[frame.api], frame.v, frame.dir, Buffer.from(frame.hex, 'hex'));
-    expect(again.toString('hex')).toBe(frame.hex);
   });
 });

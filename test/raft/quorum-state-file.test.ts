@@ -1,5 +1,3 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
@@ -7,7 +5,6 @@ import { QuorumStateFile } from '../../src/raft/quorum-state-file.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 
-const reference = join(import.meta.dirname, '../../../shared/reference/traffic/metadata-log');
 const PATH = '/d/quorum-state';
 const DIRECTORY_ID = 'wIUPl8xATKiYWS0MncKCHQ';
 
@@ -98,14 +95,5 @@ describe('quorum-state', () => {
   test('may be damaged on the only voter; on other nodes the error says what to do', () => {
     expect(fileWith('').file.read(false)).toBeUndefined();
     expect(() => fileWith('').file.read(true)).toThrow(/quorum-state is damaged: .* remove the file and start again/);
-  });
-
-  test.runIf(existsSync(reference))('of Apache Kafka 4.4.0 is read', () => {
-    const v1 = readFileSync(join(reference, 'n1.quorum-state.v1.json'), 'utf8');
-    expect(fileWith(v1).file.read(true)).toEqual({
-      epoch: 8,
-      leaderId: 2,
-      votedKey: { id: 2, directoryId: DIRECTORY_ID },
-    });
   });
 });

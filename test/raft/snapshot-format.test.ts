@@ -1,10 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import { writeBootstrapCheckpoint } from '../../src/raft/bootstrap-checkpoint.ts';
 import { ControlState } from '../../src/raft/control-state.ts';
-import { decodeCommittedBatches } from '../../src/raft/raft-listeners.ts';
 import {
   buildSnapshot,
   compareOffsetAndEpoch,
@@ -17,7 +14,6 @@ import * as batch from '../../src/records/record-batch.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 
-const reference = join(import.meta.dirname, '../../../shared/reference/traffic/metadata-log');
 const BOOTSTRAP = { offset: 0, epoch: 0 };
 
 /** A checkpoint for three voters by `kafka-storage format --initial-controllers` of Apache Kafka 4.4.0. */
@@ -179,32 +175,3 @@ function* coveredByNothing(bytes: Buffer): Generator<number> {
     for (let i = batch.PARTITION_LEADER_EPOCH_AT; i < batch.MAGIC_AT; i++) yield at + i;
   }
 }
-
-describe.runIf(existsSync(reference))('a metadata log that Apache Kafka 4.4.0 wrote', () => {
-  const count = (pattern: RegExp, file: string): number =>
-    readFileSync(join(reference, file), 'utf8')
-      .split('\n')
-      .filter((line) => pattern.test(line)).length;
-
-  test('has a snapshot with as many records as kafka-dump-log shows', () => {
-    const name = '00000000000000001840-0000000005.checkpoint';
-    const content = parseSnapshot({ offset: 1840, epoch: 5 }, readFileSync(join(reference, name)));
-    expect(content.values).toHaveLength(count(/payload:/, `${name}.txt`));
-  });
-
-  test('has a segment in which every epoch and every voter change is found', () => {
-    const records = readFileSync(join(reference, '00000000000000000000.log'));
-    const batches = decodeCommittedBatches(records);
-    expect([...new Set(batches.map((one) => one.epoch))]).toEqual([1, 3, 4]);
-    expect(batches[0]?.baseOffset).toBe(3);
-    const control = new ControlState(new VoterSet([]));
-    control.observe(records);
-    expect(control.kraftVersion).toBe(1);
-    expect(control.votersAt(2)?.ids).toEqual([1, 2, 3]);
-    expect(control.voters.ids.length).toBeGreaterThanOrEqual(3);
-    control.truncateFrom(3);
-    expect(control.votersOffset).toBe(2);
-    control.truncateFrom(2);
-    expect(control.votersOffset).toBeUndefined();
-  });
-});

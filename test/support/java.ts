@@ -14,7 +14,7 @@ export async function linesOf(command: string, args: string[]): Promise<string[]
 
 /** Runs a Java source file with the libraries of Apache Kafka. */
 export async function runJava(path: string, ...args: string[]): Promise<string[]> {
-  await linesOf(apacheKafka, ['install']);
+  await linesOf(apacheKafka, ['kafka-topics', '--version']);
   const options = ['-XX:TieredStopAtLevel=1', '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
   return linesOf('java', [...options, path, ...args]);
 }

@@ -15,10 +15,8 @@ function findRepository(): string {
 
 /** The repository's root folder. */
 export const repository = findRepository();
-/** The script that runs the released Apache Kafka 4.4.0, if it exists on this machine: any of its tools, or a broker. */
-export const apacheKafka = join(repository, '../shared/kafka/kafka');
-/** The conformance kit, if it exists on this machine. */
-export const conformanceKit = join(repository, '../shared/conformance/conformance');
+/** The script that runs the released Apache Kafka 4.4.0: any of its tools, or a broker. */
+export const apacheKafka = join(repository, 'test/kafka/kafka');
 
 export interface Finished {
   readonly stdout: string;
@@ -173,6 +171,7 @@ export function cpuMs({ process: { exit }, ready }: ServedBroker): number {
 }
 
 const FIRST_PORT = 10_000;
+const FIRST_RESERVATION_PORT = 30_000;
 const PORT_GROUPS = 2500;
 const PORTS_A_GROUP = 4;
 /**
@@ -189,8 +188,17 @@ function isPortFree(port: number): Promise<boolean> {
   });
 }
 
-/** Ports that were returned before. The caller may not listen there yet. */
-const givenPorts = new Set<number>();
+/**
+ * Reserves a group of ports until this process ends, also against tests in other processes: the caller may not listen
+ * there yet, or may restart its server. The reservation is a socket on a port of its own.
+ */
+function reserve(group: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer().unref();
+    server.once('error', () => resolve(false));
+    server.listen(FIRST_RESERVATION_PORT + group, '127.0.0.1', () => resolve(true));
+  });
+}
 
 /**
  * Returns a free TCP port with five digits, for programs that cannot choose one. The next three ports are free, too, and so
@@ -198,9 +206,9 @@ const givenPorts = new Set<number>();
  */
 export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < 100; attempt++) {
-    const port = FIRST_PORT + PORTS_A_GROUP * Math.floor(Math.random() * PORT_GROUPS);
-    if (givenPorts.has(port)) continue;
-    givenPorts.add(port);
+    const index = Math.floor(Math.random() * PORT_GROUPS);
+    if (!(await reserve(index))) continue;
+    const port = FIRST_PORT + PORTS_A_GROUP * index;
     const group = Array.from({ length: PORTS_A_GROUP }, (_, i) => port + i);
     const needed = [...group, ...group.map((member) => member + CONTROLLER_PORT_DISTANCE)];
     if ((await Promise.all(needed.map(isPortFree))).every(Boolean)) return port;
@@ -217,8 +225,9 @@ export function removeFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Tells whether a command is on the PATH or, if it contains a slash, exists. */
+/** Tells whether a command is on the PATH or, if it contains a slash, exists. Apache Kafka needs Java and Maven. */
 export function isInstalled(command: string): boolean {
+  if (command === apacheKafka) return ['bash', 'java', 'mvn'].every(isInstalled);
   if (command.includes('/')) return existsSync(command);
   return (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, command)));
 }

@@ -1,6 +1,6 @@
 /**
  * Goal: the tools of share groups explain themselves to a person, answer in JSON and lose no record. Their texts for pipes are
- * compared with Kafka's in test/interop/cases.
+ * compared with Kafka's in test/conformance/cases.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ShareConsumer } from '../../../src/client/share/share-consumer.ts';

@@ -1,19 +1,18 @@
 /** Goal: Apache Kafka's own tools find nothing wrong with the files of our logs. */
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { buildEndTransactionMarker } from '../../src/records/control-record.ts';
+import { setUp, values } from '../log/harness.ts';
 import { keyedBatchOf, T0 } from '../support/batches.ts';
-import { setUp, values } from './harness.ts';
+import { apacheKafka, isMissing } from '../support/processes.ts';
 
-const KAFKA = resolve(import.meta.dirname, '../../../shared/kafka/kafka');
 const run = promisify(execFile);
 
-// Runs only when a released Apache Kafka is next to the repository.
-describe.runIf(existsSync(KAFKA))('Apache Kafka’s kafka-dump-log', () => {
-  test('finds nothing wrong with segments, indexes, snapshots and transactions', { timeout: 60_000 }, async () => {
+describe.skipIf(isMissing(apacheKafka))('Apache Kafka’s kafka-dump-log', () => {
+  test('finds nothing wrong with segments, indexes, snapshots and transactions', async () => {
     const { open, directory } = setUp();
     const log = open({ segmentBytes: 20_000, indexIntervalBytes: 500 }, { verifyTransactions: () => false });
     let sequence = 0;
@@ -34,7 +33,11 @@ describe.runIf(existsSync(KAFKA))('Apache Kafka’s kafka-dump-log', () => {
     log.close();
     const files = readdirSync(directory).filter((name) => /\.(log|index|timeindex|txnindex|snapshot)$/.test(name));
     const options = { maxBuffer: 1 << 26, cwd: directory };
-    const { stdout } = await run(KAFKA, ['kafka-dump-log', '--deep-iteration', '--files', files.join(',')], options);
+    const { stdout } = await run(
+      apacheKafka,
+      ['kafka-dump-log', '--deep-iteration', '--files', files.join(',')],
+      options,
+    );
     expect(stdout.match(/^\| offset: /gm)).toHaveLength(endOffset);
     expect(stdout.match(/isvalid: true/g)).toHaveLength(50 + 4);
     expect(stdout).not.toMatch(/isvalid: false|mismatch|corrupt|exception|sanity/i);

@@ -1,13 +1,20 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+/** Goal: our schemas, error codes and encoded bytes are those of the released jars of Apache Kafka 4.4. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { seededRandom } from '../../src/base/random.ts';
 import { ZERO_UUID } from '../../src/base/uuid.ts';
 import { errorInfo, errorNameOf } from '../../src/protocol/error-codes.ts';
 import type { Field, Fields, MessageSchema } from '../../src/protocol/schema.ts';
 import { includesVersion, parseVersions, type VersionRange } from '../../src/protocol/versions.ts';
-import { allSchemas, kafkaName } from './all-schemas.ts';
+import { Writer } from '../../src/protocol/writer.ts';
+import { allSchemas, kafkaName, messageSchemas, versionsOf } from '../protocol/all-schemas.ts';
+import { generate } from '../protocol/generate.ts';
+import { runJava } from '../support/java.ts';
+import { apacheKafka, isMissing, removeFolder, repository, temporaryFolder } from '../support/processes.ts';
 
-const reference = join(import.meta.dirname, '../../../shared/reference');
+const askKafka = (...args: string[]): Promise<string[]> =>
+  runJava(join(repository, 'test/kafka/Protocol.java'), ...args);
 
 interface ReferenceField {
   readonly name: string;
@@ -46,12 +53,6 @@ const KINDS: Readonly<Record<string, string>> = {
   bytes: 'bytes',
   records: 'records',
 };
-
-function readMessages(folder: string): ReferenceMessage[] {
-  return readdirSync(join(reference, folder))
-    .filter((file) => file.endsWith('.json'))
-    .map((file) => JSON.parse(readFileSync(join(reference, folder, file), 'utf8')));
-}
 
 function camelCase(name: string): string {
   return name.charAt(0).toLowerCase() + name.slice(1);
@@ -135,15 +136,14 @@ class Comparison {
   }
 }
 
-const isThere = existsSync(join(reference, 'protocol'));
-
-// Goal: every schema encodes the same bytes as Kafka 4.4's own definition.
-describe.runIf(isThere)('schemas are the same as in Kafka', () => {
-  const messages = isThere ? [...readMessages('protocol'), ...readMessages('records')] : [];
-  const byName = new Map(messages.map((message) => [message.name, message]));
+describe.skipIf(isMissing(apacheKafka))('schemas are the same as in Kafka', () => {
+  let messages: ReferenceMessage[] = [];
+  beforeAll(async () => {
+    messages = (await askKafka('definitions')).map((line) => JSON.parse(line));
+  });
 
   test.each(allSchemas.map((schema) => [kafkaName(schema), schema] as const))('%s', (name, schema) => {
-    const message = byName.get(name);
+    const message = messages.find((other) => other.name === name);
     if (message === undefined) throw new Error(`Kafka has no message ${name}`);
     compare(schema, message);
   });
@@ -168,24 +168,27 @@ function compare(schema: MessageSchema, message: ReferenceMessage): void {
   new Comparison(message, versions).fields(name, schema.fields, message.fields);
 }
 
-interface ReferenceError {
-  readonly code: number;
-  readonly name: string;
-  readonly retriable: boolean;
-  readonly refreshMetadata?: boolean;
-  readonly exception?: string | null;
-  readonly message: string | null;
-}
+test.skipIf(isMissing(apacheKafka))('error codes are the same as in Kafka', async () => {
+  const errors: { code: number; name: string }[] = (await askKafka('errors')).map((line) => JSON.parse(line));
+  expect(errors).toHaveLength(138);
+  for (const { name, ...error } of errors) {
+    expect.soft(errorNameOf(error.code)).toBe(name);
+    expect.soft(errorInfo(error.code), name).toMatchObject(error);
+  }
+});
 
-describe.runIf(isThere)('error codes are the same as in Kafka', () => {
-  const content = isThere ? JSON.parse(readFileSync(join(reference, 'error-codes.json'), 'utf8')) : [];
-  const errors: ReferenceError[] = Array.isArray(content) ? content : content.errors;
-
-  test.each(errors.map((error) => [error.name, error] as const))('%s', (name, error) => {
-    expect(errorNameOf(error.code)).toBe(name);
-    const info = errorInfo(error.code);
-    expect(info).toMatchObject({ code: error.code, retriable: error.retriable, message: error.message });
-    expect(info.refreshMetadata).toBe(error.refreshMetadata ?? false);
-    expect(info.exception).toBe(error.exception?.split('.').at(-1) ?? null);
-  });
+test.skipIf(isMissing(apacheKafka))('Kafka reads each request and response, and writes the same bytes', async () => {
+  const random = seededRandom(1);
+  const samples = messageSchemas.flatMap((schema) =>
+    [...versionsOf(schema)].map(({ version, name }) => {
+      const writer = new Writer();
+      schema.encode(writer, version, generate(schema, version, 'small', random).input);
+      return { name, head: `${schema.apiKey} ${version} ${schema.type}`, hex: writer.finishWhole().toString('hex') };
+    }),
+  );
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'samples'), samples.map(({ head, hex }) => `${head} ${hex}\n`).join(''));
+  const rewritten = await askKafka('rewrite', join(folder, 'samples')).finally(() => removeFolder(folder));
+  expect(samples.length).toBeGreaterThan(500);
+  for (const [i, { name, hex }] of samples.entries()) expect.soft(rewritten[i], name).toBe(`=${hex}`);
 });
