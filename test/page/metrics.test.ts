@@ -215,7 +215,8 @@ test('requests are observed only while somebody reads the metrics, and their num
 });
 
 describe('a cluster', () => {
-  test('sums over all brokers are right, also the lag of partitions that the coordinator does not have', async () => {
+  /** Each of three brokers has one partition with two records. A group has read one of the six. */
+  async function spreadTopic() {
     const nodes = await startAll(THREE_COMBINED);
     const urls = [...nodes.values()].map(openPage);
     const first = nodes.get(1);
@@ -231,8 +232,24 @@ describe('a cluster', () => {
     const coordinator = nodes.get(await coordinatorOf(connection, 'g'));
     if (coordinator === undefined) throw new Error('the coordinator is missing');
     await commit(await connect(coordinator), 'g', 't', [0, 0, 1]);
+    return { nodes, urls, coordinator };
+  }
 
-    const texts = await Promise.all(urls.map(scrape));
+  test('the lag of a topic is left out while that of one of its partitions is not known', async () => {
+    const { nodes, urls, coordinator } = await spreadTopic();
+    await [...nodes.values()].find((node) => node !== coordinator)?.close();
+    const text = await scrape(urls[coordinator.node.nodeId - 1]);
+    expect(text).toContain('kafka_consumergroup_lag{consumergroup="g",topic="t"');
+    expect(text).not.toContain('kafka_consumergroup_lag_sum{');
+  });
+
+  test('sums over all brokers are right, also the lag of partitions that the coordinator does not have', async () => {
+    const { urls } = await spreadTopic();
+    // A scrape does not wait long for other brokers.
+    const texts = await until('the lag is known', async () => {
+      const scraped = await Promise.all(urls.map(scrape));
+      return scraped.some((text) => text.includes('kafka_consumergroup_lag_sum{')) && scraped;
+    });
     const sumOf = (name: string): number => {
       const found = texts.flatMap((text) => [...seriesOf(text)].filter(([series]) => series.startsWith(name)));
       return found.reduce((sum, [, value]) => sum + value, 0);

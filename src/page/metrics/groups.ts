@@ -80,12 +80,12 @@ export class GroupMetrics {
         current.add(offset, labels);
         offsetTotal += offset;
         const behind = shareLag ?? (end === undefined ? undefined : Math.max(0, end - offset));
-        if (behind === undefined) continue;
-        lag.add(behind, labels);
-        lagTotal += behind;
+        if (behind !== undefined) lag.add(behind, labels);
+        lagTotal += behind ?? Number.NaN;
       }
       currentSum.add(offsetTotal, `${prefix}}`);
-      lagSum.add(lagTotal, `${prefix}}`);
+      // A sum over some of the partitions would show too little lag.
+      if (!Number.isNaN(lagTotal)) lagSum.add(lagTotal, `${prefix}}`);
     }
   }
 
