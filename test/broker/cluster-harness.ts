@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import type { BrokerEnvironment } from '../../src/broker/broker-options.ts';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
+import { OwnTimeClock } from '../support/clock.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
@@ -29,6 +30,7 @@ const QUICK = {
 
 /** Runs several nodes in this process, with real sockets, and closes them after each test. */
 export function clusters() {
+  const clock = new OwnTimeClock();
   const opened = new Set<BrokerServer>();
   const connections: KafkaConnection[] = [];
   const folders: string[] = [];
@@ -81,7 +83,7 @@ export function clusters() {
         properties: propertiesOf(node),
         clusterId: CLUSTER_ID,
         ...(node.roles.includes('controller') && !isStatic ? { initialControllers } : {}),
-        ...(node.environment === undefined ? {} : { environment: node.environment }),
+        environment: { clock, ...node.environment },
         ...(node.onFatal === undefined ? {} : { onFatal: node.onFatal }),
         onOpened: (server) => opened.add(server),
       });

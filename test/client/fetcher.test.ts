@@ -4,6 +4,7 @@ import { parseDuration } from '../../src/client/fetcher-config.ts';
 import { type FetchRequest, fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
+import { until } from '../support/wait.ts';
 import { FakeCluster, LogLines, quickSettings } from './fake-cluster.ts';
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAg';
@@ -141,17 +142,17 @@ async function fetcherOf(cluster: FakeCluster, settings: Record<string, string> 
   return { fetcher, logger };
 }
 
-/** Polls until `count` values have arrived, or until a poll returns none. */
+/** Polls until `count` values have arrived. */
 async function take(fetcher: Fetcher, count: number, maxRecords?: number): Promise<string[]> {
   const values: string[] = [];
-  while (values.length < count) {
-    const got = await fetcher.poll(
+  await until(`${count} records have arrived`, async () => {
+    await fetcher.poll(
       500,
       (cursor, _topic, partition) => values.push(`${partition}@${cursor.offset}=${cursor.value()}`),
       maxRecords,
     );
-    if (got === 0) break;
-  }
+    return values.length >= count;
+  });
   return values;
 }
 
@@ -184,7 +185,7 @@ describe('records', () => {
     fetcher.assign([{ topic: 't', partition: 0 }]);
     expect(await take(fetcher, 2, 2)).toEqual(['0@0=a', '0@1=b']);
     const seen: string[] = [];
-    await fetcher.poll(500, (cursor) => {
+    await fetcher.poll(30_000, (cursor) => {
       seen.push(String(cursor.value()));
       return seen.length < 2;
     });

@@ -52,9 +52,9 @@ async function commit(broker: Broker, groupId: string, topic: string, offset: nu
 const values = (records: readonly RecordSummary[]) => records.map(({ value }) => value);
 
 /** Follows a search to its end, also across its pauses. Returns all found records. */
-async function searchAll(broker: Served, query: string): Promise<RecordSummary[]> {
+async function searchAll(broker: Served, query: string, before: string | null = ''): Promise<RecordSummary[]> {
   const found: RecordSummary[] = [];
-  for (let cursor: string | null = ''; cursor !== null; ) {
+  for (let cursor = before; cursor !== null; ) {
     const parameters = new URLSearchParams({ q: query, ...(cursor === '' ? {} : { before: cursor }) });
     const events = await EventReader.open(urlOf(broker, `/search?${parameters}`));
     for (let isOver = false; !isOver; ) {
@@ -68,6 +68,12 @@ async function searchAll(broker: Served, query: string): Promise<RecordSummary[]
   return found;
 }
 
+/** The existing records of a tab. The first event has those that were found in time; like the page, this asks for the rest. */
+async function historyOf(broker: Served, events: EventReader): Promise<RecordSummary[]> {
+  const { records, nextCursor } = await events.next<RecordsHistory>('history');
+  return [...records, ...(await searchAll(broker, '', nextCursor))];
+}
+
 describe('live records', () => {
   test('a tab gets the newest existing records, and then each new one', async () => {
     const broker = await start({
@@ -75,9 +81,7 @@ describe('live records', () => {
       topics: [{ name: 'orders', partitions: 2, records: ['old 1', 'old 2'] }],
     });
     const events = await EventReader.open(urlOf(broker, '/live'));
-    const history = await events.next<RecordsHistory>('history');
-    expect(values(history.records).sort()).toEqual(['old 1', 'old 2']);
-    expect(history.nextCursor).toBe(null);
+    expect(values(await historyOf(broker, events)).sort()).toEqual(['old 1', 'old 2']);
     expect(await events.next('status')).toMatchObject({ recordCount: 2, topicCount: 1 });
     await written(broker, { topic: 'orders', value: { text: 'new' } });
     const { records } = await events.next<RecordsEvent>('records');
@@ -243,7 +247,7 @@ test('the records of brokers in other processes are read through the Kafka proto
   ]);
   const outside = { url: await servePage(broker.bootstrapServers) };
   const events = await EventReader.open(urlOf(outside, '/live'));
-  expect(values((await events.next<RecordsHistory>('history')).records).sort()).toEqual(['old 1', 'old 2']);
+  expect(values(await historyOf(outside, events)).sort()).toEqual(['old 1', 'old 2']);
   await broker.produce('orders', [{ value: 'new', partition: 0 }]);
   expect(values((await events.next<RecordsEvent>('records')).records)).toEqual(['new']);
   expect(values(await searchAll(outside, 'old'))).toEqual(['old 2', 'old 1']);
