@@ -47,7 +47,7 @@ export function bytesText(value: number): string {
 
 /** The way to the cluster from a terminal of the user. */
 export interface Terminal {
-  /** The command that runs ottla: `ottla` or `npx ottla`. */
+  /** The command that runs ottla: `ottla`, or a path to it. */
   readonly command: string;
   /** The address of the brokers. */
   readonly bootstrapServers: string;

@@ -31,7 +31,7 @@ export interface Hello {
   readonly hasFaults: boolean;
   /** True when the page can show schemas. Only a page that is inside can also change them. */
   readonly hasSchemas: boolean;
-  /** The command that runs ottla in a terminal: `ottla` or `npx ottla`. */
+  /** The command that runs ottla in a terminal: `ottla`, or a path to it. */
   readonly command: string;
   /** The options with which a tool reaches the cluster: `--bootstrap-server`, and `--command-config` if it is secured. */
   readonly connectOptions: string;

@@ -19,7 +19,7 @@ export interface PageOptions {
   /** See {@link PageContext.broker}. */
   readonly broker?: BrokerServer | undefined;
   readonly clusterDirectory?: string | undefined;
-  /** The version of ottla, and the command that runs it in a terminal of the user: `ottla` or `npx ottla`. */
+  /** The version of ottla, and the command that runs it in a terminal of the user: `ottla`, or a path to it. */
   readonly version: string;
   readonly command: string;
   /** The file with the client settings for the commands that the page offers. */

@@ -10,6 +10,7 @@ import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-opti
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
 import type { SecuredBroker } from '../broker/own-security.ts';
+import { ownName } from '../cluster/own-name.ts';
 import { PageDoor } from '../page/door.ts';
 import { isSecured, NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
@@ -222,7 +223,8 @@ function environmentOf({ keepAlive = false }: StartBrokerOptions, logger: Logger
 
 function pageDoor(server: BrokerServer, environment: Partial<BrokerEnvironment>): PageDoor {
   const { clock, random, logger } = { ...systemEnvironment, ...environment };
-  const options = { version: packageVersion, command: () => 'npx ottla', allowedHosts: [], isForEverybody: true };
+  const command = (): string => ownName(process.env, process.cwd());
+  const options = { version: packageVersion, command, allowedHosts: [], isForEverybody: true };
   const door = new PageDoor(server, { ...options, clock, random, logger });
   server.serveHttp(door.accept);
   return door;

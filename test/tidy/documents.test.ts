@@ -1,5 +1,5 @@
-/** Goal: tables in the documents that repeat data of the code are up to date. */
-import { readFileSync } from 'node:fs';
+/** Goal: tables in the documents that repeat data of the code are up to date, and their commands can be run. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -44,4 +44,34 @@ test("serve.md lists every default that differs from Kafka's, with both values",
     const kafka = BROKER_TABLE.get(name)?.defaultValue ?? 'none';
     expect([name, ...(shown.get(name) ?? [])]).toEqual([name, here, kafka]);
   }
+});
+
+/** A package manager, its verb and options, and then the bare name. A tarball, a path or a URL does not match. */
+const ASKS_REGISTRY =
+  /\b(?:p?npx|bunx|(?:p?npm|yarn|bun|deno)(?: global)? (?:i|install|add|exec|x|dlx|run(?= .*npm:)))(?: -[\w-]*)*[ =](?:npm:)?ottla(?![\w-])/;
+
+test.each([
+  ['npx ottla serve', true],
+  ['npx -y --package=ottla kafka-topics', true],
+  ['npm install --save-dev ottla', true],
+  ['pnpm add -D ottla@latest', true],
+  ['deno run -A npm:ottla', true],
+  ['npm install -g ./ottla-0.1.0.tgz', false],
+  ['yarn ottla serve', false],
+])('"%s" asks a registry for the name ottla: %s', (command, isAsking) => {
+  expect(ASKS_REGISTRY.test(command)).toBe(isAsking);
+});
+
+test('no document and no message asks a registry for the name ottla, which is not published', () => {
+  const below = (folder: string): string[] =>
+    readdirSync(join(docs, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path));
+  const offenders = ['../README.md', '../CHANGELOG.md', ...below('.'), ...below('../src')]
+    .filter((path) => /\.(?:md|tsx?)$/.test(path))
+    .flatMap((path) =>
+      readFileSync(join(docs, path), 'utf8')
+        .split('\n')
+        .filter((line) => ASKS_REGISTRY.test(line))
+        .map((line) => `${path}: ${line}`),
+    );
+  expect(offenders).toEqual([]);
 });

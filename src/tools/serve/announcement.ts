@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import { clientAddress, firstListener } from '../../broker/node-identity.ts';
+import { ownName } from '../../cluster/own-name.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import { type Access, clientFilesIn } from '../../security/setup/client-settings.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';
 import { exportLine, otherClientsText, protectionJson, protectionText } from '../shared/admin/way-in.ts';
 import type { ToolIo } from '../shared/tool.ts';
-import { ownName } from './own-name.ts';
 import type { ServedPage } from './page.ts';
 import type { ServeOptions } from './properties.ts';
 

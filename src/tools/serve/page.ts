@@ -7,12 +7,12 @@ import { packageVersion } from '../../base/package-version.ts';
 import { SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ListenerInfo } from '../../broker/listeners/connection-info.ts';
+import { ownName } from '../../cluster/own-name.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import { PageDoor } from '../../page/door.ts';
 import { schemeOf } from '../../page/http/security.ts';
 import { USERS_VARIABLE } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';
-import { ownName } from './own-name.ts';
 import type { ServeOptions } from './properties.ts';
 
 /** The file that ottla writes for the clients of a protected broker; undefined when properties of the user's protect it. */

@@ -2,8 +2,8 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ownName } from '../../../src/tools/serve/own-name.ts';
-import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { ownName } from '../../src/cluster/own-name.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -31,10 +31,28 @@ test('a global installation is called as ottla', () => {
   expect(ownName({ PATH }, folder, launcher)).toBe('ottla');
 });
 
-test('ottla in a project or run by npx is called as npx ottla, because only npm puts its folder on the PATH', () => {
+test('ottla in a project is called by its path, because only npm puts its folder on the PATH', () => {
   const launcher = makeLauncher('project', 'node_modules', 'ottla');
   const PATH = link(launcher, 'project', 'node_modules', '.bin');
-  expect(ownName({ PATH }, folder, launcher)).toBe('npx ottla');
+  expect(ownName({ PATH }, folder, launcher)).toBe(launcher);
+  expect(ownName({ PATH }, join(folder, 'project'), launcher)).toBe('node_modules/.bin/ottla');
+  expect(ownName({ PATH }, join(folder, 'project', 'test'), launcher)).toBe('../node_modules/.bin/ottla');
+});
+
+test('a global installation with a .cmd script is called as ottla', () => {
+  const launcher = makeLauncher('npm', 'node_modules', 'ottla');
+  writeFileSync(join(folder, 'npm', 'ottla.cmd'), '');
+  expect(ownName({ PATH: join(folder, 'npm') }, folder, launcher)).toBe('ottla');
+});
+
+test('ottla in the cache of npx is called by its full path, quoted for the shell', () => {
+  const launcher = makeLauncher('my cache', '_npx', 'node_modules', 'ottla');
+  const PATH = link(launcher, 'my cache', '_npx', 'node_modules', '.bin');
+  expect(ownName({ PATH }, folder, launcher)).toBe(`'${launcher}'`);
+});
+
+test('ottla in an archive of Yarn is called through Yarn', () => {
+  expect(ownName({}, folder, makeLauncher('cache', 'ottla-file-1a2b.zip', 'node_modules', 'ottla'))).toBe('yarn ottla');
 });
 
 test('a clone is called as bin/ottla or by its full path, even if another ottla is on the PATH', () => {
