@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join, relative, sep } from 'node:path';
-import { shellWord } from '../base/shell-word.ts';
+import { shellWord } from '../base/system/shell-word.ts';
 import { ottlaCommand } from './ottla-command.ts';
 
 function isSameFile(path: string, other: string): boolean {
