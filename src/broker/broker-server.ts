@@ -27,6 +27,8 @@ import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
 const COMMIT_CHECK_MS = 5;
 const MAX_COMMIT_CHECKS = 20;
+const DISK_CHECK_MS = 5;
+const MAX_DISK_WAIT_MS = 500;
 
 /**
  * A node with the role of a broker, a controller, or both. Opens its data folders, joins or observes the metadata
@@ -236,6 +238,15 @@ export class BrokerServer {
     }
   }
 
+  // A running sync keeps its file open, and on Windows the folder could not be removed after the stop.
+  async #waitForDisks(): Promise<void> {
+    const { clock } = this.#context;
+    const deadlineMs = clock.monotonicMs() + MAX_DISK_WAIT_MS;
+    while (this.#parts.logManager.disks.isBusy && clock.monotonicMs() < deadlineMs) {
+      await new Promise<void>((done) => void clock.schedule(DISK_CHECK_MS, done));
+    }
+  }
+
   async #abort(): Promise<void> {
     const parts = this.#parts;
     const { brokerEpoch } = parts.lifecycle;
@@ -256,6 +267,7 @@ export class BrokerServer {
     // The controller listener closes last, because other nodes may need our vote until then.
     await parts.listeners.close(0);
     parts.network.close();
+    if (!this.#life.hasFailed) await this.#waitForDisks();
     if (this.#life.hasFailed) parts.logManager.abandon();
     else parts.logManager.close(brokerEpoch);
   }

@@ -49,6 +49,7 @@ export function makeServices(
     shareDelivery: parts.shareDelivery,
     advertisedApis: (listenerType) => table.advertised(listenerType),
     autoCreateTopics: (names, link, done) => parts.autoTopics.create(names, link, done),
+    isUnstorableTopic: (name) => parts.autoTopics.isUnstorable(name),
     createStreamsTopics: (topics, retryMs) => parts.autoTopics.createDefined(topics, retryMs),
     diskSpace,
     nextProducerId: (reply) => parts.producerIds.next(reply),

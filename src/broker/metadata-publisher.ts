@@ -67,8 +67,14 @@ export class MetadataPublisher {
       const topic = image.topic(log.topic);
       const isReplica = topic?.partitions[log.partition]?.replicas.includes(nodeId) === true;
       if (topic !== undefined && isReplica && log.isOf(topic.id) !== false) continue;
-      logManager.setAside(log);
-      logger.warn(`${log.topicPartition} does not belong to this broker; its folder was renamed to ${log.directory}`);
+      const owner = log.topicId === undefined ? undefined : image.topicById(log.topicId)?.name;
+      if (owner !== log.topic && owner?.toLowerCase() === log.topic.toLowerCase()) {
+        const cause = 'a copy to a disk that ignores letter case merges the folders of such topics';
+        logger.error(`${log.directory} has the id of the topic ${owner} and is left as it is; ${cause}`);
+        continue;
+      }
+      const path = logManager.setAside(log);
+      logger.warn(`${log.topicPartition} does not belong to this broker; its folder was renamed to ${path}`);
     }
     const topics = new Set([...logManager.logs()].map(({ topic }) => topic));
     for (const topic of topics) logManager.updateConfig(topic);

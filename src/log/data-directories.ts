@@ -1,9 +1,14 @@
+import { KafkaError } from '../base/kafka-error.ts';
 import { type SystemError, systemErrorOf } from '../base/system/disk-error.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
+import { FolderLimits } from '../base/system/folder-limits.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { DataDirectory } from './data-directory.ts';
 import { isDiskFailure, watchedFileSystem } from './disk-watch.ts';
 import { FilePool } from './file-pool.ts';
+import { FolderRenames } from './folder-renames.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
+import { folderProblem, newFolderProblem } from './partition-folders.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 
 type DirectoriesOptions = Pick<LogManagerOptions, 'environment' | 'offlineDirectories' | 'isFirstForMetadataOnly'>;
@@ -18,6 +23,9 @@ const TRUSTED_MS = 5000;
 export class DataDirectories {
   /** The environment for all logs. This class gets every error of its file system. */
   readonly environment: LogEnvironment;
+  readonly renames: FolderRenames;
+  /** The disk without the watch, for questions that it answers with an error. */
+  readonly #disk: FileSystem;
   readonly #onFailed: (directory: DataDirectory, error: SystemError) => void;
   readonly #online: DataDirectory[] = [];
   readonly #offline: Set<string>;
@@ -32,8 +40,10 @@ export class DataDirectories {
     onFailed: (directory: DataDirectory, error: SystemError) => void,
   ) {
     const fileSystem = watchedFileSystem(environment.fileSystem, (...refusal) => this.#onDiskError(...refusal));
-    const filePool = new FilePool(fileSystem, environment.filePool.maxOpenFiles);
+    const filePool = new FilePool(fileSystem, environment.filePool);
     this.environment = { ...environment, fileSystem, filePool };
+    this.renames = new FolderRenames(this.environment);
+    this.#disk = environment.fileSystem;
     this.#offline = new Set(offlineDirectories);
     this.#isFirstForMetadataOnly = isFirstForMetadataOnly;
     this.#onFailed = onFailed;
@@ -64,11 +74,34 @@ export class DataDirectories {
     return this.#first;
   }
 
+  /** True while a sync or a rename is under way, which keeps files open or a folder in its place. */
+  get isBusy(): boolean {
+    return this.#online.some(({ path }) => this.environment.filePool.isSyncing(path) || this.renames.isWaitingIn(path));
+  }
+
+  /** The path of a directory whose disk ignores letter case; undefined when there is none. */
+  caseIgnoringPath(): string | undefined {
+    return this.forPartitions.find(({ limits }) => limits.ignoresCase)?.path;
+  }
+
+  /** The reason why one of the directories cannot have a partition's folder; undefined when all can. */
+  folderProblem(topic: string, partition: number): string | undefined {
+    return this.forPartitions.map(({ limits }) => folderProblem(limits, topic, partition)).find(Boolean);
+  }
+
+  /** The candidates in which a partition can get a folder of its own. Throws KAFKA_STORAGE_ERROR when there is none. */
+  withRoomFor(topic: string, partition: number, candidates: readonly DataDirectory[]): DataDirectory[] {
+    const problems = candidates.map(({ limits }) => newFolderProblem(limits, topic, partition));
+    const fitting = candidates.filter((_, i) => problems[i] === undefined);
+    if (fitting.length > 0) return fitting;
+    throw new KafkaError('KAFKA_STORAGE_ERROR', `${topic}-${partition} cannot be stored: ${problems[0]}`);
+  }
+
   /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use, and any error of the first directory. */
   open(path: string): void {
     if (this.#offline.has(path)) return;
     try {
-      const directory = new DataDirectory(this.environment, path);
+      const directory = new DataDirectory(this.environment, new FolderLimits(this.#disk, path, 'meta.properties'));
       this.#first ??= directory;
       this.#online.push(directory);
       this.#ids = undefined;

@@ -1,6 +1,7 @@
 import { METADATA_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { FileLock } from '../base/system/file-lock.ts';
+import type { FolderLimits } from '../base/system/folder-limits.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { parseProperties } from '../configs/properties.ts';
 import {
@@ -35,6 +36,7 @@ function rowOf({ topic, partition }: PartitionLog, offset: number): CheckpointRo
 export class DataDirectory {
   readonly path: string;
   readonly directoryId: Uuid;
+  readonly limits: FolderLimits;
   /** Tells whether the last stop was clean. The next field is the broker epoch of that stop; -1 after an unclean one. */
   readonly hadCleanShutdown: boolean;
   readonly cleanShutdownEpoch: number;
@@ -53,10 +55,12 @@ export class DataDirectory {
   readonly #cleanerOffsets: OffsetCheckpoint;
 
   /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use or not formatted. */
-  constructor(environment: LogEnvironment, path: string) {
+  constructor(environment: LogEnvironment, limits: FolderLimits) {
+    const { path } = limits;
     const { fileSystem, logger } = environment;
     this.#environment = environment;
     this.path = path;
+    this.limits = limits;
     this.#lock = lockDirectory(fileSystem, path, logger);
     try {
       this.directoryId = this.#readDirectoryId();
@@ -172,6 +176,8 @@ export class DataDirectory {
   #unlock(): void {
     try {
       this.#lock.release();
+      // The folder may be removed next, which Windows refuses while a file is open.
+      this.#environment.filePool.closeBelow(this.path);
     } catch {
       // The lock file stays on a failed disk, but the lock itself has ended.
     }

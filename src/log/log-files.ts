@@ -1,5 +1,7 @@
 /** Names of the files in a partition's directory. */
 
+import { MAX_NAME_LENGTH } from '../base/system/folder-limits.ts';
+
 export const LOG_SUFFIX = '.log';
 export const OFFSET_INDEX_SUFFIX = '.index';
 export const TIME_INDEX_SUFFIX = '.timeindex';
@@ -10,8 +12,6 @@ export const CLEANED_SUFFIX = '.cleaned';
 export const SWAP_SUFFIX = '.swap';
 export const LEADER_EPOCH_CHECKPOINT = 'leader-epoch-checkpoint';
 export const PARTITION_METADATA = 'partition.metadata';
-
-const MAX_FILE_NAME_LENGTH = 255;
 
 /** Builds a file name: the offset in 20 digits, and the suffix. */
 export function offsetFileName(offset: number, suffix: string): string {
@@ -40,7 +40,7 @@ export type DirectoryMark = 'delete' | 'stray' | 'future';
 /** Builds `<topic>-<partition>.<id>-<kind>`, cut to a length that file systems accept. `id` has 32 hex digits. */
 export function retiredDirectoryName(topic: string, partition: number, id: string, kind: DirectoryMark): string {
   const suffix = `-${partition}.${id}-${kind}`;
-  return topic.slice(0, MAX_FILE_NAME_LENGTH - suffix.length) + suffix;
+  return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
 }
 
 /** True when a directory's name shows that it is being deleted. */
@@ -55,5 +55,5 @@ export function partitionOfFutureDirectory(name: string): { topic: string; parti
 
 /** True when the name of a future directory has room for the whole topic. */
 export function fitsFutureDirectory(topic: string, partition: number): boolean {
-  return `${topic}-${partition}.-future`.length + 32 <= MAX_FILE_NAME_LENGTH;
+  return `${topic}-${partition}.-future`.length + 32 <= MAX_NAME_LENGTH;
 }

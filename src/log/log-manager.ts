@@ -9,12 +9,13 @@ import { DataDirectories } from './data-directories.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { isDiskFailure } from './disk-watch.ts';
 import { LogCleaner } from './log-cleaner.ts';
+import { guarded } from './log-core.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './log-files.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
-import { removeLater } from './retired-directory.ts';
+import { removeLater, removeLeftover } from './retired-directory.ts';
 import { SyncQueue } from './sync-queue.ts';
 
 const DEFAULT_RETENTION_CHECK_INTERVAL_MS = 5 * 60_000;
@@ -247,6 +248,11 @@ export class LogManager {
     this.#directories.first?.checkpointRecoveryPoints();
   }
 
+  /** The state and the limits of the data directories. */
+  get disks(): Pick<DataDirectories, 'caseIgnoringPath' | 'folderProblem' | 'isBusy' | 'renames'> {
+    return this.#directories;
+  }
+
   get(topic: string, partition: number): PartitionLog | undefined {
     return this.#logs.get(`${topic}-${partition}`)?.log;
   }
@@ -262,7 +268,7 @@ export class LogManager {
 
   /**
    * Returns a log. A missing one is created in `directory`, or in the directory with the fewest logs. Throws
-   * INCONSISTENT_TOPIC_ID when the existing log has another topic id.
+   * INCONSISTENT_TOPIC_ID when the existing log has another topic id, and KAFKA_STORAGE_ERROR when it cannot get a folder.
    */
   getOrCreate(topic: string, partition: number, topicId: Uuid, directory?: string): PartitionLog {
     const known = this.get(topic, partition);
@@ -270,8 +276,15 @@ export class LogManager {
       known.assignTopicId(topicId);
       return known;
     }
-    const home = this.#homeFor(directory);
+    if (this.#directories.renames.isWaiting(`${topic}-${partition}`)) {
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `the former folder of ${topic}-${partition} is still in use`);
+    }
+    const home = this.#homeFor(topic, partition, directory);
     for (const dataDirectory of this.#directories.online) dataDirectory.tellIfLost(`${topic}-${partition}`);
+    const isInUse = (id: Uuid): boolean => [...this.logs()].some((log) => log.topicId === id);
+    guarded(`opening ${topic}-${partition}`, () =>
+      removeLeftover(this.#environment, home.path, { topic, partition, topicId }, isInUse),
+    );
     // A new log needs no recovery.
     const log = this.#openLog(home, topic, partition, topicId, true);
     this.#adopt(home, log);
@@ -283,34 +296,32 @@ export class LogManager {
     return this.#options.isCordoned?.(path) === true;
   }
 
-  #homeFor(path: string | undefined): DataDirectory {
-    const usable = this.#directories.forPartitions.filter((directory) => path === undefined || directory.path === path);
+  #homeFor(topic: string, partition: number, path: string | undefined): DataDirectory {
+    const named = this.#directories.forPartitions.filter((directory) => path === undefined || directory.path === path);
+    if (named.length === 0) throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of the data dirs`);
+    const usable = this.#directories.withRoomFor(topic, partition, named);
     const open = usable.filter((directory) => !this.isCordoned(directory.path));
-    const candidates = open.length > 0 ? open : usable;
-    const home = candidates.reduce<DataDirectory | undefined>((least, candidate) => {
-      return least === undefined || candidate.logs.size < least.logs.size ? candidate : least;
-    }, undefined);
-    if (home === undefined) throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of the data dirs`);
-    return home;
+    return (open.length > 0 ? open : usable).reduce((least, next) => (next.logs.size < least.logs.size ? next : least));
   }
 
   /** Renames a log's directory for deletion and forgets the log; false when there is no such log. */
   delete(topic: string, partition: number): boolean {
     const log = this.get(topic, partition);
-    if (log === undefined) return false;
-    this.cleaner.giveUp(log);
-    this.#attempt(`ending the move of ${log.topicPartition}`, () => this.futures.cancel(log));
-    log.deleteDirectory();
-    this.#forget(log);
-    return true;
+    if (log !== undefined) this.#retire(log, 'delete');
+    return log !== undefined;
   }
 
-  /** Renames a log's directory to `…-stray` and forgets the log. Its files are kept, but never loaded again. */
-  setAside(log: PartitionLog): void {
+  /** Renames a log's directory to `…-stray` and forgets the log. Its files are kept, but never loaded. Returns the new path. */
+  setAside(log: PartitionLog): string {
+    return this.#retire(log, 'stray');
+  }
+
+  #retire(log: PartitionLog, kind: 'delete' | 'stray'): string {
     this.cleaner.giveUp(log);
     this.#attempt(`ending the move of ${log.topicPartition}`, () => this.futures.cancel(log));
-    log.retireDirectory('stray');
+    const path = log.retireDirectory(kind, this.#directories.renames);
     this.#forget(log);
+    return path;
   }
 
   /** Applies the current result of `configOf` to a topic's logs. */
@@ -390,6 +401,7 @@ export class LogManager {
     this.#attempt('stopping the cleaner', () => this.cleaner.stop());
     this.#isClosed = true;
     this.#syncs.stop();
+    this.#directories.renames.stop();
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
   }
@@ -400,7 +412,8 @@ export class LogManager {
     for (const directory of this.#directories.online) {
       try {
         for (const log of directory.logs.values()) log.close(!directory.hasFailed);
-        if (directory.hasFailed) directory.closeUncleanly();
+        // A folder that waits for its rename holds a log that was not closed cleanly.
+        if (directory.hasFailed || this.#directories.renames.isWaitingIn(directory.path)) directory.closeUncleanly();
         else directory.closeCleanly(brokerEpoch);
       } catch (error) {
         this.#environment.logger.error(`Error while closing ${directory.path}; it will be recovered`, error);

@@ -99,10 +99,6 @@ export class LogSegment implements ScannedSegment {
     return [this.file, this.offsetIndex.entries.file, this.timeIndex.entries.file, this.transactionIndex.file];
   }
 
-  get isBeingSynced(): boolean {
-    return this.#allFiles.some((file) => file.isPinned);
-  }
-
   moveTo(directory: string): void {
     for (const file of this.#allFiles) {
       file.close();
@@ -437,8 +433,11 @@ export class LogSegment implements ScannedSegment {
     this.giveUp();
     return this.#allFiles.flatMap((file) => {
       if (!fileSystem.exists(file.path)) return [];
-      const path = file.path.replace(DELETED_SUFFIX, '') + DELETED_SUFFIX;
-      if (path !== file.path) fileSystem.rename(file.path, path);
+      if (file.path.endsWith(DELETED_SUFFIX)) return [file.path];
+      let path = file.path + DELETED_SUFFIX;
+      // An earlier segment with the same offset may still be open for a sync, and Windows renames nothing onto an open file.
+      while (this.#pool.isSyncing(path)) path += DELETED_SUFFIX;
+      fileSystem.rename(file.path, path);
       file.path = path;
       return [path];
     });

@@ -2,6 +2,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import { type CleanableLog, cleanableLog } from './compaction.ts';
+import type { FolderRenames } from './folder-renames.ts';
 import { LogAppender } from './log-appender.ts';
 import { guarded, LogCore } from './log-core.ts';
 import type { LogDamage } from './log-damage.ts';
@@ -42,12 +43,13 @@ export class PartitionLog {
   /** Opens or creates a log, and recovers it after an unclean stop. */
   static open(options: OpenLogOptions): PartitionLog {
     const { fileSystem } = options.environment;
-    const { directory } = options;
+    const { directory, topicId } = options;
     return guarded(`opening the log in ${directory}`, () => {
       const isNew = !fileSystem.exists(directory);
       if (isNew) fileSystem.makeDirectory(directory);
+      // Loading changes files, so it must not begin in the folder of another topic.
+      else if (topicId !== undefined) PartitionMetadata.checkOwner(fileSystem, directory, topicId);
       const loaded = new LogLoader(options).load(isNew);
-      const { topicId } = options;
       const isUnused = loaded.logEndOffset === 0 && loaded.epochs.latestEpoch === undefined;
       const metadata =
         isNew || (isUnused && topicId !== undefined)
@@ -175,7 +177,7 @@ export class PartitionLog {
   /** Syncs partition.metadata to the disk, so that the first append does not need to. */
   syncMetadataInBackground(done: () => void): void {
     if (this.#core.isClosed) done();
-    else this.#core.metadata.syncInBackground(done);
+    else this.#core.metadata.syncInBackground(this.#core.environment.filePool, done);
   }
 
   // ---- appending ----
@@ -411,21 +413,21 @@ export class PartitionLog {
     this.#core.producers.takeSnapshot();
   }
 
-  /** Renames the directory to `…-delete`, closes the log, and removes the directory after `file.delete.delay.ms`. */
-  deleteDirectory(): void {
-    this.retireDirectory('delete');
-    removeLater(this.#core.environment, this.#core.directory, this.#core.config.fileDeleteDelayMs);
-  }
-
-  /** Renames the directory, so that the next start does not load it as a log, and closes the log. */
-  retireDirectory(kind: 'delete' | 'stray'): void {
-    const { environment, directory: former } = this.#core;
+  /**
+   * Closes the log and renames its directory, so that the next start does not load it. A `…-delete` directory is removed after
+   * `file.delete.delay.ms`. Returns the new path.
+   */
+  retireDirectory(kind: 'delete' | 'stray', renames: FolderRenames): string {
+    const { environment, directory: former, config } = this.#core;
     const directory = markedPath(environment, former.slice(0, former.lastIndexOf('/')), this, kind);
     this.#core.guarded(`renaming the directory to ${directory}`, () => {
       this.close(kind !== 'delete');
-      environment.fileSystem.rename(former, directory);
-      this.#core.moveTo(directory);
+      renames.rename(this.topicPartition, former, directory, () => {
+        this.#core.moveTo(directory);
+        if (kind === 'delete') removeLater(environment, directory, config.fileDeleteDelayMs);
+      });
     });
+    return directory;
   }
 
   copyTo(folder: string): LogCopy {

@@ -1,7 +1,8 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import type { FileHandle, FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
+import type { FilePool } from './file-pool.ts';
 import { PARTITION_METADATA } from './log-files.ts';
 import { replaceFile } from './text-file.ts';
 
@@ -65,6 +66,12 @@ export class PartitionMetadata {
     return new PartitionMetadata(fileSystem, directory, topicId, !isUnused);
   }
 
+  /** Throws INCONSISTENT_TOPIC_ID when the file in a folder names another topic. Changes nothing. */
+  static checkOwner(fileSystem: FileSystem, directory: string, topicId: Uuid): void {
+    const found = PartitionMetadata.read(fileSystem, directory, true);
+    if (found.isOf(topicId) === false) throw found.#wrongTopic(topicId);
+  }
+
   moveTo(directory: string): void {
     this.#directory = directory;
   }
@@ -113,7 +120,7 @@ export class PartitionMetadata {
   sync(): void {
     if (this.#isSynced) return;
     if (this.#topicId !== undefined) {
-      const file = this.#open();
+      const file = this.#fileSystem.open(`${this.#directory}/${PARTITION_METADATA}`, 'write');
       try {
         file.sync();
       } finally {
@@ -124,19 +131,13 @@ export class PartitionMetadata {
     this.#isSynced = true;
   }
 
-  #open(): FileHandle {
-    return this.#fileSystem.open(`${this.#directory}/${PARTITION_METADATA}`, 'write');
-  }
-
   /** Does the same as {@link sync} without blocking the event loop. After a disk error, the first append tries again. */
-  syncInBackground(done: () => void): void {
+  syncInBackground(pool: FilePool, done: () => void): void {
     if (this.#isSynced || this.#topicId === undefined) {
       done();
       return;
     }
-    const file = this.#open();
-    file.syncInBackground((error) => {
-      file.close();
+    pool.syncInBackground(`${this.#directory}/${PARTITION_METADATA}`, (error) => {
       // The first append may have synced the file already, or the log was deleted meanwhile.
       if (error !== undefined || this.#isSynced || !this.#fileSystem.exists(this.#directory)) {
         done();

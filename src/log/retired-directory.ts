@@ -1,6 +1,8 @@
 import { leftAlone, PARTITION_FILES, removeOwnFiles } from '../base/system/own-files.ts';
-import { type DirectoryMark, retiredDirectoryName } from './log-files.ts';
+import type { Uuid } from '../base/uuid.ts';
+import { type DirectoryMark, LOG_SUFFIX, retiredDirectoryName } from './log-files.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
+import { PartitionMetadata } from './partition-metadata.ts';
 
 /** Removes the directory of a deleted partition after `delayMs`. If this process ends before, the next start does it. */
 export function removeLater(environment: LogEnvironment, directory: string, delayMs: number): void {
@@ -19,6 +21,29 @@ export function removeLater(environment: LogEnvironment, directory: string, dela
     }
   };
   clock.schedule(delayMs, remove, true);
+}
+
+/**
+ * Frees the name of a folder that the failed creation of an earlier topic with the same name has left. Such a folder has no
+ * records, and `isInUse` is false for its topic id.
+ */
+export function removeLeftover(
+  environment: LogEnvironment,
+  dataDirectory: string,
+  log: { readonly topic: string; readonly partition: number; readonly topicId: Uuid },
+  isInUse: (topicId: Uuid) => boolean,
+): void {
+  const { fileSystem, filePool } = environment;
+  const folder = `${dataDirectory}/${log.topic}-${log.partition}`;
+  const { topicId } = PartitionMetadata.read(fileSystem, folder, true);
+  if (topicId === undefined || topicId === log.topicId || isInUse(topicId)) return;
+  const hasRecords = (name: string): boolean =>
+    name.includes(LOG_SUFFIX) && fileSystem.fileSizeBytes(`${folder}/${name}`) > 0;
+  if (fileSystem.list(folder).some(hasRecords)) return;
+  const retired = markedPath(environment, dataDirectory, log, 'delete');
+  filePool.closeBelow(folder);
+  fileSystem.rename(folder, retired);
+  removeLater(environment, retired, 0);
 }
 
 /** A new path in a data directory for a folder that is not the current log of its partition. */

@@ -3,7 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { FileInUseError } from '../base/system/file-lock.ts';
-import { nodeFileSystem } from '../base/system/file-system.ts';
+import { ephemeralFileSystem, nodeFileSystem } from '../base/system/file-system.ts';
 import { leftAlone, removeDataDir } from '../base/system/own-files.ts';
 import { makeBrokerFolder } from '../base/system/temporary-folder.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
@@ -152,12 +152,16 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   try {
     const properties = brokerProperties(options, dataDir);
     const secured = await securityOf(options, properties);
+    const isAllRemoved = isEphemeral && properties.get('log.dirs') === dataDir && !properties.has('metadata.log.dir');
     server = await BrokerServer.start({
       properties,
       ...secured,
       clusterId: options.clusterId,
       topics: topicDefinitions(options.topics),
-      environment: environmentOf(options, logger),
+      environment: {
+        ...environmentOf(options, logger),
+        fileSystem: isAllRemoved ? ephemeralFileSystem : nodeFileSystem,
+      },
       handlers: faults.handlers,
       onFatal: options.onFatal ?? warnOfEnd,
     });

@@ -2,7 +2,7 @@
  * Goal: a file has one holder at a time, in this process or another, under any path. The lock of a dead process is free.
  * Where the system has no file locks, the text in the file decides, and in doubt the lock is refused.
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -125,7 +125,7 @@ describe('without file locks of the system', () => {
     try {
       const pid = Number(await new Promise((resolve) => parent.stdout.once('data', resolve)));
       const identity = identifyProcess(pid);
-      const isZombie = () => / Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+      const isZombie = () => execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).includes('Z');
       await expect.poll(isZombie, { timeout: 20_000 }).toBe(true);
       const path = newPath();
       lock(path, noLocks);

@@ -164,6 +164,6 @@ test('the copy of a deleted log is removed, too', () => {
   const folders = () => [...disk.list('/a'), ...disk.list('/b')].filter((name) => name.startsWith('t-0'));
   expect(folders()).toEqual(['t-0', expect.stringMatching(/^t-0\.[0-9a-f]{32}-future$/)]);
   manager.delete('t', 0);
-  clock.advance(60_000);
+  clock.advance(61_000);
   expect(folders()).toEqual([]);
 });

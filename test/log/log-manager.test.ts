@@ -13,6 +13,7 @@ import type { LogManagerOptions } from '../../src/log/log-manager-options.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { keyedBatchOf } from '../support/batches.ts';
+import { untilTrue } from '../support/wait.ts';
 import { contentsOf, setUp, temporaryFolder, values } from './harness.ts';
 
 const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
@@ -273,7 +274,7 @@ describe('creating and deleting', () => {
   });
 
   // Found by the simulation: the high watermark of the deleted log was in the middle of a batch of the new one.
-  test('after a kill a new log does not get the offsets of a deleted log with the same name', () => {
+  test('after a kill a new log does not get the offsets of a deleted log with the same name', async () => {
     const folder = formatted();
     const { manager, clock } = open([folder], {}, { cleanupPolicy: ['compact'], minCleanableDirtyRatio: 0 });
     const log = manager.getOrCreate('topic', 0, TOPIC_ID);
@@ -284,6 +285,7 @@ describe('creating and deleting', () => {
     manager.cleaner.cleanNow(log);
     log.advanceLogStartOffset(7);
     manager.checkpoint();
+    await untilTrue(() => !manager.disks.isBusy, 30_000);
     manager.delete('topic', 0);
     clock.advance(1);
     const successor = manager.getOrCreate('topic', 0, OTHER_ID);
@@ -308,7 +310,7 @@ describe('creating and deleting', () => {
     next.manager.close(2);
   });
 
-  test('an empty folder that a failed creation left behind is used by the next topic with that name', () => {
+  test('an empty folder that a failed creation left behind makes way for the next topic with that name', () => {
     const folder = formatted();
     const { manager } = open([folder]);
     mkdirSync(join(folder, 't-0'));

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { FolderRenames } from '../../src/log/folder-renames.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { keyedBatchOf, T0 } from '../support/batches.ts';
 import { contentsOf, setUp, values } from './harness.ts';
@@ -352,10 +353,10 @@ describe('deletion', () => {
   });
 
   test('a deleted log is renamed at once and removed later', () => {
-    const { open, clock, directory } = setUp();
+    const { open, clock, directory, environment } = setUp();
     const log = open();
     log.appendAsLeader(keyedBatchOf(['a']), 0);
-    log.deleteDirectory();
+    log.retireDirectory('delete', new FolderRenames(environment));
     expect(log.directory).toMatch(/topic-0\.[0-9a-f]{32}-delete$/);
     expect(readdirSync(join(directory, '..'))).toHaveLength(1);
     clock.advance(60_000);

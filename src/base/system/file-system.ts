@@ -24,7 +24,10 @@ import {
   writevSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { systemClock } from '../clock.ts';
+import { Descriptors } from './descriptors.ts';
 import { type FileLock, lockFile, lockFileAsItIs } from './file-lock.ts';
+import { HeldFiles } from './held-files.ts';
 
 /** An open file. Positions and sizes are bytes. All methods throw Node's system errors (`ENOSPC`, `EIO`, …). */
 export interface FileHandle {
@@ -47,6 +50,8 @@ export interface FileHandle {
  * reading state and changing it. Components get it in their constructor; a simulated disk can lose unsynced writes.
  */
 export interface FileSystem {
+  /** The descriptors that open files take. A simulated disk needs none. */
+  readonly descriptors?: Descriptors;
   /** Opens a file. `read` needs an existing file; `write` reads and writes, and creates a missing file. */
   open(path: string, mode: 'read' | 'write'): FileHandle;
   exists(path: string): boolean;
@@ -64,6 +69,7 @@ export interface FileSystem {
   makeDirectory(path: string): void;
   /** Takes all rights to a file or folder from everybody but its owner. A simulated disk has no owners. */
   restrictToOwner?(path: string): void;
+  /** Windows refuses this for a folder with an open file, and when `to` is open. */
   rename(from: string, to: string): void;
   /** Removes a file. A missing file is no error. */
   remove(path: string): void;
@@ -80,6 +86,13 @@ export interface FileSystem {
   syncDirectory(path: string): void;
   /** Does the same as {@link syncDirectory} without blocking the event loop; may call `done` before it returns. */
   syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void;
+}
+
+const descriptors = new Descriptors();
+const heldFiles = new HeldFiles();
+
+function openDescriptor(path: string, flags: string | number, fileMode?: number): number {
+  return descriptors.use(() => openSync(path, flags, fileMode));
 }
 
 class NodeFileHandle implements FileHandle {
@@ -155,10 +168,18 @@ class NodeFileHandle implements FileHandle {
   }
 }
 
+class UnsyncedFileHandle extends NodeFileHandle {
+  override sync(): void {}
+
+  override syncInBackground(done: (error: Error | undefined) => void): void {
+    systemClock.schedule(0, () => done(undefined));
+  }
+}
+
 function syncDirectory(path: string): void {
   // Windows cannot open a directory; its file system makes renames durable by itself.
   if (process.platform === 'win32') return;
-  const descriptor = openSync(path, 'r');
+  const descriptor = openDescriptor(path, 'r');
   try {
     fsyncSync(descriptor);
   } finally {
@@ -173,7 +194,7 @@ function syncDirectoryInBackground(path: string, done: (error: Error | undefined
   }
   let descriptor: number;
   try {
-    descriptor = openSync(path, 'r');
+    descriptor = openDescriptor(path, 'r');
   } catch (error) {
     done(error as Error);
     return;
@@ -185,8 +206,23 @@ function syncDirectoryInBackground(path: string, done: (error: Error | undefined
 }
 
 // One system call, and no exception for a missing file: new clusters create thousands of partitions.
-function openForWriting(path: string): number {
-  return openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644);
+function openFile(path: string, mode: 'read' | 'write'): number {
+  return openDescriptor(path, mode === 'read' ? 'r' : constants.O_RDWR | constants.O_CREAT, 0o644);
+}
+
+function replaceWhole(path: string, data: string | Uint8Array, fileMode: number, isSynced: boolean): void {
+  const temporary = `${path}.tmp`;
+  heldFiles.outwait(() => rmSync(temporary, { force: true }));
+  const descriptor = openDescriptor(temporary, 'w', fileMode);
+  try {
+    const bytes = typeof data === 'string' ? Buffer.from(data) : data;
+    for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at);
+    if (isSynced) fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+  heldFiles.outwait(() => renameSync(temporary, path));
+  if (isSynced) syncDirectory(dirname(path));
 }
 
 /** Creates missing parents one by one: Node 20's recursive mkdirSync never returns under /proc, which allows no folders. */
@@ -204,52 +240,52 @@ function makeDirectoryAndParents(path: string): void {
 
 /** The machine's own disk. */
 export const nodeFileSystem: FileSystem = {
-  open: (path, mode) => new NodeFileHandle(path, mode === 'read' ? openSync(path, 'r') : openForWriting(path)),
+  descriptors,
+  open: (path, mode) => new NodeFileHandle(path, openFile(path, mode)),
   exists: (path) => existsSync(path),
-  list: (directory) => readdirSync(directory).sort(),
+  list: (directory) => descriptors.use(() => readdirSync(directory)).sort(),
   isDirectory: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false,
   isLink: (path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ?? false,
   fileSizeBytes: (path) => statSync(path).size,
   modifiedMs: (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
-  readFile: (path) => readFileSync(path),
-  writeFileAtomically: (path, data, fileMode = 0o644) => {
-    const temporary = `${path}.tmp`;
-    rmSync(temporary, { force: true });
-    const descriptor = openSync(temporary, 'w', fileMode);
-    try {
-      const bytes = typeof data === 'string' ? Buffer.from(data) : data;
-      for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at);
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-    renameSync(temporary, path);
-    syncDirectory(dirname(path));
-  },
+  readFile: (path) => descriptors.use(() => readFileSync(path)),
+  writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, true),
   makeDirectory: makeDirectoryAndParents,
   restrictToOwner: (path) => {
     const { mode } = statSync(path);
     if ((mode & 0o077) !== 0) chmodSync(path, mode & 0o700);
   },
-  rename: (from, to) => renameSync(from, to),
+  rename: (from, to) => heldFiles.outwait(() => renameSync(from, to)),
   remove: (path) => {
     try {
-      unlinkSync(path);
+      heldFiles.outwait(() => unlinkSync(path));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
   },
   removeDirectory: (path) => {
     try {
-      rmdirSync(path);
+      heldFiles.outwait(() => rmdirSync(path));
     } catch (error) {
       // The directory is not empty, is a link, or does not exist.
       if (!['ENOTEMPTY', 'EEXIST', 'ENOTDIR', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? ''))
         throw error;
     }
   },
-  lock: (path) => lockFile(path),
-  lockAsItIs: (path) => lockFileAsItIs(path),
+  lock: (path) => descriptors.use(() => lockFile(path)),
+  lockAsItIs: (path) => descriptors.use(() => lockFileAsItIs(path)),
   syncDirectory,
   syncDirectoryInBackground,
+};
+
+/**
+ * The machine's own disk for data that is removed when its broker ends. It never syncs: that would promise nothing, and on
+ * macOS each sync waits until the whole drive has emptied its cache.
+ */
+export const ephemeralFileSystem: FileSystem = {
+  ...nodeFileSystem,
+  open: (path, mode) => new UnsyncedFileHandle(path, openFile(path, mode)),
+  writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, false),
+  syncDirectory: () => {},
+  syncDirectoryInBackground: (_path, done) => done(undefined),
 };

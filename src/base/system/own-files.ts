@@ -44,7 +44,7 @@ export const DATA_DIR_FILES: OwnFiles = [
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES],
   [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint(\.tmp)?$/],
   ...SECURITY_FILES,
-  [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.lock)$/],
+  [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|nul\.ottla-probe|\.lock)$/],
 ];
 
 /** True when a folder with a partition's name is a partition: it has a partition's file, or is still empty. */
@@ -62,6 +62,12 @@ export function isPartitionFolder(fileSystem: FileSystem, folder: string): boole
  */
 export function removeOwnFiles(fileSystem: FileSystem, folder: string, own: OwnFiles): string[] {
   if (!fileSystem.isDirectory(folder)) return [];
+  const kept = removeOwnFilesIn(fileSystem, folder, own);
+  if (kept.length === 0) fileSystem.removeDirectory(folder);
+  return kept;
+}
+
+function removeOwnFilesIn(fileSystem: FileSystem, folder: string, own: OwnFiles): string[] {
   const others = new Set(fileSystem.list(folder));
   const kept: string[] = [];
   for (const [pattern, inside] of own) {
@@ -76,7 +82,6 @@ export function removeOwnFiles(fileSystem: FileSystem, folder: string, own: OwnF
     }
   }
   kept.push(...others);
-  if (kept.length === 0) fileSystem.removeDirectory(folder);
   return kept.sort();
 }
 
@@ -85,11 +90,15 @@ export function removeDataDir(fileSystem: FileSystem, directory: string): string
   if (!fileSystem.isDirectory(directory)) return [];
   // The lock is held to the end, because another broker may be about to start on this folder.
   const lock = fileSystem.lock(join(directory, '.lock'));
+  let kept: string[];
   try {
-    return removeOwnFiles(fileSystem, directory, DATA_DIR_FILES);
+    kept = removeOwnFilesIn(fileSystem, directory, DATA_DIR_FILES);
   } finally {
     lock.release();
   }
+  // On Windows a removed file stays in its folder while it is open. So the folder is removed after the lock has ended.
+  if (kept.length === 0) fileSystem.removeDirectory(directory);
+  return kept;
 }
 
 const MAX_NAMES_SHOWN = 5;

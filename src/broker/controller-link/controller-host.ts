@@ -3,6 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { ControllerApi } from '../../metadata/controller/controller-api.ts';
+import type { DiskLimits } from '../../metadata/controller/topic-folders.ts';
 import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
@@ -17,6 +18,7 @@ export interface ControllerHostOptions {
   readonly config: BrokerConfig;
   readonly raft: RaftNode;
   readonly loader: MetadataLoader;
+  readonly logManager: { readonly disks: DiskLimits };
   /** The incarnation id of the broker in this process. */
   readonly incarnationId: string;
   /** Called when this node leads the quorum but cannot be the active controller: it lacks a feature of the cluster. */
@@ -40,7 +42,7 @@ export class ControllerHost {
   }
 
   #create(): ControllerApi {
-    const { nodeId, clusterId, clock, random, logger, config, raft, incarnationId } = this.#options;
+    const { nodeId, clusterId, clock, random, logger, config, raft, incarnationId, logManager } = this.#options;
     const controller = new ControllerApi({
       nodeId,
       clusterId,
@@ -48,6 +50,7 @@ export class ControllerHost {
       random,
       logger,
       config,
+      disks: logManager.disks,
       append: (epoch, values) => raft.append(epoch, values),
       logEndOffset: () => raft.logEndOffset,
       quorumNodeIds: () => raft.status.voters.map(({ id }) => id),

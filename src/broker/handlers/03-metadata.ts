@@ -180,8 +180,13 @@ class MetadataCall {
   }
 
   #missingTopic(name: string): TopicAnswer {
+    // Clients keep asking for an unknown topic, but give up at once on an invalid one.
+    const isUnstorable = this.#request.allowAutoTopicCreation && this.#services.isUnstorableTopic(name);
     return {
-      errorCode: isValidTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
+      errorCode:
+        isValidTopicName(name) && !isUnstorable
+          ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+          : ErrorCode.INVALID_TOPIC_EXCEPTION,
       name,
       isInternal: INTERNAL_TOPICS.has(name),
       topicAuthorizedOperations: this.#operationsOn(name),

@@ -25,6 +25,8 @@ import { WriterHistory } from './writer-history.ts';
 const MAX_LOGS_PER_TURN = 16;
 /** The delay before a failed log creation is tried again. */
 const STORAGE_BACKOFF_MS = 5000;
+/** The delay when the folder of a deleted log with the same name is still in the way. */
+const RENAME_BACKOFF_MS = 10;
 
 export interface ReplicaManagerOptions {
   readonly nodeId: number;
@@ -218,13 +220,13 @@ export class ReplicaManager {
   }
 
   // Tries again later, because a full disk may get free space. The timer does not keep the process alive.
-  #retryLater(topicId: Uuid, index: number): void {
+  #retryLater(topicId: Uuid, index: number, delayMs: number): void {
     const retry = (): void => {
       if (this.#isShutDown || !this.#isLogMissing(topicId, index)) return;
       this.#missingLogs.push({ topicId, index });
       this.#createMoreLater();
     };
-    this.#options.clock.schedule(STORAGE_BACKOFF_MS, retry, true);
+    this.#options.clock.schedule(delayMs, retry, true);
   }
 
   #createMoreLater(): void {
@@ -284,8 +286,10 @@ export class ReplicaManager {
       try {
         partition = this.#create(topic, topicId, index, registration);
       } catch (error) {
-        this.diskTrouble.report(`the log of ${topic}-${index} cannot be opened, trying again later`, error);
-        this.#retryLater(topicId, index);
+        const isInTheWay = this.#options.logManager.disks.renames.isWaiting(`${topic}-${index}`);
+        if (!isInTheWay)
+          this.diskTrouble.report(`the log of ${topic}-${index} cannot be opened, trying again later`, error);
+        this.#retryLater(topicId, index, isInTheWay ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
       }
     }
@@ -324,9 +328,9 @@ export class ReplicaManager {
     const hasOtherLeader = registration.leader >= 0 && registration.leader !== nodeId;
     if (found !== undefined && hasOtherLeader && found.isOf(topicId) !== true) {
       // These records may belong to an older topic with the same name, and the leader has the correct ones.
-      logManager.setAside(found);
+      const path = logManager.setAside(found);
       logger.warn(
-        `${found.topicPartition} is fetched again: its folder has no valid topic id and was renamed to ${found.directory}`,
+        `${found.topicPartition} is fetched again: its folder has no valid topic id and was renamed to ${path}`,
       );
     }
     const log = logManager.getOrCreate(topic, index, topicId, assignedDirectory);

@@ -4,6 +4,7 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import { isRefusalOfDisk } from '../../metadata/controller/topic-folders.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import { errorNameOf } from '../../protocol/error-codes.ts';
 import type { CreateTopicsResponseInput } from '../../protocol/messages/19-create-topics.ts';
@@ -76,6 +77,8 @@ export class AutoTopics {
   readonly #inFlight = new Set<string>();
   /** The newest refusals by topic. */
   readonly #refusals = new Map<string, TopicRefusal>();
+  /** The topics whose last creation failed because the disk cannot have their folders. */
+  readonly #unstorable = new Set<string>();
 
   constructor(options: AutoTopicsOptions) {
     this.#options = options;
@@ -118,6 +121,10 @@ export class AutoTopics {
     return refusals;
   }
 
+  isUnstorable(name: string): boolean {
+    return this.#unstorable.has(name);
+  }
+
   #isMissing(name: string): boolean {
     return this.#options.image.topic(name) === undefined && !this.#inFlight.has(name);
   }
@@ -126,7 +133,10 @@ export class AutoTopics {
     const { image, logger, purgatory } = this.#options;
     const missing = topics.map(({ name = '' }) => name);
     if (missing.length === 0) return;
-    for (const name of missing) this.#inFlight.add(name);
+    for (const name of missing) {
+      this.#inFlight.add(name);
+      this.#unstorable.delete(name);
+    }
     const settle = (): void => {
       for (const name of missing) this.#inFlight.delete(name);
       purgatory.touch(image);
@@ -143,13 +153,15 @@ export class AutoTopics {
       );
       // This broker may learn about the new topics a little later than the controller.
       const isReady = (): boolean => missing.every((name) => failed.has(name) || image.topic(name) !== undefined);
-      purgatory.waitOrComplete({ isReady, complete: settle }, [image], MAX_WAIT_MS);
       for (const { name = '', errorCode, errorMessage } of response.topics ?? []) {
         if (errorCode === undefined || errorCode === 0) continue;
         const reason = errorMessage ?? errorNameOf(errorCode);
         logger.warn(`topic ${name} was not created automatically: ${reason}`);
         onRefused?.(name, reason);
+        if (this.#unstorable.size >= MAX_REFUSALS) this.#unstorable.clear();
+        if (isRefusalOfDisk(reason)) this.#unstorable.add(name);
       }
+      purgatory.waitOrComplete({ isReady, complete: settle }, [image], MAX_WAIT_MS);
     });
   }
 

@@ -78,6 +78,8 @@ export interface BrokerServices {
    * they exist or cannot be created, or after a timeout.
    */
   autoCreateTopics(names: readonly string[], link: PeerLink, done: () => void): void;
+  /** True when the last automatic creation of a topic failed because the disk cannot have its folders. */
+  isUnstorableTopic(name: string): boolean;
   /** Starts to create the internal topics of a Kafka Streams application. */
   readonly createStreamsTopics: AutoTopics['createDefined'];
   /** Asks the system whether a host name has an address. */

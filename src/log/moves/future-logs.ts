@@ -48,7 +48,10 @@ export class FutureLogs {
     if (found === undefined) return undefined;
     const logName = `${found.topic}-${found.partition}`;
     const folder = `${target.path}/${name}`;
-    if (hasOffline || online.some(({ path }) => fileSystem.exists(`${path}/${logName}`))) {
+    const hasLog = ({ path, limits }: DataDirectory): boolean =>
+      fileSystem.exists(`${path}/${logName}`) &&
+      (path === target.path || limits.otherSpellingOf(logName) === undefined);
+    if (hasOffline || online.some(hasLog)) {
       this.#found.set(logName, { target, folder });
       return undefined;
     }
@@ -72,6 +75,7 @@ export class FutureLogs {
     this.cancel(log);
     const target = directories.online.find((directory) => directory.path === path);
     if (target === undefined) throw new KafkaError('KAFKA_STORAGE_ERROR', `Log directory ${path} is offline`);
+    directories.withRoomFor(log.topic, log.partition, [target]);
     const folder = markedPath(directories.environment, path, log, 'future');
     // The folder is known before it exists, so that it is removed when the disk refuses its first file.
     this.#found.set(log.topicPartition, { target, folder });
@@ -84,7 +88,7 @@ export class FutureLogs {
 
   /** Removes the copy of a log, if it has one. Throws KAFKA_STORAGE_ERROR. */
   cancel(log: PartitionLog): void {
-    const { environment } = this.#options.directories;
+    const { environment, renames } = this.#options.directories;
     const { fileSystem } = environment;
     const future = this.#futures.get(log);
     const known =
@@ -95,9 +99,10 @@ export class FutureLogs {
     if (target.hasFailed || !fileSystem.exists(folder)) return;
     guarded(`removing ${folder}`, () => {
       const retired = markedPath(environment, target.path, log, 'delete');
-      fileSystem.rename(folder, retired);
-      removeLater(environment, retired, log.config.fileDeleteDelayMs);
-      fileSystem.syncDirectory(target.path);
+      renames.rename(log.topicPartition, folder, retired, () => {
+        removeLater(environment, retired, log.config.fileDeleteDelayMs);
+        fileSystem.syncDirectory(target.path);
+      });
     });
   }
 
@@ -120,7 +125,9 @@ export class FutureLogs {
     const source = directories.online.find(({ logs }) => logs.has(topicPartition));
     if (future === undefined || source === undefined || source.hasFailed || future.target.hasFailed) return false;
     const { target, copy } = future;
-    if (!copy.finish()) return false;
+    // A topic whose name differs only in letter case may have come to the target since the move began.
+    directories.withRoomFor(log.topic, log.partition, [target]);
+    if (directories.renames.isWaiting(topicPartition) || !copy.finish()) return false;
     const retired = markedPath(environment, source.path, log, 'delete');
     const directory = `${target.path}/${topicPartition}`;
     target.logs.set(topicPartition, log);

@@ -167,9 +167,7 @@ export class LogCopy {
   /** Syncs one of the copied files without blocking the event loop. No step may run before `done` is called. */
   syncNext(done: (error: Error | undefined) => void): void {
     const [name = PARTITION_METADATA] = this.#unsynced;
-    const file = this.#fileSystem.open(`${this.folder}/${name}`, 'write');
-    file.syncInBackground((error) => {
-      file.close();
+    this.#core.environment.filePool.syncInBackground(`${this.folder}/${name}`, (error) => {
       if (error === undefined) this.#unsynced.delete(name);
       if (this.#unsynced.size === 0) this.#unsyncedBytes = 0;
       done(error);
@@ -177,12 +175,12 @@ export class LogCopy {
   }
 
   /**
-   * Copies the remaining small files and syncs everything. It must follow a complete step in the same turn. Returns false
-   * while a file of the log is being synced: it stays open meanwhile, and later writes would reach the old file.
+   * Copies the remaining small files, syncs everything, and closes the files of the log. It must follow a complete step
+   * in the same turn. Returns false while a file is being synced: it stays open meanwhile, so its folder cannot be renamed.
    */
   finish(): boolean {
-    const { segments, directory, isChanged } = this.#core;
-    if (segments.all.some((segment) => segment.isBeingSynced)) return false;
+    const { segments, directory, isChanged, environment } = this.#core;
+    if (environment.filePool.isSyncing(directory) || environment.filePool.isSyncing(this.folder)) return false;
     // This cuts the indexes, which are long sparse files. The next append extends them again.
     if (isChanged) segments.active.seal();
     const isSideFile = (name: string): boolean => SIDE_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT;
@@ -191,6 +189,7 @@ export class LogCopy {
     for (const name of names) this.#copySideFile(name);
     for (const name of this.#unsynced) this.#use(name, (file) => file.sync());
     this.#fileSystem.syncDirectory(this.folder);
+    environment.filePool.closeBelow(directory);
     return true;
   }
 

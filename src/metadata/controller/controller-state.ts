@@ -10,6 +10,7 @@ import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC, type TopicImage } 
 import type { MetadataRecord } from '../metadata-record.ts';
 import { isActive } from '../registrations.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
+import type { DiskLimits } from './topic-folders.ts';
 
 /** Access to kraft.version (KIP-853). The raft layer stores it in control records. */
 export interface KRaftVersionAccess {
@@ -32,6 +33,7 @@ export interface ControllerState {
   readonly logger: Logger;
   /** Configs of the node that the controller runs on. */
   readonly config: BrokerConfig;
+  readonly disks: DiskLimits | undefined;
   /** The result of all decided records, including those that are not committed yet. */
   readonly image: MetadataImage;
   readonly sessions: BrokerSessions;

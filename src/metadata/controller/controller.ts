@@ -18,6 +18,7 @@ import {
   TooManyRecordsError,
 } from './controller-state.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
+import type { DiskLimits } from './topic-folders.ts';
 
 export interface ControllerOptions {
   readonly nodeId: number;
@@ -27,6 +28,8 @@ export interface ControllerOptions {
   readonly logger: Logger;
   /** Configs of this node. */
   readonly config: BrokerConfig;
+  /** Default: disks that can store every valid topic. */
+  readonly disks?: DiskLimits;
   /**
    * Appends record values to the metadata log as one atomic batch and returns the offset of the last one. Does not wait
    * for the commit. Throws KafkaError when this node does not lead in `epoch`.
@@ -120,6 +123,7 @@ export class Controller {
       random,
       logger,
       config,
+      disks: this.#options.disks,
       image: committed.clone(),
       sessions: this.#sessions,
       registrationOffsets: new Map(),

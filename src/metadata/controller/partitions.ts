@@ -13,6 +13,7 @@ import {
   isBrokerActive,
 } from './controller-state.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
+import { TopicFolders } from './topic-folders.ts';
 import { apiError, type Mutation } from './topics.ts';
 
 type PartitionsTopic = CreatePartitionsRequest['topics'][number];
@@ -81,9 +82,11 @@ export function decideCreatePartitions(
     else if (forbidden.has(name)) results.push({ name, ...apiError(new KafkaError('TOPIC_AUTHORIZATION_FAILED')) });
   }
   const records: MetadataRecord[] = [];
+  const folders = new TopicFolders(state.disks, state.image);
   for (const topic of uniqueTopics) {
     try {
       const added = addPartitions(state, topic);
+      folders.checkMorePartitions(topic.name, topic.count);
       request.chargeQuota?.(added.length);
       addRecords(records, added);
       results.push({ name: topic.name, errorMessage: null });

@@ -23,6 +23,7 @@ import {
 } from './controller-state.ts';
 import { checkManualAssignment, newPartition } from './partitions.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
+import { TopicFolders } from './topic-folders.ts';
 
 const FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED = 3;
 
@@ -74,14 +75,18 @@ export function decideCreateTopics(
   const newTopics = request.topics.filter((topic) => isCreatable(topic) && mayCreate(topic.name));
   checkPartitionCount(state, newTopics);
   const collisions = collidingNames(state, newTopics);
+  const folders = new TopicFolders(state.disks, state.image);
   const records: MetadataRecord[] = [];
   // Computed once, because most topics have no configs of their own and a request may have thousands of topics.
   const defaults = shownConfigs(state, new Map());
   const topics: CreatableTopicResult[] = newTopics.map((topic) => {
     try {
       const created = createTopic(state, topic, collisions, isForwarded);
-      request.chargeQuota?.(created.response.numPartitions ?? 0);
+      const partitionCount = created.response.numPartitions ?? 0;
+      folders.checkNewTopic(topic.name, partitionCount);
+      request.chargeQuota?.(partitionCount);
       addRecords(records, created.records);
+      folders.add(topic.name);
       if (!maySeeConfigs(topic.name)) return withoutConfigs(created.response);
       const configs = topic.configs.length === 0 ? defaults : shownConfigs(state, creationConfigs(topic));
       return { ...created.response, configs };

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { logDate } from '../../base/log-date.ts';
 import type { Logger } from '../../base/logger.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { ephemeralFileSystem, nodeFileSystem } from '../../base/system/file-system.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
 import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
 import { makeBrokerFolder } from '../../base/system/temporary-folder.ts';
@@ -85,6 +85,7 @@ function environmentOf(options: ServeOptions, logger: Logger, io: ToolIo) {
     logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
     clock: io.clock,
     random: io.random,
+    fileSystem: options.ephemeral === true ? ephemeralFileSystem : nodeFileSystem,
     controllerAddresses: options.controllersAt ?? [],
   };
 }

@@ -98,7 +98,7 @@ export class DirectoryMoves {
     if (logManager.hasOfflineDirectories) {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `an offline data folder may hold another copy of ${partition}`);
     }
-    const isImmediate = this.#moves.size < MAX_IMMEDIATE_STARTS;
+    const isImmediate = this.#moves.size < MAX_IMMEDIATE_STARTS && !this.#hasFormerCopy(partition);
     this.#add(partition, path, isImmediate ? logManager.futures.start(partition.log, path) : undefined);
   }
 
@@ -106,6 +106,11 @@ export class DirectoryMoves {
   resume(partition: Partition): void {
     const path = this.#options.logManager.futures.interruptedTarget(partition.log.topicPartition);
     if (path !== undefined && path !== this.#pathOf(partition)) this.#add(partition, path, undefined);
+  }
+
+  // After a crash, nothing would tell two copies of one log apart.
+  #hasFormerCopy({ log }: Partition): boolean {
+    return this.#options.logManager.disks.renames.isWaiting(log.topicPartition);
   }
 
   #add(partition: Partition, path: string, future: FutureLog | undefined): void {
@@ -174,6 +179,10 @@ export class DirectoryMoves {
   #step(move: Move, nowMs: number): void {
     const { config, logManager, logger } = this.#options;
     const { partition, path } = move;
+    if (this.#hasFormerCopy(partition)) {
+      move.nextMs = nowMs + POLL_MS;
+      return;
+    }
     move.future ??= logManager.futures.start(partition.log, path);
     const { copy } = move.future;
     if (copy.unsyncedBytes > (move.phase === 'syncing' ? 0 : MAX_UNSYNCED_BYTES)) {

@@ -1,0 +1,100 @@
+import { systemErrorOf } from './disk-error.ts';
+import type { FileSystem } from './file-system.ts';
+
+/** The longest name that common disks allow. Longer names are never used, so data can be copied to any of them. */
+export const MAX_NAME_LENGTH = 255;
+/** More characters than any path below a data folder has. */
+const AMPLE_PATH_LENGTH = 400;
+/** Windows takes these names for devices, whatever follows the period. `con-0` and `console.x` are ordinary names. */
+const DEVICE = /^(?:con|prn|aux|nul|com\d|lpt\d)(?=\.|$)/i;
+const DEVICE_PROBE = 'nul.ottla-probe';
+
+/**
+ * The limits that a disk sets to the names in one folder. The disk is asked when an answer is first needed, because the name
+ * of the system does not tell: a Mac can have a disk that tells letter case apart, and Linux can mount one that does not.
+ */
+export class FolderLimits {
+  readonly path: string;
+  readonly #fileSystem: FileSystem;
+  readonly #knownFile: string;
+  #ignoresCase: boolean | undefined;
+  #refusesDevices: boolean | undefined;
+  #maxNameLength: number | undefined;
+  #maxPathLength: number | undefined;
+
+  /** @param knownFile the name of a file in the folder, in lower case */
+  constructor(fileSystem: FileSystem, path: string, knownFile: string) {
+    this.#fileSystem = fileSystem;
+    this.path = path;
+    this.#knownFile = knownFile;
+  }
+
+  /** True when names that differ only in letter case lead to the same file. */
+  get ignoresCase(): boolean {
+    const exists = (name: string): boolean => this.#fileSystem.exists(`${this.path}/${name}`);
+    // A disk that does not find the file at all cannot tell now.
+    if (this.#ignoresCase === undefined && exists(this.#knownFile))
+      this.#ignoresCase = exists(this.#knownFile.toUpperCase());
+    return this.#ignoresCase === true;
+  }
+
+  /** The entry to which `name` leads although it is spelled differently; undefined when there is none. */
+  otherSpellingOf(name: string): string | undefined {
+    if (!this.#fileSystem.exists(`${this.path}/${name}`)) return undefined;
+    const names = this.#fileSystem.list(this.path);
+    return names.includes(name) ? undefined : names.find((other) => other.toLowerCase() === name.toLowerCase());
+  }
+
+  /** The device that `name` stands for here; undefined when it is an ordinary name. */
+  deviceOf(name: string): string | undefined {
+    const device = DEVICE.exec(name)?.[0];
+    if (device === undefined) return undefined;
+    // On Windows Node can make such a folder, but most other programs can neither open nor remove it.
+    this.#refusesDevices ??= process.platform === 'win32' || this.#tryDevice();
+    return this.#refusesDevices === true ? device.toUpperCase() : undefined;
+  }
+
+  // Tries a file, because Apache Kafka does not start beside a folder that it does not know. Undefined = the disk cannot tell now.
+  #tryDevice(): boolean | undefined {
+    const path = `${this.path}/${DEVICE_PROBE}`;
+    try {
+      this.#fileSystem.open(path, 'write').close();
+      if (!this.#fileSystem.list(this.path).includes(DEVICE_PROBE)) return true;
+      this.#fileSystem.remove(path);
+      return false;
+    } catch (error) {
+      return ['EINVAL', 'ENOENT', 'EACCES', 'EPERM'].includes(systemErrorOf(error)?.code ?? '') ? true : undefined;
+    }
+  }
+
+  get maxNameLength(): number {
+    this.#maxNameLength ??= this.#longest(MAX_NAME_LENGTH, (length) => 'x'.repeat(length));
+    return this.#maxNameLength;
+  }
+
+  /** The greatest length of a path below this folder, without the folder's own path. */
+  get maxPathLength(): number {
+    this.#maxPathLength ??= this.#longest(AMPLE_PATH_LENGTH, (length) => `${''.padEnd(length - 1, 'xxxxxxx/')}x`);
+    return this.#maxPathLength;
+  }
+
+  // Looking for a path that is too long fails in another way than looking for a missing one. So nothing is written.
+  #longest(limit: number, pathOf: (length: number) => string): number {
+    let low = 0;
+    let high = limit;
+    for (let length = limit; low < high; length = (low + high + 1) >>> 1) {
+      if (this.#isTooLong(pathOf(length))) high = length - 1;
+      else low = length;
+    }
+    return low;
+  }
+
+  #isTooLong(path: string): boolean {
+    try {
+      this.#fileSystem.fileSizeBytes(`${this.path}/${path}`);
+      return false;
+    } catch (error) {
+      return systemErrorOf(error)?.code === 'ENAMETOOLONG';
+    }
+  }
+}

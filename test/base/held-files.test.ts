@@ -1,0 +1,40 @@
+/** Goal: a rename or removal outlasts a virus scanner that holds a file for a moment, but never blocks the process for long. */
+import { expect, test } from 'vitest';
+import { HeldFiles } from '../../src/base/system/held-files.ts';
+
+function scanner() {
+  const time = { nowMs: 0 };
+  const files = new HeldFiles(
+    () => time.nowMs,
+    (pauseMs) => {
+      time.nowMs += pauseMs;
+    },
+  );
+  const change = (code: string, heldMs: number): void => {
+    const untilMs = time.nowMs + heldMs;
+    files.outwait(() => {
+      if (time.nowMs < untilMs) throw Object.assign(new Error(code), { code });
+    });
+  };
+  return { time, change };
+}
+
+test.each(['EPERM', 'EBUSY'])('%s is tried again until the file is free', (code) => {
+  const { time, change } = scanner();
+  change(code, 20);
+  expect(time.nowMs).toBe(31);
+});
+
+test('other errors are thrown at once', () => {
+  const { time, change } = scanner();
+  expect(() => change('EIO', 20)).toThrowError('EIO');
+  expect(time.nowMs).toBe(0);
+});
+
+test('many held files together pause the process for a quarter of a second, and later ones get new attempts', () => {
+  const { time, change } = scanner();
+  for (let i = 0; i < 1000; i++) expect(() => change('EPERM', 60_000)).toThrowError('EPERM');
+  expect(time.nowMs).toBe(250);
+  time.nowMs = 2000;
+  change('EPERM', 100);
+});
