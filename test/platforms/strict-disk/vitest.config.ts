@@ -1,0 +1,25 @@
+import { fileURLToPath } from 'node:url';
+import { defineConfig } from 'vitest/config';
+
+// The tests of logs, crashes and clusters, on a disk with the rules of Windows and macOS (strict-disk.cjs).
+export default defineConfig({
+  test: {
+    root: fileURLToPath(new URL('../../..', import.meta.url)),
+    include: [
+      'test/platforms/strict-disk/*.test.ts',
+      'test/log/*.test.ts',
+      'test/base/{file-lock,own-files}.test.ts',
+      'test/behaviour/{crash,deletions,failing-disk,open-files}.test.ts',
+      'test/broker/{data-folder,lifecycle,log-dirs,offline-dir,topic-folders,topics}.test.ts',
+      'test/cluster/*.test.ts',
+    ],
+    // That file tests Apache Kafka's reading, and Java does not see this disk.
+    exclude: ['test/log/kafka-reads-our-files.test.ts'],
+    setupFiles: ['test/platforms/strict-disk/setup.ts'],
+    pool: 'forks',
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+    maxWorkers: 2,
+    minWorkers: 1,
+  },
+});
