@@ -1,19 +1,19 @@
-// Builds dist/ and the launchers in bin/. Each tool becomes one file with everything that it needs. One file opens faster
-// than thirty shared chunks (measured), and a fast start is a feature. All files are CommonJS: Node can then keep the
-// compiled code of tools (src/tools/load-bundle.ts), and every test runner can load the API. --types also writes the type
-// declarations of the API.
+// Builds dist/ and the tools' launchers in bin/. Each command becomes one bundle with everything that it needs. That starts faster
+// than thirty shared chunks (measured), and a fast start is a feature; dist/bundles.txt stores them without their repetitions. All
+// bundles are CommonJS: their compiled code can then be kept (src/tools/load-bundle.ts), and every test runner can load the API.
+// --types also writes the type declarations of the API.
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
+import { shareLines } from './shared-lines.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
-// Only native packages are dependencies. All others are bundled, so that an installation is small.
+// Dependencies are native packages, and a few that are loaded only on first use. All others are bundled.
 const external = Object.keys(manifest.dependencies);
 /** Packages that only some commands need. Each is a separate file in dist/packages. */
 const LOADED_LATE = ['chalk', 'cli-progress', 'cli-table3', 'inquirer'];
@@ -47,8 +47,6 @@ const virtualTools = {
       resolveDir: root,
       loader: 'ts',
     }));
-    // `ottla completion` loads the other tools to get their options.
-    toolsStayOutside.setup({ onResolve, onLoad });
   },
 };
 
@@ -68,10 +66,7 @@ const childProcessWhenNeeded = {
   },
 };
 
-/**
- * Imports in the registry of tools load the bundle of each tool. The registry is in ottla.cjs and in the bundle of
- * `ottla completion`, which is in the folder of the tools.
- */
+/** Imports in the registry of tools load the bundle of each tool. `ottla` and `ottla completion` use the registry. */
 const toolsStayOutside = {
   name: 'tools-stay-outside',
   setup({ onResolve, onLoad }) {
@@ -80,35 +75,37 @@ const toolsStayOutside = {
       namespace: 'bundle',
     }));
     onLoad({ filter: /.*/, namespace: 'bundle' }, ({ path }) => ({
-      contents: `const dist = __dirname.replace(/[\\\\/]tools$/, '');
-        module.exports = require(dist + '/load-bundle.cjs').loadBundle(dist + '/tools/${path}.cjs', require);`,
+      contents: `module.exports = require(__dirname + '/launch.cjs').loadBundle('${path}');`,
     }));
   },
 };
 
-/**
- * Imports of the packages in LOADED_LATE load their separate files. `dist` is the path from the folder of the bundle to
- * dist/.
- */
-const packagesStayOutside = (dist) => ({
+/** Imports of the packages in LOADED_LATE load their separate files. */
+const packagesStayOutside = {
   name: 'packages-stay-outside',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: new RegExp(`^(${LOADED_LATE.join('|')})$`) }, ({ path }) => ({ path, namespace: 'late' }));
     onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
-      contents: `module.exports = require(__dirname + '${dist}/packages/${path}.cjs');`,
+      contents: `module.exports = require(__dirname + '/packages/${path}.cjs');`,
     }));
   },
-});
+};
 
-/** Parts of ottla that are loaded when they are first used, by their source files. Each is a bundle in dist/. */
+/** Parts of ottla that are loaded when they are first used, by their source files. Each is a bundle. */
 const LATE_PARTS = new Map([
   [join(root, 'src/page/index.ts'), 'page'],
   [join(root, 'src/page/site.ts'), 'site'],
   [join(root, 'src/registry/index.ts'), 'registry'],
 ]);
 
-/** A dynamic import() of a part in LATE_PARTS loads its bundle. `dist` is the path from the folder of the bundle to dist/. */
-const partsLoadLate = (dist, load = (file) => `require(dist + '/load-bundle.cjs').loadBundle(${file}, require)`) => ({
+/** The API loads these parts as files of their own, so that a test runner's `require` sees them. */
+const PARTS_WITH_FILES = ['page', 'registry'];
+
+/**
+ * A dynamic import() of a part in LATE_PARTS loads its bundle.
+ * @param {'api' | 'program'} importer
+ */
+const partsLoadLate = (importer) => ({
   name: 'parts-load-late',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /\/(?:index|site)\.ts$/ }, ({ path, resolveDir, kind }) => {
@@ -116,7 +113,10 @@ const partsLoadLate = (dist, load = (file) => `require(dist + '/load-bundle.cjs'
       return part === undefined ? undefined : { path: part, namespace: 'part' };
     });
     onLoad({ filter: /.*/, namespace: 'part' }, ({ path }) => ({
-      contents: `const dist = __dirname + '${dist}'; module.exports = ${load(`dist + '/${path}.cjs'`)};`,
+      contents:
+        importer === 'api' && PARTS_WITH_FILES.includes(path)
+          ? `module.exports = require(__dirname + '/${path}.cjs');`
+          : `module.exports = require(__dirname + '/launch.cjs').loadBundle('${path}');`,
     }));
   },
 });
@@ -153,9 +153,16 @@ const common = {
   define: { 'import.meta.url': 'importMeta.url' },
 };
 const importMeta = "const importMeta = { get url() { return require('node:url').pathToFileURL(__filename).href; } };";
+const oldestNode = Number.parseInt(manifest.engines.node.replace('>=', ''), 10);
+/**
+ * Returns code that stops an older Node before it fails at some missing function.
+ * @param {(text: string) => string} refuse gives the code that ends with a message
+ */
+const nodeCheck = (refuse) =>
+  `if (parseInt(process.versions.node) < ${oldestNode}) { ${refuse(`'ottla needs Node ${oldestNode} or newer, but this is Node ' + process.versions.node + '.'`)} }`;
 const api = {
   ...common,
-  banner: { js: importMeta },
+  banner: { js: nodeCheck((text) => `throw new Error(${text});`) + importMeta },
   // Jest supports import() only with a flag of Node.
   supported: { 'dynamic-import': false },
 };
@@ -181,8 +188,13 @@ const programs = {
   write: false,
 };
 
-/** Writes the bundles. The first line has a digest, which identifies their compiled code. */
-function writePrograms({ outputFiles }) {
+/**
+ * Writes the bundles that load-bundle.ts loads.
+ * @param {import('esbuild').OutputFile[]} outputFiles
+ */
+function writePrograms(outputFiles) {
+  /** @type {Map<string, string>} */
+  const bundles = new Map();
   for (const { path, text } of outputFiles) {
     // load-bundle.ts reads the files as latin1, which is faster.
     if (/[^\0-\x7f]/.test(text)) throw new Error(`${path} is not all ASCII`);
@@ -190,10 +202,18 @@ function writePrograms({ outputFiles }) {
     // Node loads the file.
     const content = text.replaceAll(/\bimport\("([^"]+)"\)/g, 'importModule("$1")');
     if (/\bimport\((?!specifier\))/.test(content)) throw new Error(`${path} has an import() that cannot be replaced`);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, `// ${createHash('sha256').update(content).digest('hex')}\n${content}`);
+    const name = basename(path, '.cjs');
+    if (bundles.has(name)) throw new Error(`two bundles are named ${name}`);
+    bundles.set(name, content);
+    if (PARTS_WITH_FILES.includes(name)) writeFileSync(path, content);
   }
+  writeFileSync(join(root, 'dist/bundles.txt'), shareLines(bundles));
 }
+
+/** The tools that Kafka does not have. */
+const ownTools = [...folders]
+  .filter(([name, folder]) => name === folder && !name.startsWith('kafka-'))
+  .map(([name]) => name);
 
 /** Writes the license texts of the bundled packages, as the licenses require. */
 function writeLicenses(inputs) {
@@ -243,25 +263,17 @@ async function buildPage() {
 }
 
 rmSync(join(root, 'dist'), { recursive: true, force: true });
+mkdirSync(join(root, 'dist'));
 const built = await Promise.all([
-  build({ ...programs, entryPoints: { 'load-bundle': 'src/tools/load-bundle.ts' }, outdir: 'dist' }),
   build({
     ...programs,
-    entryPoints: { ottla: 'src/tools/main.ts' },
+    entryPoints: {
+      ottla: 'src/tools/main.ts',
+      ...Object.fromEntries([...folders.values()].map((folder) => [folder, `tool:${folder}`])),
+      ...Object.fromEntries([...LATE_PARTS].map(([file, name]) => [name, file])),
+    },
     outdir: 'dist',
-    plugins: [toolsStayOutside, packagesStayOutside(''), childProcessWhenNeeded],
-  }),
-  build({
-    ...programs,
-    entryPoints: Object.fromEntries([...new Set(folders.values())].map((folder) => [folder, `tool:${folder}`])),
-    outdir: 'dist/tools',
-    plugins: [virtualTools, packagesStayOutside('/..'), childProcessWhenNeeded, partsLoadLate('/..')],
-  }),
-  build({
-    ...programs,
-    entryPoints: Object.fromEntries([...LATE_PARTS].map(([file, name]) => [name, file])),
-    outdir: 'dist',
-    plugins: [partsLoadLate('')],
+    plugins: [virtualTools, toolsStayOutside, packagesStayOutside, childProcessWhenNeeded, partsLoadLate('program')],
   }),
   build({
     ...common,
@@ -274,52 +286,41 @@ const built = await Promise.all([
     ...api,
     entryPoints: { index: 'src/index.ts' },
     outdir: 'dist',
-    plugins: [partsLoadLate('', (file) => `require(${file})`)],
+    plugins: [partsLoadLate('api')],
   }),
   build({
     ...api,
     entryPoints: ['suite', 'vitest', 'jest'].map((name) => `src/testing/setups/${name}.ts`),
     outdir: 'dist',
-    plugins: [partsStayOutside, partsLoadLate('', (file) => `require(${file})`)],
+    plugins: [partsStayOutside, partsLoadLate('api')],
   }),
 ]);
 built.push(await buildPage());
-for (const result of built) if (result.outputFiles !== undefined) writePrograms(result);
+writePrograms(built.flatMap(({ outputFiles }) => outputFiles ?? []));
 for (const [name, text] of Object.entries(SETUP_FILES)) writeFileSync(join(root, 'dist', name), `${text}\n`);
 writeFileSync(join(root, 'dist/package.json'), '{ "type": "commonjs" }\n');
 writeLicenses(built.flatMap(({ metafile }) => Object.keys(metafile.inputs)));
 
-// The launchers are CommonJS, because Node does not load files with the ending .sh as modules. Absolute paths are resolved
-// faster than relative ones.
-const launcher = (run) => `#!/usr/bin/env node
-const dist = \`\${__dirname}/../dist\`;
-const load = (name) => require(\`\${dist}/load-bundle.cjs\`).loadBundle(\`\${dist}/\${name}.cjs\`, require);
-${run}.then((exitCode) => {
-  process.exitCode = exitCode;
+// This file comes last, because bin/ottla takes it as the sign of a finished build.
+await build({
+  ...common,
+  entryPoints: ['src/tools/main-launch.ts'],
+  outfile: 'dist/launch.cjs',
+  // Node 12 can still read this file, and so reaches the check.
+  target: 'node12.20',
+  supported: { 'node-colon-prefix-require': true },
+  banner: { js: nodeCheck((text) => `console.error(${text}); process.exit(1);`) },
+  define: { OWN_TOOLS: JSON.stringify(ownTools) },
 });
-`;
-const toolLauncher = (folder) => launcher(`load('tools/${folder}').run(process.argv.slice(2))`);
 
-/**
- * The tools that Kafka does not have. Their launcher loads their bundle directly. ottla.cjs handles all other names,
- * including unknown ones.
- */
-const own = [...folders]
-  .filter(([name, folder]) => name === folder && !name.startsWith('kafka-'))
-  .map(([name]) => name);
-const ottlaLauncher = launcher(`const [name, ...rest] = process.argv.slice(2);
-const run = ${JSON.stringify(own)}.includes(name)
-  ? load(\`tools/\${name}\`).run(rest)
-  : load('ottla').runTool('ottla', process.argv.slice(2));
-run`);
-
-mkdirSync(join(root, 'bin'), { recursive: true });
-writeFileSync(join(root, 'bin/package.json'), '{ "type": "commonjs" }\n');
+// bin/ottla is in git. The launchers are CommonJS (bin/package.json), because Node does not load files with the ending .sh as
+// modules. Absolute paths are resolved faster than relative ones.
 for (const [command, file] of Object.entries(manifest.bin)) {
+  if (command === 'ottla') continue;
   const path = join(root, file);
   const folder = folders.get(command.replace(/\.sh$/, ''));
-  if (folder === undefined && command !== 'ottla') throw new Error(`no tool is named ${command}`);
-  const text = folder === undefined ? ottlaLauncher : toolLauncher(folder);
+  if (folder === undefined) throw new Error(`no tool is named ${command}`);
+  const text = `#!/usr/bin/env node\nrequire(\`\${__dirname}/../dist/launch.cjs\`).launch('${folder}');\n`;
   if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
   chmodSync(path, 0o755);
 }
@@ -330,7 +331,10 @@ if (process.argv.includes('--types')) await writeTypes();
 async function writeTypes() {
   const { generateDtsBundle } = await import('dts-bundle-generator');
   const config = join(root, 'tsconfig.types.json');
-  execFileSync(join(root, 'node_modules/.bin/tsc'), ['-p', config], { cwd: root, stdio: 'inherit' });
+  execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config], {
+    cwd: root,
+    stdio: 'inherit',
+  });
   const entries = { index: 'index', vitest: 'testing/setups/vitest', jest: 'testing/setups/jest' };
   const output = { noBanner: true, exportReferencedTypes: false };
   const texts = generateDtsBundle(

@@ -1,88 +1,159 @@
-import { closeSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, normalize } from 'node:path';
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { type Clock, systemClock } from '../base/clock.ts';
+import { cacheFolder, compilerName, makeCacheFolder } from '../base/system/cache-folder.ts';
+import { isPrivateFolder } from '../base/system/user-folders.ts';
+import { beforeFlagsChange } from './flags-change.ts';
 
 /**
- * Loads the package's own bundles with the compiled code of an earlier run. Compiling would take a third of the start time.
- * Node.js 22 and newer have this feature built in (module.enableCompileCache).
+ * Loads the package's own bundles, and compiles as little as possible. Compiling would take a third of the start time.
  *
- * On Node.js 20 the compiled code is stored beside the bundle, if that folder is writable. V8 rejects code from another version
- * of V8 or from other flags; the bundle is then compiled as usual. V8 does not notice that the code belongs to another bundle.
- * Therefore the file name contains the digest of the bundle, which the build writes into the bundle's first line.
+ * A bundle is put together from ranges of one file, which scripts/shared-lines.mjs writes. Its source and its compiled code are
+ * then kept in one file in the user's cache folder. V8 rejects code from other flags; the bundle is then compiled as usual. V8
+ * does not notice that the code belongs to another source. Therefore the name of a cache file contains the digest of all bundles.
  */
 
-const DIGEST = /^\/\/ ([0-9a-f]{16,64})\n/;
+/** The size of the first line of the bundles' file: `// DIGEST INDEX`. */
+const HEAD_BYTES = 4096;
+const CACHE_FILE = /-[0-9a-f]{16}-v\d.*\.cache(?:\.\d+)?$/;
+/** A cache file starts with the size of the source. */
+const SOURCE_AT = 4;
+/** Enough for all commands of two versions. The oldest files are removed. */
+const MAX_CACHE_FILES = 100;
 /** Options that end a tool early. Only a small part of the code is compiled by then, so it is not stored. */
 const SHORT_RUNS: ReadonlySet<string> = new Set(['--help', '--version']);
 /** A broker is ready after this time. Later V8 would discard compiled code that is not in use. */
 const KEEP_AFTER_MS = 2000;
 
-/** The first version of Node.js with module.enableCompileCache. */
-const KEEPS_ITSELF_FROM = 22;
-
-/** Loads a CommonJS bundle and returns its exports. The caller's `require` resolves the packages that it imports. */
-export function loadBundle(path: string, require: NodeJS.Require, clock: Clock = systemClock): unknown {
-  const file = normalize(path);
-  if (Number.parseInt(process.versions.node, 10) >= KEEPS_ITSELF_FROM) {
-    require('node:module').enableCompileCache?.();
-    return require(file);
+/** Loads a CommonJS bundle from `file` and returns its exports. The caller's `require` resolves the packages that it imports. */
+export function loadBundleFrom(
+  file: string,
+  name: string,
+  require: NodeJS.Require,
+  clock: Clock = systemClock,
+): unknown {
+  const folder = dirname(file);
+  const filename = join(folder, `${name}.cjs`);
+  const [, digest = '', index = ''] = readRanges(file, [0, HEAD_BYTES]).split(' ', 3);
+  const cacheFile = cacheFileOf(name, digest);
+  let script = cacheFile === undefined ? undefined : readCache(cacheFile, filename);
+  if (script === undefined) {
+    const ranges: number[] = JSON.parse(readRanges(file, JSON.parse(index)[name]));
+    const source = `(function (exports, require, module, __filename, __dirname) {${readRanges(file, ranges)}\n})`;
+    const compiled = new Script(source, { filename });
+    if (cacheFile !== undefined) keepLater(cacheFile, source, compiled, clock);
+    script = compiled;
   }
-  if (process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return require(file);
-  // The bundle contains only ASCII characters.
-  const source = readFileSync(file, 'latin1');
-  const digest = DIGEST.exec(source)?.[1];
-  if (digest === undefined) return require(file);
-  const cacheFile = `${file}-${digest.slice(0, 16)}-${process.version}-${process.platform}-${process.arch}.cache`;
-  const script = new Script(`(function (exports, require, module, __filename, __dirname) {${source}\n})`, {
-    filename: file,
-    cachedData: read(cacheFile),
-  });
-  if (script.cachedDataRejected !== false) keepLater(script, cacheFile, clock);
   // import() fails or prints a warning in a script that is compiled this way, so the build replaces it with calls of
   // importModule.
   const module = { exports: {}, importModule: (specifier: string): Promise<unknown> => import(specifier) };
-  script.runInThisContext()(module.exports, require, module, file, dirname(file));
+  script.runInThisContext()(module.exports, require, module, filename, folder);
   return module.exports;
 }
 
-function read(cacheFile: string): Buffer | undefined {
+/** Reads ASCII text from ranges of a file: start, length, start, length. That is faster than reading all of the file. */
+function readRanges(file: string, ranges: readonly number[]): string {
+  const text = Buffer.allocUnsafe(ranges.reduce((sum, value, i) => sum + value * (i % 2), 0));
+  const descriptor = openSync(file, 'r');
+  let at = 0;
+  for (let i = 0; i < ranges.length; i += 2) at += readSync(descriptor, text, at, ranges[i + 1] ?? 0, ranges[i] ?? 0);
+  closeSync(descriptor);
+  if (at < text.length) throw new Error(`${file} is damaged; install ottla again`);
+  return text.toString('latin1');
+}
+
+function cacheFileOf(name: string, digest: string): string | undefined {
+  const compiler = compilerName();
+  if (compiler === undefined || process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined;
+  return join(cacheFolder(process.env), `${name}-${digest}-${compiler}.cache`);
+}
+
+function readCache(cacheFile: string, filename: string): Script | undefined {
   try {
-    return readFileSync(cacheFile);
+    // The file is a program, so nobody else may have written it.
+    if (!isPrivateFolder(dirname(cacheFile))) return undefined;
+    const cache = readFileSync(cacheFile);
+    const codeAt = SOURCE_AT + cache.readUInt32LE(0);
+    if (codeAt >= cache.length) return undefined;
+    const source = cache.toString('latin1', SOURCE_AT, codeAt);
+    const script = new Script(source, { filename, cachedData: cache.subarray(codeAt) });
+    return script.cachedDataRejected === false ? script : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** Stores the compiled code after a successful run or a while, when the functions that are really used are compiled. */
-function keepLater(script: Script, cacheFile: string, clock: Clock): void {
+function keepLater(cacheFile: string, source: string, script: Script, clock: Clock): void {
+  let code: Buffer | undefined;
+  beforeFlagsChange(() => {
+    code = script.createCachedData();
+  });
+  const keep = (): void => writeCache(cacheFile, source, () => code ?? script.createCachedData());
   const onExit = (exitCode: number) => {
-    if (exitCode === 0 && !process.argv.some((argument) => SHORT_RUNS.has(argument))) keep(script, cacheFile);
+    if (exitCode === 0 && !process.argv.some((argument) => SHORT_RUNS.has(argument))) keep();
   };
   process.once('exit', onExit);
   clock.schedule(
     KEEP_AFTER_MS,
     () => {
       process.off('exit', onExit);
-      keep(script, cacheFile);
+      keep();
     },
     true,
   );
 }
 
-function keep(script: Script, cacheFile: string): void {
+/** Never throws: with a read-only or full disk, the next run compiles the bundle again. */
+function writeCache(cacheFile: string, source: string, code: () => Buffer): void {
   const temporary = `${cacheFile}.${process.pid}`;
   try {
-    const file = openSync(temporary, 'wx');
+    makeCacheFolder(dirname(cacheFile));
+    removeOldest(dirname(cacheFile));
+    const descriptor = openSync(temporary, 'wx', 0o600);
     try {
-      writeFileSync(file, script.createCachedData());
-      fsyncSync(file);
+      const head = Buffer.alloc(SOURCE_AT);
+      head.writeUInt32LE(source.length);
+      writeFileSync(descriptor, head);
+      writeFileSync(descriptor, source, 'latin1');
+      writeFileSync(descriptor, code());
+      fsyncSync(descriptor);
     } finally {
-      closeSync(file);
+      closeSync(descriptor);
     }
     renameSync(temporary, cacheFile);
   } catch {
-    // The package folder is read-only or the disk is full. The next run compiles the bundle again.
-    rmSync(temporary, { force: true });
+    tryToRemove(temporary);
+  }
+}
+
+/** Makes room for several files at once, so that few runs have to do this. */
+function removeOldest(folder: string): void {
+  const names = readdirSync(folder).filter((name) => CACHE_FILE.test(name));
+  if (names.length < MAX_CACHE_FILES) return;
+  const files = names
+    .map((name) => join(folder, name))
+    .map((path) => ({ path, writtenMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .sort((a, b) => b.writtenMs - a.writtenMs);
+  for (const { path } of files.slice(MAX_CACHE_FILES * 0.8)) tryToRemove(path);
+}
+
+function tryToRemove(path: string): void {
+  try {
+    unlinkSync(path);
+  } catch {
+    // The file is gone already, or the disk is read-only.
   }
 }

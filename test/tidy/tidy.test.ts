@@ -294,8 +294,7 @@ describe('bans', () => {
       what: 'difference between systems or runtimes outside base/system/',
       pattern:
         /\bprocess\.(?:platform|kill|ppid|gete?[ug]id|versions\.(?:bun|deno))\b|\b(?:userInfo|homedir)\b|\b(?:detached|shell): true|\.kill\((?:signal|'SIG)|['"`]\/proc\b|'(?:win32|darwin|linux|SIGKILL|SIGSTOP|SIGCONT|HOME|USERPROFILE|LOCALAPPDATA|XDG_\w+|node:process)'/,
-      // load-bundle.ts only puts the system's name into the name of a file.
-      except: /^base\/system\/|^tools\/load-bundle\.ts$/,
+      except: /^base\/system\//,
       inStrings: true,
     },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },

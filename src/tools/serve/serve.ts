@@ -9,6 +9,7 @@ import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts
 import { makeBrokerFolder } from '../../base/system/temporary-folder.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
+import { announceFlagsChange } from '../flags-change.ts';
 import { systemFailure } from '../shared/options/own-command.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { announce } from './announcement.ts';
@@ -172,5 +173,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
  * the start down.
  */
 function compileSooner(): void {
-  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=30000');
+  if (!process.versions.v8.startsWith('11.')) return;
+  announceFlagsChange();
+  setFlagsFromString('--interrupt-budget=30000');
 }

@@ -1,0 +1,29 @@
+import { loadBundleFrom } from './load-bundle.ts';
+
+/** The entry of dist/launch.cjs, which every launcher in bin/ loads. */
+
+/** The tools that Kafka does not have; the build fills this in. `ottla` loads their bundles directly. */
+declare const OWN_TOOLS: readonly string[];
+
+/** The exports of a command's bundle. The bundle `ottla` has `runTool`; the others are named after the tools' folders. */
+interface Command {
+  run(argv: readonly string[]): Promise<number>;
+  runTool(name: string, argv: readonly string[]): Promise<number>;
+}
+
+/** Returns the exports of one of the package's bundles. The bundles load one another with this. */
+export function loadBundle(name: string): unknown {
+  return loadBundleFrom(`${__dirname}/bundles.txt`, name, require);
+}
+
+/** Runs `ottla`, or the tool of a folder, with the arguments of this process. */
+export async function launch(bundle: string): Promise<void> {
+  // Node 22 and newer keep the compiled code of the packages that are loaded later.
+  if (Number.parseInt(process.versions.node, 10) >= 22) require('node:module').enableCompileCache?.();
+  const load = (name: string): Command => loadBundle(name) as Command;
+  const argv = process.argv.slice(2);
+  const [first = '', ...rest] = argv;
+  if (bundle !== 'ottla') process.exitCode = await load(bundle).run(argv);
+  else if (OWN_TOOLS.includes(first)) process.exitCode = await load(first).run(rest);
+  else process.exitCode = await load(bundle).runTool('ottla', argv);
+}
