@@ -135,8 +135,7 @@ export async function launchCluster(
     endsWithUs: true,
   };
   const isEphemeral = options.ephemeral ?? options.dataDir === undefined;
-  if (options.dataDir === undefined) await removeAbandoned(environment);
-  const dataDir = options.dataDir === undefined ? makeTemporaryFolder(FOLDER_KIND) : resolve(options.dataDir);
+  const dataDir = options.dataDir === undefined ? await makeClusterFolder(environment) : resolve(options.dataDir);
   let cluster: Cluster;
   try {
     cluster = await openOrCreate(dataDir, options, security, environment);
@@ -158,12 +157,13 @@ export async function launchCluster(
 
 const FOLDER_KIND = 'cluster';
 
-/** Removes temporary clusters whose process was killed, and their nodes that still run. */
-async function removeAbandoned(environment: ClusterEnvironment): Promise<void> {
+/** Makes the folder of a temporary cluster. Removes such clusters whose process was killed, and their nodes that still run. */
+export async function makeClusterFolder(environment: ClusterEnvironment): Promise<string> {
   for (const folder of abandonedFolders(FOLDER_KIND, 'cluster.json')) {
     // The cluster may belong to another user, or another process may be removing it now.
     await Cluster.purgeFolder(folder, environment).catch(() => {});
   }
+  return makeTemporaryFolder(FOLDER_KIND);
 }
 
 async function openOrCreate(

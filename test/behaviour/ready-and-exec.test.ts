@@ -1,6 +1,6 @@
 /** Goal: scripts can wait for a broker with `ottla ready`, and run a command with a broker of its own with `ottla exec`. */
 
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -99,6 +99,14 @@ describe('exec', () => {
       env: { ...env, OTTLA_USERS: users },
     });
     expect(result).toEqual({ stdout: '', stderr: expect.stringContaining(text), code: 1 });
+    expect(ours()).toEqual([]);
+  });
+
+  test('removes the folder that a killed one has left', async () => {
+    expect((await ottla('ottla', ['exec', '--', 'sh', '-c', 'kill -KILL $PPID'], { env })).code).toBe(null);
+    const { pid } = JSON.parse(readFileSync(join(folder, ours()[0] ?? '', 'node-1', 'process.json'), 'utf8'));
+    await until('its broker has stopped', () => identifyProcess(pid) === undefined);
+    expect((await ottla('ottla', ['exec', '--', 'true'], { env })).code).toBe(0);
     expect(ours()).toEqual([]);
   });
 

@@ -1,5 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { createRequire } from 'node:module';
+import { systemClock } from '../clock.ts';
 import { commandLineOf, startTicksOf } from './proc-files.ts';
 import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
 
@@ -57,7 +58,8 @@ export function identifySelf(): ProcessIdentity {
   const { pid } = process;
   self ??= {
     pid,
-    startedAt: process.platform === 'win32' ? markSelf() : (startTicksOfSelf() ?? seenAt(pid, Date.now()).startedAt),
+    startedAt:
+      process.platform === 'win32' ? markSelf() : (startTicksOfSelf() ?? seenAt(pid, systemClock.nowMs()).startedAt),
   };
   return self;
 }
@@ -71,7 +73,7 @@ export function identifyChild(child: ChildProcess, markPath: string | undefined)
   if (pid === undefined) return undefined;
   if (markPath !== undefined) return { pid, startedAt: markText(pid, markPath) };
   if (startTicksOfSelf() !== undefined) return identifyProcess(pid);
-  const identity = seenAt(pid, Date.now());
+  const identity = seenAt(pid, systemClock.nowMs());
   children.set(pid, identity.startedAt);
   child.once('exit', () => children.delete(pid));
   return identity;
@@ -85,7 +87,7 @@ export function identifyProcess(pid: number): ProcessIdentity | undefined {
     return startedAt === undefined ? undefined : { pid, startedAt };
   }
   if (findProcess({ pid, startedAt: '' }) === undefined) return undefined;
-  return process.platform === 'win32' ? { pid, startedAt: '' } : seenAt(pid, Date.now());
+  return process.platform === 'win32' ? { pid, startedAt: '' } : seenAt(pid, systemClock.nowMs());
 }
 
 /** Looks for a process. Undefined when it has ended, also when a later process has its id. */

@@ -4,7 +4,7 @@
  * On Windows every signal ends a process at once. A stop is asked for with a file there, beside the mark of the process.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import type { Clock, Timer } from '../clock.ts';
+import { type Clock, systemClock, type Timer } from '../clock.ts';
 import { findProcess, identifySelf, isIdInUse, type ProcessIdentity } from './process-identity.ts';
 import { parseMark } from './process-mark.ts';
 
@@ -45,10 +45,10 @@ export function killProcess(identity: ProcessIdentity): void {
 /** Blocks until the folders of a killed process can be removed. Only Windows keeps them while the process ends. */
 export function blockUntilReleased(identity: ProcessIdentity): void {
   if (process.platform !== 'win32') return;
-  const deadlineMs = performance.now() + KILL_WAIT_MS;
+  const deadlineMs = systemClock.monotonicMs() + KILL_WAIT_MS;
   const nothing = new Int32Array(new SharedArrayBuffer(4));
   do Atomics.wait(nothing, 0, 0, 20);
-  while (findProcess(identity) !== undefined && performance.now() < deadlineMs);
+  while (findProcess(identity) !== undefined && systemClock.monotonicMs() < deadlineMs);
 }
 
 /** Freezes a process; see {@link CAN_PAUSE}. */

@@ -1,6 +1,3 @@
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { createTopics } from '../../client/admin/topics.ts';
@@ -9,6 +6,7 @@ import { clientOfAll } from '../../cluster/cluster-client.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';
 import { checkOverrides } from '../../cluster/plan.ts';
+import { makeClusterFolder } from '../../cluster/running-cluster.ts';
 import { userAccess } from '../../cluster/security.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { clientVariables } from '../../security/setup/client-settings.ts';
@@ -59,9 +57,9 @@ export async function startPrivateCluster(
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
   checkOverrides(override, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-'));
   const command = ottlaCommand();
   const environment = { fileSystem: nodeFileSystem, clock, random, command, endsWithUs: true };
+  const folder = await makeClusterFolder(environment);
   try {
     const cluster = await Cluster.create(folder, { brokers, port: 0, overrides: override, security }, environment);
     try {
