@@ -2,6 +2,7 @@ import { realpathSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import type { FileSystem } from '../base/system/file-system.ts';
+import { SLOWER_TEXT } from '../base/system/native-packages.ts';
 import { OWNER_ONLY } from '../base/system/own-files.ts';
 import { unregisterBroker } from '../client/admin/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
@@ -120,6 +121,11 @@ export class Cluster {
   process(id: number): NodeProcess {
     const { fileSystem, clock } = this.#environment;
     return new NodeProcess(this.node(id).id, this.layout, fileSystem, clock);
+  }
+
+  /** The warning about a missing native package, if the nodes gave one at their start. All give the same. */
+  slowerWarning(): string | undefined {
+    return this.nodes.flatMap(({ id }) => this.process(id).startWarnings(SLOWER_TEXT))[0];
   }
 
   /** The ids of the nodes whose processes run. */

@@ -217,13 +217,13 @@ export class NodeProcess {
       : lines.slice(-LAST_LINES).join('\n');
   }
 
-  /** The warnings that the node printed between its last start and its ready event. */
-  startWarnings(): string[] {
+  /** The warnings with this ending that the node printed between its last start and its ready event. */
+  startWarnings(ending = ' has no effect'): string[] {
     const lines = this.#linesSinceStart();
     const ready = lines.findIndex((line) => line.startsWith('{"event":"ready"'));
     return lines
       .slice(0, Math.max(0, ready))
-      .filter((line) => line.endsWith(' has no effect'))
+      .filter((line) => line.endsWith(ending))
       .map((line) => line.replace(TIME, ''));
   }
 

@@ -1,19 +1,20 @@
-import { createRequire } from 'node:module';
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { loadNative } from '../base/system/native-packages.ts';
+import * as portable from './portable/lz4-block.ts';
 
 /**
  * The LZ4 frame format; the library is only used for the blocks. Writing the frame here keeps Kafka's layout (64 KB
  * independent blocks, no checksums). Reading it here can stop at a size limit, which the library's reader cannot do.
  */
 
-type Lz4 = typeof import('lz4-napi');
+type Lz4 = typeof portable;
 
 let loaded: Lz4 | undefined;
 
 // The library is loaded on first use, because this takes about 7 ms and 5 MB.
 function library(): Lz4 {
-  loaded ??= createRequire(import.meta.url)('lz4-napi') as Lz4;
+  loaded ??= loadNative<typeof import('lz4-napi')>('lz4-napi') ?? portable;
   return loaded;
 }
 

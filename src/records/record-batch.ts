@@ -1,5 +1,5 @@
-import { crc32c } from '@node-rs/crc32';
 import { KafkaError } from '../base/kafka-error.ts';
+import { crc32c } from './crc32c.ts';
 
 export { crc32c };
 

@@ -1,18 +1,19 @@
-import { createRequire } from 'node:module';
 import { KafkaError } from '../base/kafka-error.ts';
+import { loadNative } from '../base/system/native-packages.ts';
+import * as portable from './portable/snappy-block.ts';
 
 /**
  * Snappy in the container of the Java library (xerial), as Kafka writes it: a 16-byte header, then blocks with an int32
  * length and raw snappy. Raw snappy without a container can be read too, because librdkafka may send it.
  */
 
-type Snappy = typeof import('snappy');
+type Snappy = typeof import('snappy') | typeof portable;
 
 let loaded: Snappy | undefined;
 
 // The library is loaded on first use, because this takes about 10 ms and 6 MB.
 function library(): Snappy {
-  loaded ??= createRequire(import.meta.url)('snappy') as Snappy;
+  loaded ??= loadNative<typeof import('snappy')>('snappy') ?? portable;
   return loaded;
 }
 

@@ -4,6 +4,7 @@ import { type Logger, silentLogger } from '../base/logger.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { FileInUseError } from '../base/system/file-lock.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../base/system/file-system.ts';
+import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { leftAlone, removeDataDir } from '../base/system/own-files.ts';
 import { makeBrokerFolder } from '../base/system/temporary-folder.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
@@ -146,6 +147,7 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   const dataDir = options.dataDir ?? makeBrokerFolder();
   const isEphemeral = options.ephemeral ?? isTemporary;
   const logger = options.logger ?? silentLogger;
+  if (options.logger !== undefined) warnOfMissingNatives(logger);
   const faults = new Faults();
   let server: BrokerServer | undefined;
   const hasPage = options.page === true || options.schemaRegistry === true;

@@ -1,14 +1,13 @@
-import { createRequire } from 'node:module';
+import { loadNative } from '../../base/system/native-packages.ts';
+import { portableXxh3 } from './portable-xxh3.ts';
 
-type XxHash = typeof import('@node-rs/xxhash');
-
-let loaded: XxHash | undefined;
+let loaded: ((input: Buffer) => bigint) | undefined;
 
 /**
  * Computes XXH3 (64 bits, seed 0) as an unsigned number. Kafka uses it for the hash of a group's topics. The library is
  * loaded at the first call, because most brokers never need it.
  */
 export function xxh3(input: Buffer): bigint {
-  loaded ??= createRequire(import.meta.url)('@node-rs/xxhash') as XxHash;
-  return loaded.xxh3.xxh64(input);
+  loaded ??= loadNative<typeof import('@node-rs/xxhash')>('@node-rs/xxhash')?.xxh3.xxh64 ?? portableXxh3;
+  return loaded(input);
 }

@@ -83,6 +83,8 @@ async function findOrCreate(
 /** Prints warnings about unknown broker properties. Each node reports the same warnings, so duplicates are removed. */
 function printWarnings(cluster: Cluster, io: ToolIo): void {
   const warnings = new Set(cluster.nodes.flatMap(({ id }) => cluster.process(id).startWarnings()));
+  const slower = cluster.slowerWarning();
+  if (slower !== undefined) warnings.add(slower);
   for (const warning of warnings) io.stderr.write(`ottla cluster: ${warning}\n`);
 }
 

@@ -104,6 +104,8 @@ async function startAll(
   const levels = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {
     for (const remark of [...plan.remarks, ...warningsOf(started)]) warn(remark);
+    const slower = started[0]?.found.cluster.slowerWarning();
+    if (slower !== undefined) warn(slower);
   }
   for (const problem of [...plan.warnings, ...grants, ...topics.problems, ...levels]) warn(problem);
   for (const { found, wasRunning } of started) {

@@ -53,7 +53,7 @@ async function makeTopics(cluster: Cluster, topics: readonly TopicSpec[]): Promi
  */
 export async function startPrivateCluster(
   { brokers, override, topics, security }: PrivateClusterOptions,
-  { clock, random }: ToolIo,
+  { clock, random, stderr }: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
   checkOverrides(override, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
@@ -69,6 +69,8 @@ export async function startPrivateCluster(
       await cluster.purge();
       throw error;
     }
+    const slower = cluster.slowerWarning();
+    if (slower !== undefined) stderr.write(`ottla exec: ${slower}\n`);
     const access = userAccess(cluster);
     const variables = {
       ...addressVariables(cluster.bootstrapServers, access.tls),

@@ -4,6 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { logDate } from '../../base/log-date.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../base/system/file-system.ts';
+import { warnOfMissingNatives } from '../../base/system/native-packages.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
 import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
 import { makeBrokerFolder } from '../../base/system/temporary-folder.ts';
@@ -98,6 +99,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
   for (const name of properties.keys()) {
     if (!isBrokerProperty(name)) logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
   }
+  warnOfMissingNatives(logger);
   const secured = await securityOf(options, properties, io);
   if (options.exitWithParent === true) stopWithParent(io.clock);
   let exitCode = 0;

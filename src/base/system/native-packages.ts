@@ -1,0 +1,37 @@
+import { createRequire } from 'node:module';
+
+/**
+ * Native packages only make ottla faster. They are missing after `--omit=optional` and on rare processors, and Windows cannot
+ * load them without the Visual C++ runtime. Each caller then uses code in JavaScript.
+ */
+
+/** The end of the warning, by which a launcher finds it in the log of a node. */
+export const SLOWER_TEXT = 'everything works, but more slowly';
+
+let firstMissing: string | undefined;
+let warn: ((message: string) => void) | undefined;
+let hasWarned = false;
+
+/** Returns the exports of a native package, or undefined when it cannot be loaded. */
+export function loadNative<Exports>(name: string): Exports | undefined {
+  try {
+    return createRequire(import.meta.url)(name);
+  } catch {
+    firstMissing ??= name;
+    warnOnce();
+    return undefined;
+  }
+}
+
+/** Warns when a native package is missing, now or at its first use. A process warns only once. */
+export function warnOfMissingNatives(logger: { warn(message: string): void }): void {
+  warn = (message) => logger.warn(message);
+  warnOnce();
+}
+
+function warnOnce(): void {
+  if (hasWarned || warn === undefined || firstMissing === undefined) return;
+  hasWarned = true;
+  const hint = process.platform === 'win32' ? ' (it needs the Visual C++ runtime)' : '';
+  warn(`the native package ${firstMissing} is not installed or cannot be loaded${hint}; ${SLOWER_TEXT}`);
+}

@@ -1,0 +1,70 @@
+import { EMPTY_BUFFER } from '../../base/bytes.ts';
+import { copyBytes, findMatches } from './matches.ts';
+
+/**
+ * LZ4 blocks, with the functions of lz4-napi: four bytes with the plain size come first. A block is a list of sequences: a token
+ * with two lengths, literal bytes, and the distance of a match. The last sequence has no match.
+ */
+
+const SIZE_BYTES = 4;
+const MIN_MATCH_BYTES = 4;
+/** This length in a token continues in the next bytes. */
+const LONG = 15;
+
+export function compressSync(plain: Buffer): Buffer {
+  const block = Buffer.allocUnsafe(SIZE_BYTES + plain.length + Math.ceil(plain.length / 255) + 16);
+  let to = block.writeUInt32LE(plain.length, 0);
+  let done = 0;
+  const writeLongLength = (length: number): void => {
+    for (let rest = length - LONG; rest >= 0; rest -= 255) block[to++] = Math.min(rest, 255);
+  };
+  const writeLiterals = (end: number, matchLength: number): void => {
+    block[to++] = (Math.min(end - done, LONG) << 4) | Math.min(matchLength, LONG);
+    writeLongLength(end - done);
+    to = copyBytes(plain, done, block, to, end - done);
+  };
+  findMatches(plain, (at, distance, length) => {
+    writeLiterals(at, length - MIN_MATCH_BYTES);
+    to = block.writeUInt16LE(distance, to);
+    writeLongLength(length - MIN_MATCH_BYTES);
+    done = at + length;
+  });
+  writeLiterals(plain.length, 0);
+  return block.subarray(0, to);
+}
+
+/** Decompresses a block whose size field is the limit for the result. Matches may reach back into `dictionary`. */
+export function uncompressSync(block: Buffer, dictionary: Buffer = EMPTY_BUFFER): Buffer {
+  const limit = block.readUInt32LE(0);
+  // One byte of a block gives at most 255 bytes.
+  const plain = Buffer.allocUnsafe(dictionary.length + Math.min(limit, block.length * 255));
+  let to = dictionary.copy(plain);
+  let at = SIZE_BYTES;
+  const nextByte = (): number => {
+    const byte = block[at++];
+    if (byte === undefined) throw new Error('the block ends within a sequence');
+    return byte;
+  };
+  const readLength = (short: number): number => {
+    let length = short;
+    for (let byte = short === LONG ? 255 : 0; byte === 255; length += byte) byte = nextByte();
+    return length;
+  };
+  const checkRoom = (length: number): void => {
+    if (to + length > plain.length) throw new Error(`the limit of ${limit} bytes is too small`);
+  };
+  for (;;) {
+    const token = nextByte();
+    const literalBytes = readLength(token >> 4);
+    if (at + literalBytes > block.length) throw new Error('the block ends within its literal bytes');
+    checkRoom(literalBytes);
+    to = copyBytes(block, at, plain, to, literalBytes);
+    at += literalBytes;
+    if (at === block.length) return plain.subarray(dictionary.length, to);
+    const distance = nextByte() | (nextByte() << 8);
+    const length = MIN_MATCH_BYTES + readLength(token & LONG);
+    if (distance === 0 || distance > to) throw new Error(`a match has the distance ${distance} at byte ${to}`);
+    checkRoom(length);
+    to = copyBytes(plain, to - distance, plain, to, length);
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * The parts that snappy and LZ4 have in common: both replace repeated bytes with their distance and length.
+ *
+ * The code in this folder runs when the native packages are missing. It is not from npm, because the decoders there (snappyjs,
+ * lz4js) trust their input, and a broker decodes the bytes of any client.
+ */
+
+/** The largest input. Every distance in it fits into two bytes. */
+const MAX_BLOCK_BYTES = 64 * 1024;
+const MIN_MATCH_BYTES = 4;
+const HASH_BITS = 12;
+/** LZ4 wants five literal bytes at the end of a block, and no match that starts in the last twelve. */
+const LAST_LITERAL_BYTES = 5;
+const LAST_MATCH_DISTANCE = 12;
+
+/** Calls `onMatch` for repeated bytes, from the front to the back. The `length` bytes at `at` are also at `at - distance`. */
+export function findMatches(plain: Buffer, onMatch: (at: number, distance: number, length: number) => void): void {
+  if (plain.length > MAX_BLOCK_BYTES) throw new RangeError(`a block of ${plain.length} bytes is too large`);
+  const lastSeen = new Uint16Array(1 << HASH_BITS);
+  const end = plain.length - LAST_LITERAL_BYTES;
+  let misses = 0;
+  for (let at = 1; at <= plain.length - LAST_MATCH_DISTANCE; ) {
+    const word = plain.readInt32LE(at);
+    const hash = Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS);
+    const earlier = lastSeen[hash] ?? 0;
+    lastSeen[hash] = at;
+    if (plain.readInt32LE(earlier) !== word) {
+      // The steps grow in data that does not repeat.
+      at += 1 + (misses++ >> 6);
+      continue;
+    }
+    let length = MIN_MATCH_BYTES;
+    while (at + length < end && plain[at + length] === plain[earlier + length]) length++;
+    onMatch(at, at - earlier, length);
+    at += length;
+    misses = 0;
+  }
+}
+
+/** Copies bytes one by one, so a match may overlap its own result. Returns the position after them. */
+export function copyBytes(from: Buffer, fromAt: number, to: Buffer, toAt: number, length: number): number {
+  for (let i = 0; i < length; i++) to[toAt + i] = from[fromAt + i] ?? 0;
+  return toAt + length;
+}
