@@ -47,6 +47,8 @@ export interface ClientEnvironment {
   readonly javaOptions?: string | undefined;
   /** Returns another address for a node, when this process knows a better one than the node advertises. */
   readonly addressOf?: (node: NodeAddress) => NodeAddress;
+  /** True when the client's connections must not keep the process running. */
+  readonly isInBackground?: boolean | undefined;
   /** Set when the client is a part of a broker. It then needs no security settings of its own. */
   readonly host?: HostBroker;
 }

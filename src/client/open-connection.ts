@@ -154,6 +154,7 @@ function connectTo(
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({ ...address, noDelay: true, keepAlive: true });
+    if (environment.isInBackground === true) socket.unref();
     const fail = (error: Error): void => {
       timer.cancel();
       socket.destroy();

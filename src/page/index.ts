@@ -26,6 +26,8 @@ export interface PageOptions {
   readonly commandConfig?: string | undefined;
   /** The user of `clientProperties`, such as `User:bob`, when it is known. */
   readonly principal?: string | undefined;
+  /** True when the page's own clients must not keep the process running. */
+  readonly isInBackground?: boolean;
   /** Host names that browsers may use for this server, beside those of this machine. */
   readonly allowedHosts: readonly string[];
 }

@@ -49,6 +49,7 @@ export class Site {
     const properties = options.clientProperties ?? (broker === undefined ? [] : ownProperties(broker));
     const clientProperties = new Map([['client.id', CLIENT_ID], ...properties]);
     const clientEnvironment = {
+      isInBackground: options.isInBackground,
       clock,
       random,
       logger: { info: () => {}, warn: () => {}, error: () => {} },

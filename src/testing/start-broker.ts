@@ -231,7 +231,7 @@ function pageDoor(server: BrokerServer, environment: Partial<BrokerEnvironment>)
   const { clock, random, logger } = { ...systemEnvironment, ...environment };
   const command = (): string => ownName(process.env, process.cwd());
   const options = { version: packageVersion, command, allowedHosts: [], isForEverybody: true };
-  const door = new PageDoor(server, { ...options, clock, random, logger });
+  const door = new PageDoor(server, { ...options, clock, random, logger, isInBackground: clock === backgroundClock });
   server.serveHttp(door.accept);
   return door;
 }

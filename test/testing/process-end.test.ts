@@ -51,6 +51,14 @@ test.each([
   expect(left()).toEqual([]);
 });
 
+test('a process ends although its broker has served the schema registry', async () => {
+  const script = scriptOf(`const { url } = await startBroker({ schemaRegistry: true });
+    const body = JSON.stringify({ schema: '"int"' });
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    console.log((await (await fetch(url + '/subjects/a/versions', request)).json()).id);`);
+  expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: '1\n', stderr: '', code: 0 });
+});
+
 test('a start that fails ends the script with its error', async () => {
   const script = scriptOf(`await startBroker({ topics: [{ name: 'a', records: [{ val: 'x' }] }] });`);
   const { stderr, code } = await run(process.execPath, [script], { env: env() });
