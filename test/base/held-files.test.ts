@@ -1,6 +1,11 @@
 /** Goal: a rename or removal outlasts a virus scanner that holds a file for a moment, but never blocks the process for long. */
-import { expect, test } from 'vitest';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { HeldFiles } from '../../src/base/system/held-files.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 function scanner() {
   const time = { nowMs: 0 };
@@ -23,6 +28,32 @@ test.each(['EPERM', 'EBUSY'])('%s is tried again until the file is free', (code)
   const { time, change } = scanner();
   change(code, 20);
   expect(time.nowMs).toBe(31);
+});
+
+test('the disk tries each kind of rename and removal again', () => {
+  const folder = temporaryFolder();
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+    removeFolder(folder);
+  });
+  const [from, to] = [join(folder, 'from'), join(folder, 'to')];
+  const changes = [
+    ['renameSync', () => nodeFileSystem.writeFileAtomically(from, 'text')],
+    ['renameSync', () => nodeFileSystem.rename(from, to)],
+    ['unlinkSync', () => nodeFileSystem.remove(to)],
+    ['rmdirSync', () => nodeFileSystem.removeDirectory(folder)],
+  ] as const;
+  for (const [call, change] of changes) {
+    const spy = vi.spyOn(fs, call).mockImplementationOnce(() => {
+      throw Object.assign(new Error('held'), { code: 'EPERM' });
+    });
+    syncBuiltinESMExports();
+    change();
+    expect(spy).toHaveBeenCalledTimes(2);
+    spy.mockRestore();
+  }
+  expect(fs.existsSync(folder)).toBe(false);
 });
 
 test('other errors are thrown at once', () => {

@@ -8,7 +8,7 @@ import { until } from '../support/wait.ts';
 const PARTITIONS = Array.from({ length: 270 }, (_, partition) => partition);
 
 // Windows has no such limit to set.
-test.skipIf(process.platform === 'win32')('270 partitions and 60 clients fit into a hard limit of 256', async () => {
+test.skipIf(process.platform === 'win32')('270 partitions and 180 clients fit into a hard limit of 256', async () => {
   const folder = temporaryFolder();
   const command = [process.execPath, join(repository, 'bin/ottla'), 'serve', '--output', 'json', '--port', '0'];
   const options = ['--data-dir', folder, '--topic', `t:${PARTITIONS.length}`];
@@ -23,7 +23,7 @@ test.skipIf(process.platform === 'win32')('270 partitions and 60 clients fit int
     await until(`t-${partition} has its log`, () => readAll(producer, 't', partition).catch(() => undefined));
     await produceBatch(producer, 't', partition, [`record ${partition}`]);
   }
-  const clients = await Promise.all(Array.from({ length: 60 }, () => connectTo(bootstrapServers)));
+  const clients = await Promise.all(Array.from({ length: 180 }, () => connectTo(bootstrapServers)));
   for (const partition of PARTITIONS) {
     const client = clients[partition % clients.length] ?? producer;
     expect(await readAll(client, 't', partition)).toEqual([`record ${partition}`]);

@@ -4,6 +4,10 @@ import { systemErrorOf } from './disk-error.ts';
 
 /** The C runtime of Windows has this many descriptors for files. Sockets do not count there. */
 const WINDOWS_LIMIT = 8192;
+/** This many descriptors are kept free, because Node resets a connection for which it has none, and tells nobody. */
+const RESERVE = 16;
+/** No usable limit is close to a lower descriptor, so the limit is not looked up for it. */
+const FIRST_HIGH_DESCRIPTOR = 64;
 
 /** The number of files and sockets that this process may have open; infinite when the system does not tell. */
 function readLimit(): number {
@@ -45,6 +49,11 @@ export class Descriptors {
     return this.#limit;
   }
 
+  /** Notes a new descriptor. The system gives out the lowest free number, so a high one shows that few are left. */
+  taken(descriptor: number): void {
+    if (descriptor >= FIRST_HIGH_DESCRIPTOR && descriptor >= this.limit - RESERVE) this.onShortage?.();
+  }
+
   /** Runs a call that needs a descriptor. When the process or the machine has none left, it frees some and tries again. */
   use<T>(call: () => T): T {
     for (;;) {
@@ -56,4 +65,12 @@ export class Descriptors {
       }
     }
   }
+}
+
+export const ownDescriptors = new Descriptors();
+
+/** Notes the descriptor of a new socket. It has none on Windows, and other runtimes do not show it. */
+export function noteSocket(socket: object): void {
+  const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle');
+  if (typeof handle?.fd === 'number') ownDescriptors.taken(handle.fd);
 }

@@ -25,7 +25,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { systemClock } from '../clock.ts';
-import { Descriptors } from './descriptors.ts';
+import { type Descriptors, ownDescriptors as descriptors } from './descriptors.ts';
 import { type FileLock, lockFile, lockFileAsItIs } from './file-lock.ts';
 import { HeldFiles } from './held-files.ts';
 
@@ -88,11 +88,12 @@ export interface FileSystem {
   syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void;
 }
 
-const descriptors = new Descriptors();
 const heldFiles = new HeldFiles();
 
 function openDescriptor(path: string, flags: string | number, fileMode?: number): number {
-  return descriptors.use(() => openSync(path, flags, fileMode));
+  const descriptor = descriptors.use(() => openSync(path, flags, fileMode));
+  descriptors.taken(descriptor);
+  return descriptor;
 }
 
 class NodeFileHandle implements FileHandle {

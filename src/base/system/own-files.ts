@@ -38,14 +38,16 @@ export function isForeignFile(fileSystem: FileSystem, path: string): boolean {
 }
 
 /** The files in an entry of `log.dirs`. Metadata and identity go first: after a partial removal the entry counts as new. */
-export const DATA_DIR_FILES: OwnFiles = [
+const FILES_BESIDE_LOCK: OwnFiles = [
   [/^__cluster_metadata-0$/, PARTITION_FILES],
   [/^meta\.properties(\.tmp)?$/],
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES],
   [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint(\.tmp)?$/],
   ...SECURITY_FILES,
-  [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|nul\.ottla-probe|\.lock)$/],
+  [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|nul\.ottla-probe)$/],
 ];
+
+export const DATA_DIR_FILES: OwnFiles = [...FILES_BESIDE_LOCK, [/^\.lock$/]];
 
 /** True when a folder with a partition's name is a partition: it has a partition's file, or is still empty. */
 export function isPartitionFolder(fileSystem: FileSystem, folder: string): boolean {
@@ -92,7 +94,7 @@ export function removeDataDir(fileSystem: FileSystem, directory: string): string
   const lock = fileSystem.lock(join(directory, '.lock'));
   let kept: string[];
   try {
-    kept = removeOwnFilesIn(fileSystem, directory, DATA_DIR_FILES);
+    kept = removeOwnFilesIn(fileSystem, directory, FILES_BESIDE_LOCK).filter((name) => name !== '.lock');
   } finally {
     lock.release();
   }

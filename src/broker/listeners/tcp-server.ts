@@ -1,5 +1,6 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { noteSocket } from '../../base/system/descriptors.ts';
 import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';
 
@@ -95,6 +96,7 @@ export const tcpListenInBackground: ListenFunction = (options) => listen(options
 function listen(options: ListenOptions, isBackground: boolean): Promise<ListeningServer> {
   const { host, port, backlog, onStream, onError } = options;
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
+    noteSocket(socket);
     const stream = directSocket(socket) ?? socket;
     if (isBackground) stream.unref();
     onStream(stream);

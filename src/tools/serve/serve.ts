@@ -45,8 +45,15 @@ function brokerLogger(options: ServeOptions, io: ToolIo): Logger {
   };
 }
 
+interface TemporaryDir {
+  readonly path: string;
+  /** The broker on the folder. Its files are closed first, because Windows removes no folder with an open file. */
+  broker?: BrokerServer;
+  remove(): void;
+}
+
 /** Creates a temporary folder that is removed at the end of the process. Throws KafkaError KAFKA_STORAGE_ERROR. */
-function makeTemporaryDir(): { path: string; remove: () => void } {
+function makeTemporaryDir(): TemporaryDir {
   let path: string;
   try {
     path = makeBrokerFolder();
@@ -56,10 +63,12 @@ function makeTemporaryDir(): { path: string; remove: () => void } {
   }
   const remove = (): void => {
     process.off('exit', remove);
+    temporary.broker?.abandon();
     removeOwnFiles(nodeFileSystem, path, DATA_DIR_FILES);
   };
+  const temporary: TemporaryDir = { path, remove };
   process.on('exit', remove);
-  return { path, remove };
+  return temporary;
 }
 
 /** Runs a broker until it is interrupted. Returns the exit code: 0 after a clean stop, 1 when the broker cannot run. */
@@ -68,10 +77,10 @@ export async function serve(options: ServeOptions, io: ToolIo): Promise<number> 
     io.stderr.write('ottla: --ephemeral keeps no data, so it cannot be used with --data-dir\n');
     return 1;
   }
-  let temporary: ReturnType<typeof makeTemporaryDir> | undefined;
+  let temporary: TemporaryDir | undefined;
   try {
     if (options.ephemeral === true) temporary = makeTemporaryDir();
-    return await runBroker(options, temporary?.path, io);
+    return await runBroker(options, temporary, io);
   } catch (error) {
     if (error instanceof ToolExit) throw error;
     report(failure(error), options, io);
@@ -92,9 +101,9 @@ function environmentOf(options: ServeOptions, logger: Logger, io: ToolIo) {
   };
 }
 
-async function runBroker(options: ServeOptions, temporaryDir: string | undefined, io: ToolIo): Promise<number> {
+async function runBroker(options: ServeOptions, temporary: TemporaryDir | undefined, io: ToolIo): Promise<number> {
   const topics: TopicSpec[] = options.topic.map(parseTopicSpec);
-  const properties = brokerProperties(options, temporaryDir, io);
+  const properties = brokerProperties(options, temporary?.path, io);
   const logger = brokerLogger(options, io);
   for (const name of properties.keys()) {
     if (!isBrokerProperty(name)) logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
@@ -124,6 +133,7 @@ async function runBroker(options: ServeOptions, temporaryDir: string | undefined
   if (options.untilStdinEnds === true) io.stdin.once('close', stop).resume();
   const onOpened = (server: BrokerServer): void => {
     opened = server;
+    if (temporary !== undefined) temporary.broker = server;
     if (options.page !== false) page = new ServedPage(server, options, server.logger, io);
     const { faults: path } = options;
     if (path !== undefined) faults = FaultFile.watch(path, io.clock, (nodeIds) => server.cutOffFrom(nodeIds));
