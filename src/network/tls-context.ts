@@ -45,8 +45,10 @@ export function tlsContext(
     // Java trusts every certificate of a trust store, also one that is no root.
     ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
     ...(side === 'server'
-      ? { honorCipherOrder: true, secureOptions: SERVER_OPTIONS, sessionIdContext: 'ottla', dhparam: 'auto' }
+      ? { honorCipherOrder: true, secureOptions: SERVER_OPTIONS, sessionIdContext: 'ottla' }
       : { secureOptions: constants.SSL_OP_NO_RENEGOTIATION }),
+    // Only DHE suites need these parameters. Bun has no such suites, and refuses the option.
+    ...(side === 'server' && ciphers.some((cipher) => cipher.startsWith('DHE-')) && { dhparam: 'auto' }),
   };
   try {
     return createSecureContext(options);

@@ -17,8 +17,9 @@ export function whyDistrusted(
   const subject = `the certificate ${subjectName(certificate)}`;
   // Java accepts a certificate that is itself in the trust store without further checks, but OpenSSL does not.
   if (Date.parse(certificate.validTo) < nowMs) return `${subject} expired on ${certificate.validTo}`;
-  const usages: readonly string[] | undefined = certificate.keyUsage;
-  if (usages !== undefined && !usages.includes(USAGE_IDS[side])) {
+  // Node lists the ids of the extended usages. Deno lists the names of the basic ones instead, which say nothing here.
+  const usages = (certificate.keyUsage as readonly string[] | undefined)?.filter((usage) => /^\d/.test(usage)) ?? [];
+  if (usages.length > 0 && !usages.includes(USAGE_IDS[side])) {
     return `${subject} lacks the extended key usage ${side}Auth`;
   }
   if (trusted === undefined || leadsTo(trusted, certificate, chain.slice(1))) return undefined;

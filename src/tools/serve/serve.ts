@@ -130,7 +130,8 @@ async function runBroker(options: ServeOptions, temporary: TemporaryDir | undefi
   };
   const unhook = io.onInterrupt(stop, 'the broker to stop cleanly');
   const endStopRequests = acceptStopRequests(io.clock);
-  if (options.untilStdinEnds === true) io.stdin.once('close', stop).resume();
+  // A file as stdin only ends, and a broken pipe only closes.
+  if (options.untilStdinEnds === true) io.stdin.once('end', stop).once('close', stop).resume();
   const onOpened = (server: BrokerServer): void => {
     opened = server;
     if (temporary !== undefined) temporary.broker = server;

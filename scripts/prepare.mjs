@@ -1,0 +1,59 @@
+// The scripts `prepare` and `prepack` of the package. npm runs `prepare` after `npm ci` in a clone, and twice when it installs from a
+// git URL: in an `npm install` that it starts in a temporary clone, and again before it packs that clone.
+import { execFileSync, execSync } from 'node:child_process';
+import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
+import { dirname, join, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const root = realpathSync(join(dirname(fileURLToPath(import.meta.url)), '..'));
+const { env } = process;
+const isGlobal = env.npm_config_global === 'true' || env.npm_config_location === 'global';
+/** True when npm was started in this folder, not in a project that installs it. */
+const isStartedHere = `${realpathSync(env.INIT_CWD ?? root)}${sep}`.startsWith(`${root}${sep}`);
+
+/**
+ * The inner `npm install` inherits --global. So it installs no packages, and puts a link to the temporary clone in the place of
+ * the folder into which the outer one is about to unpack. That link would be dead at the end.
+ *
+ * It also deletes that folder first. `bundleDependencies` in package.json is needed for this reason: npm unpacks a package with
+ * bundled dependencies before all others, so the other dependencies are not in the folder yet.
+ */
+function restoreGlobalFolder() {
+  for (const modules of ['lib/node_modules', 'node_modules']) {
+    const path = join(env.npm_config_global_prefix ?? root, modules, 'ottla');
+    if (!existsSync(path) || !lstatSync(path).isSymbolicLink() || realpathSync(path) !== root) continue;
+    unlinkSync(path);
+    mkdirSync(path);
+  }
+}
+
+/** Installs the packages of the build into this folder, whatever the outer npm was told. */
+function installBuildPackages() {
+  const options =
+    '--global=false --location=project --prefix=. --include=dev --include=optional --ignore-scripts --no-audit';
+  execSync(`npm ci ${options}`, { cwd: root, stdio: 'inherit' });
+}
+
+/** @param {string[]} args */
+function build(args) {
+  execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), ...args], { cwd: root, stdio: 'inherit' });
+}
+
+const canBuild = existsSync(join(root, 'node_modules/esbuild'));
+if (isStartedHere && env._PACOTE_NO_PREPARE_ !== undefined) {
+  // The second run builds.
+  if (isGlobal) restoreGlobalFolder();
+} else if (
+  isStartedHere &&
+  ['pack', 'publish'].includes(env.npm_command ?? '') &&
+  env.npm_lifecycle_event === 'prepare'
+) {
+  // `prepack` has built the package.
+} else if (isStartedHere && !isGlobal && env.npm_lifecycle_event === 'prepare') {
+  if (canBuild) build([]);
+  else console.error('ottla is not built, because its devDependencies are not installed');
+} else {
+  if (!canBuild) installBuildPackages();
+  // Only a project imports the library, and needs its types.
+  build(isGlobal || env.npm_command === 'exec' ? [] : ['--types']);
+}
