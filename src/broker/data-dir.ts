@@ -176,6 +176,10 @@ export function findMetadataLogDir(
 ): string {
   if (first === metadataLogDir || hasMetadataLog(fileSystem, metadataLogDir)) return metadataLogDir;
   if (!hasMetadataLog(fileSystem, first)) return metadataLogDir;
+  // A start that never found its quorum has left only empty files.
+  const folder = join(first, METADATA_DIRECTORY);
+  const files = fileSystem.list(folder).filter((name) => /\.(?:log|checkpoint)$/.test(name));
+  if (files.every((name) => fileSystem.fileSizeBytes(join(folder, name)) === 0)) return metadataLogDir;
   logger.warn(`metadata.log.dir=${metadataLogDir} has no effect, because the metadata log is in ${first} already`);
   return first;
 }

@@ -1,9 +1,12 @@
 /** Goal: replicas move between the data dirs of a running broker, and the configs about data dirs do what they say. */
 
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { silentLogger } from '../../src/base/logger.ts';
+import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
+import { findMetadataLogDir } from '../../src/broker/data-dir.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
 import { tool as reassignPartitions } from '../../src/tools/reassign-partitions/command.ts';
@@ -212,6 +215,13 @@ test('a metadata log in the first of log.dirs stays in use when metadata.log.dir
   const after = await (await plan([lone({ 'log.dirs': data, 'metadata.log.dir': metadata })])).start(1);
   expect([after.clusterId, after.node.metadataLogDir]).toEqual([before.clusterId, data]);
   expect(readdirSync(data).filter((name) => /-\d$/.test(name))).toEqual(['__cluster_metadata-0', 't-0', 't-1']);
+});
+
+test('an empty metadata log in the first of log.dirs does not replace metadata.log.dir', () => {
+  const [metadata, data] = newDirs();
+  mkdirSync(join(data, '__cluster_metadata-0'), { recursive: true });
+  writeFileSync(join(data, '__cluster_metadata-0', '00000000000000000000.log'), '');
+  expect(findMetadataLogDir({ fileSystem: nodeFileSystem, logger: silentLogger }, metadata, [data])).toBe(metadata);
 });
 
 test('a broker stops when it cannot report a failed dir within log.dir.failure.timeout.ms', async () => {
