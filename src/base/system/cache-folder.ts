@@ -1,15 +1,15 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isNode } from './runtime.ts';
 import { isPrivateFolder, userTemporaryFolder } from './user-folders.ts';
 
 /** The folder for compiled code. It is outside the package, which may be read-only and should not grow. */
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Compiled code fits only the Node.js that has made it. Undefined for Bun and Deno, which only imitate its version. */
+/** Compiled code fits only the Node.js that has made it. Undefined under Bun and Deno. */
 export function compilerName(): string | undefined {
-  const { bun, deno } = process.versions;
-  return bun === undefined && deno === undefined ? `${process.version}-${process.platform}-${process.arch}` : undefined;
+  return isNode ? `${process.version}-${process.platform}-${process.arch}` : undefined;
 }
 
 /**

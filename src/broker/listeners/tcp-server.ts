@@ -1,6 +1,7 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { noteSocket } from '../../base/system/descriptors.ts';
+import { isNode } from '../../base/system/runtime.ts';
 import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';
 
@@ -55,11 +56,11 @@ function moveField(name: string, from: object, to: object): void {
 
 /**
  * Creates a socket for the same connection that reads into our own buffers (`onread`); Node.js offers this to clients
- * only. Undefined when Node's internals differ from those of versions 20 to 24.
+ * only. Undefined when Node's internals differ from those of versions 20 to 26, and under Bun and Deno.
  */
 function directSocket(socket: Socket): (AcceptedStream & Socket) | undefined {
   const handle: unknown = Reflect.get(socket, '_handle');
-  if (typeof handle !== 'object' || handle === null || !('useUserBuffer' in handle)) return undefined;
+  if (!isNode || typeof handle !== 'object' || handle === null || !('useUserBuffer' in handle)) return undefined;
   let reader: ByteReader | undefined;
   const onread: HandleOptions['onread'] = {
     buffer: () => reader?.target() ?? receiveBuffer,

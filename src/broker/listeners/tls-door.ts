@@ -187,12 +187,13 @@ function readableSubject(certificate: X509Certificate): string | undefined {
 /** OpenSSL's verdict on the client's certificate. Node.js leaves it to the server to ask, as its own tls.Server does. */
 function certificateProblem(secure: TLSSocket): string | undefined {
   const handle: { verifyError?: () => NodeJS.ErrnoException | null } | undefined = Reflect.get(secure, '_handle');
-  if (handle?.verifyError === undefined) return 'which this version of Node.js cannot check';
+  if (handle?.verifyError === undefined)
+    return 'which this runtime cannot check; client certificates need Node.js or Deno';
   const error = handle.verifyError();
   if (!error) return undefined;
   return UNTRUSTED.has(error.code ?? '')
     ? 'which no authority in the trust store has signed'
-    : `which is refused: ${error.message}`;
+    : `which is refused: ${error.message ?? error}`;
 }
 
 function withDirectReading(secure: TLSSocket & AcceptedStream): AcceptedStream {

@@ -7,6 +7,7 @@ const MAX_ITERATIONS = 1_500_000;
 const MAX_SALT_BYTES = 1024;
 
 const PBES2 = '1.2.840.113549.1.5.13';
+const PBMAC1 = '1.2.840.113549.1.5.14';
 const PBKDF2 = '1.2.840.113549.1.5.12';
 
 /** The hash functions by the ids of digests and of HMACs. */
@@ -51,7 +52,7 @@ function lookUp<T>(table: ReadonlyMap<string, T>, id: Der): T {
 }
 
 function unknownAlgorithm(id: Der): Error {
-  const advice = 'write it again with a current keytool or openssl';
+  const advice = 'write it again with the default options of keytool or openssl';
   return storeError(`is protected with the algorithm ${id.objectId()}, which ottla cannot read; ${advice}`);
 }
 
@@ -75,21 +76,35 @@ export class PasswordCiphers {
   }
 
   #decryptPbes2(parameters: Der, encrypted: Buffer, password: string): Buffer | undefined {
-    const [derivation, scheme] = [parameters.child(0), parameters.child(1)];
+    const scheme = parameters.child(1);
+    const [cipher, keyBytes] = lookUp(PBES2_CIPHERS, scheme.child(0));
+    return decipher(cipher, this.#pbkdf2(parameters.child(0), password, keyBytes), scheme.child(1).octets(), encrypted);
+  }
+
+  #pbkdf2(derivation: Der, password: string, keyBytes: number): Buffer {
     if (derivation.child(0).objectId() !== PBKDF2) throw unknownAlgorithm(derivation.child(0));
     const options = derivation.child(1);
     const hmac = options.children.slice(2).find(({ tag }) => tag === SEQUENCE);
     const hash = hmac === undefined ? 'sha1' : lookUp(HASHES, hmac.child(0));
-    const [cipher, keyBytes] = lookUp(PBES2_CIPHERS, scheme.child(0));
-    const iterations = this.#spend(options.child(1).integer());
-    const key = pbkdf2Sync(password, options.child(0).octets(), iterations, keyBytes, hash);
-    return decipher(cipher, key, scheme.child(1).octets(), encrypted);
+    return pbkdf2Sync(password, options.child(0).octets(), this.#spend(options.child(1).integer()), keyBytes, hash);
+  }
+
+  // RFC 9579. A very short key would make the check worthless, and a long one would multiply the rounds.
+  #hasValidPbmac1(parameters: Der, expected: Buffer, content: Buffer, password: string): boolean {
+    const hash = lookUp(HASHES, parameters.child(1).child(0));
+    const keyBytes = parameters.child(0).child(1).child(2).integer();
+    if (keyBytes < 20 || keyBytes > 64 || expected.length !== createHash(hash).digest().length) throw damaged();
+    const key = this.#pbkdf2(parameters.child(0), password, keyBytes);
+    return timingSafeEqual(createHmac(hash, key).update(content).digest(), expected);
   }
 
   /** Checks the MacData of a PKCS12 file. */
   hasValidMac(macData: Der, content: Buffer, password: string): boolean {
-    const hash = lookUp(HASHES, macData.child(0).child(0).child(0));
+    const algorithm = macData.child(0).child(0);
     const expected = macData.child(0).child(1).octets();
+    if (algorithm.child(0).objectId() === PBMAC1)
+      return this.#hasValidPbmac1(algorithm.child(1), expected, content, password);
+    const hash = lookUp(HASHES, algorithm.child(0));
     if (expected.length !== createHash(hash).digest().length) throw damaged();
     const iterations = macData.children[2]?.integer() ?? 1;
     const key = this.#derive(hash, password, macData.child(1).octets(), iterations, FOR_MAC, expected.length);

@@ -1,7 +1,7 @@
 /**
  * Goal: the stores that keytool and openssl make are read, and every wrong or damaged one gets one clear sentence. All fixtures
  * hold the same key, which protects nothing. keytool 17 made them, the "java8" ones with -Dkeystore.pkcs12.legacy, and OpenSSL 3
- * made openssl.p12, unmarked.p12 and server-3des.key.
+ * made openssl.p12, unmarked.p12 and server-3des.key. OpenSSL 4 made pbmac1.p12 with -pbmac1_pbkdf2.
  */
 import { createPrivateKey } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -60,6 +60,7 @@ test.each([
   ['JKS, whose key has its own password', keyStore('keytool.jks', keyPassword)],
   ['PKCS12 under the type JKS', keyStore('keytool.p12')],
   ['PKCS12 of OpenSSL', keyStore('openssl.p12', { 'keystore.type': 'pkcs12' })],
+  ['PKCS12 of OpenSSL with PBMAC1', keyStore('pbmac1.p12')],
   ['PKCS12 of Java 8, with RC2 and 3DES', keyStore('java8.p12')],
   [
     'a PEM file',
@@ -97,6 +98,7 @@ const encryptedPem = (der: Buffer): string =>
 
 test.each([
   ['keytool.jks does not open with ssl.keystore.password', keyStore('keytool.jks', wrong)],
+  ['pbmac1.p12 does not open with ssl.keystore.password', keyStore('pbmac1.p12', wrong)],
   ['keytool.p12 does not open with ssl.keystore.password', keyStore('keytool.p12', wrong)],
   ['needs a password, and ssl.keystore.password is not set', keyStore('keytool.jks', { 'keystore.password': '' })],
   ['has a key that needs a password, and ssl.key.password is not set', keyStore('keytool.jks')],
