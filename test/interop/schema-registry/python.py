@@ -46,7 +46,8 @@ print('avro', read('avro', AvroDeserializer(registry, V2), 2), refused('avro-val
 J1 = '{"title":"User","type":"object","properties":{"name":{"type":"string"}},"additionalProperties":false}'
 J2 = '{"title":"User","type":"object","properties":{"name":{"type":"string"},"age":{"type":"integer"}},"additionalProperties":false}'
 JBAD = '{"title":"User","type":"object","properties":{"name":{"type":"integer"}},"additionalProperties":false}'
-same = lambda value, context: value
+def same(value, context):
+    return value
 send('json', JSONSerializer(J1, registry, same), {'name': 'Ada'})
 send('json', JSONSerializer(J2, registry, same), {'name': 'Bob', 'age': 40})
 print('json', read('json', JSONDeserializer(J2, same, registry), 2), refused('json-value', JBAD, 'JSON'))
