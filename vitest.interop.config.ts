@@ -1,12 +1,17 @@
 import { defineConfig } from 'vitest/config';
+import { ON_STRICT_DISK, SLOW, WITH_FOREIGN_PROGRAMS } from './test/suites.ts';
 
-// Tests against other people's clients and tools: one file at a time, since they time out on a crowded machine.
+// The tests that `npm test` leaves out. Each file needs a whole core or more, so they run one after another.
 export default defineConfig({
   test: {
-    include: ['test/{ci,interop,platforms,releases}/**/*.test.ts'],
+    projects: Object.entries({ slow: SLOW, interop: WITH_FOREIGN_PROGRAMS }).map(([name, include]) => ({
+      extends: true,
+      test: { name, include, exclude: ON_STRICT_DISK },
+    })),
     env: { KAFKA_QUICK: '1' },
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
+    expect: { poll: { timeout: 60_000 } },
     fileParallelism: false,
   },
 });

@@ -441,7 +441,7 @@ describe('the cleaner', () => {
     await vi.waitFor(() => {
       clock.advance(10);
       expect(readdirSync(log.directory)).toContain('00000000000000000000.log.cleaned');
-    }, 30_000);
+    });
     manager.close(1);
     expect(readdirSync(log.directory).filter((name) => name.includes('.cleaned'))).toEqual([]);
     const next = LogManager.open({ directories: [folder], configOf, environment });

@@ -153,7 +153,10 @@ function start(files: Files) {
   const manager = LogManager.open({
     directories: [FOLDER],
     configOf: () => CONFIG,
-    environment: { ...setUp({ fileSystem: disk }).environment, logger: { info: () => {}, warn: note, error: note } },
+    environment: {
+      ...setUp({ fileSystem: disk, folder: FOLDER }).environment,
+      logger: { info: () => {}, warn: note, error: note },
+    },
     verifyTransactions: () => false,
   });
   running = manager;

@@ -9,10 +9,8 @@ import { describe, expect, test } from 'vitest';
 import type { Coverage } from './coverage.ts';
 import { runScenario } from './scenario.ts';
 
-const LIMIT_MS = 240_000;
+const LIMIT_MS = 600_000;
 const SEEDS = 300;
-/** A slow machine runs fewer seeds. */
-const BUDGET_SECONDS = 60;
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Runs the simulation in a process of its own. There it is bundled, which makes it several times faster than under vitest. */
@@ -37,15 +35,15 @@ function resultOf(output: string): { seeds: number; coverage: Coverage } {
 
 describe('faults of network, disks, clocks and processes', () => {
   test('clusters keep all acknowledged records, and all nodes agree', { timeout: LIMIT_MS }, async () => {
-    const { code, output } = await simulate('--seeds', String(SEEDS), '--seconds', String(BUDGET_SECONDS));
+    const { code, output } = await simulate('--seeds', String(SEEDS));
     expect(code, output).toBe(0);
     const { seeds, coverage } = resultOf(output);
-    expect(seeds).toBeGreaterThan(0);
+    expect(seeds).toBe(SEEDS);
     expect(coverage.ackedRecords).toBeGreaterThan(30 * seeds);
     expect(coverage.faults).toBeGreaterThan(8 * seeds);
     expect(coverage.leaderEpochs).toBeGreaterThan(3 * seeds);
-    // When there was time for all seeds, each kind of event must have happened.
-    if (seeds === SEEDS) for (const [name, sum] of Object.entries(coverage)) expect(sum, name).toBeGreaterThan(0);
+    // Each kind of event must have happened.
+    for (const [name, sum] of Object.entries(coverage)) expect(sum, name).toBeGreaterThan(0);
   });
 
   test('two runs from the same seed are equal', { timeout: LIMIT_MS }, async () => {

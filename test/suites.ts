@@ -1,0 +1,33 @@
+/** Divides the test files among the commands. docs/development.md describes them. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** `npm run test:unit`: tests that need no build. */
+export const UNIT = [
+  'test/{base,client,configs,coordinator,groups,log,metadata,network,protocol,raft,records,security,share,tidy}/**/*.test.ts',
+];
+
+/** `npm run test:slow`: searches with chance, attacks, and clusters that wait for real timeouts. */
+export const SLOW = [
+  'test/behaviour/{crash,fairness,requests,secured-users}.test.ts',
+  'test/cluster/{compose-security,everyday,lost-quorum}.test.ts',
+  'test/page/lost-majority.test.ts',
+  'test/raft/chaos.test.ts',
+  'test/simulation/cluster.test.ts',
+];
+
+/** `npm run test:interop` */
+export const WITH_FOREIGN_PROGRAMS = ['test/{ci,interop,platforms,releases}/**/*.test.ts'];
+
+/** `npm run test:strict-disk` runs these, and many tests of the other commands again. */
+export const ON_STRICT_DISK = ['test/platforms/strict-disk/**'];
+
+/** The files that replace modules. They cannot share their modules with other files. */
+export function mockingFiles(): string[] {
+  return readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.test.ts'))
+    .filter((path) =>
+      /\bvi\.(?:mock|doMock|resetModules)\(/.test(readFileSync(join(import.meta.dirname, path), 'utf8')),
+    )
+    .map((path) => `test/${path.replaceAll('\\', '/')}`);
+}
