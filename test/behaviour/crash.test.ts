@@ -30,4 +30,4 @@ test('acknowledged data survives crashes during file changes, and disk errors', 
   // The faulty disk was really loaded: it hit several kinds of calls.
   expect(totals.hits.size).toBeGreaterThan(2);
   isDone = true;
-}, 120_000);
+});

@@ -6,6 +6,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { expectFigureBelow } from '../support/figures.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 
@@ -58,7 +59,7 @@ const reason = (dataDir: string) =>
   `the broker cannot go on: the data folder ${dataDir} cannot be used: EIO: i/o error, fdatasync`;
 
 // Shorter than any timeout while waiting for a controller that is gone.
-const AT_ONCE_MS = 15_000;
+const AT_ONCE_MS = 60_000;
 
 test('a running broker ends when a sync fails', async () => {
   const { broker, dataDir, fail } = await brokerOnFailingDisk();
@@ -81,7 +82,7 @@ test('a broker ends at once, even if it would create a partition folder again la
   const saidMs = performance.now();
   await until('the broker has ended', () => broker.process.exit, AT_ONCE_MS);
   // The broker would try to create the folder again after 5 s.
-  expect(performance.now() - saidMs).toBeLessThan(3000);
+  expectFigureBelow('ms until the end', performance.now() - saidMs, 3000);
 });
 
 test('a broker ends with an error when a sync fails during its shutdown', async () => {

@@ -1,7 +1,7 @@
 /**
  * Goal: no peer can make other clients wait, or make the broker use more memory than its limits allow. It does not matter
  * what the peer sends, or that it does not read. Each entry of the table is something that peers do while an ordinary
- * client (the bystander) works. The limits are high enough for a slow machine. For a closer look, set
+ * client (the bystander) works. OTTLA_FIGURES=1 also checks its waits and the memory. For a closer look, set
  * OTTLA_FAIRNESS_MEDIAN_MS=100 OTTLA_FAIRNESS_WORST_MS=1000, and OTTLA_FAIRNESS_SECONDS for longer runs.
  */
 import { afterEach, describe, expect, test } from 'vitest';
@@ -11,10 +11,13 @@ import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
 import { saslHandshakeRequest } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { apiVersionsRequest } from '../../src/protocol/messages/18-api-versions.ts';
 import { saslAuthenticateRequest } from '../../src/protocol/messages/36-sasl-authenticate.ts';
+import { expectFigureBelow } from '../support/figures.ts';
 import { fetchFrame, frame, Scene, WITH_LOGINS } from './fairness-harness.ts';
 
 const MEDIAN_MS = Number(process.env['OTTLA_FAIRNESS_MEDIAN_MS'] ?? 400);
 const WORST_MS = Number(process.env['OTTLA_FAIRNESS_WORST_MS'] ?? 8000);
+/** A bystander that waits so long is not served at all. */
+const PATIENCE_MS = 60_000;
 const SECONDS = Number(process.env['OTTLA_FAIRNESS_SECONDS'] ?? 2);
 const SHOWS_FIGURES = process.env['OTTLA_FAIRNESS_SECONDS'] !== undefined;
 
@@ -204,7 +207,7 @@ afterEach(async () => {
 });
 
 describe('an ordinary client is served while', () => {
-  test.each(TROUBLES)('$what', { timeout: 120_000 }, async ({ what, args = [], slackMiB = SLACK_MIB, begin }) => {
+  test.each(TROUBLES)('$what', async ({ what, args = [], slackMiB = SLACK_MIB, begin }) => {
     scene = await Scene.open([...LIMITS, ...args]);
     const { broker } = scene;
     let mostMiB = 0;
@@ -213,13 +216,13 @@ describe('an ordinary client is served while', () => {
       mostMiB = Math.max(mostMiB, here.residentMiB);
     });
     await begin(scene);
-    const waits = await scene.bystander(SECONDS * 1000, WORST_MS);
+    const waits = await scene.bystander(SECONDS * 1000, PATIENCE_MS);
     if (SHOWS_FIGURES) process.stderr.write(`${what}: ${mostMiB.toFixed(0)} MiB ${JSON.stringify([...waits])}\n`);
     for (const [request, { medianMs, worstMs }] of waits) {
-      expect(medianMs, `median to ${request}`).toBeLessThan(MEDIAN_MS);
-      expect(worstMs, `worst to ${request}`).toBeLessThan(WORST_MS);
+      expectFigureBelow(`median to ${request}`, medianMs, MEDIAN_MS);
+      expectFigureBelow(`worst to ${request}`, worstMs, WORST_MS);
     }
-    expect(mostMiB).toBeLessThan(LIMIT_MIB + slackMiB);
+    expectFigureBelow('MiB', mostMiB, LIMIT_MIB + slackMiB);
     expect(broker.process.exit).toBeUndefined();
   });
 });

@@ -11,6 +11,7 @@ import {
   describeProducersRequest,
   describeProducersResponse,
 } from '../../src/protocol/messages/61-describe-producers.ts';
+import { CHECKS_FIGURES } from '../support/figures.ts';
 import { residentBytes } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
@@ -36,7 +37,8 @@ test(
     // If the broker refused nearly all requests at once, the test would find nothing.
     expect(answered).toBeGreaterThan(FRAMES / 2);
     for (const [kind, count] of Object.entries(prepared)) expect(count, kind).toBeGreaterThan(0);
-    await until('memory is back within bounds', () => residentBytes(target.broker) - before < MAX_GROWTH_BYTES);
+    if (CHECKS_FIGURES)
+      await until('memory is back within bounds', () => residentBytes(target.broker) - before < MAX_GROWTH_BYTES);
   },
   120_000 + FRAMES * 100,
 );

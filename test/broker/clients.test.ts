@@ -29,7 +29,7 @@ test('kafkajs creates, produces, consumes in a group, commits, and continues at 
         values.push(String(message.value));
       },
     });
-    await untilTrue(() => values.length >= count, 15_000);
+    await untilTrue(() => values.length >= count);
     await consumer.disconnect();
     return values.sort();
   };

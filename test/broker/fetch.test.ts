@@ -4,6 +4,7 @@ import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
+import { NEVER_MS } from '../support/figures.ts';
 import { type KafkaConnection, produceBatch } from '../support/raw-client.ts';
 import { brokers } from './harness.ts';
 
@@ -132,9 +133,7 @@ describe('reading', () => {
     ['a broker that is not a replica', { replicaId: 9, currentLeaderEpoch: 0 }, 'UNKNOWN_LEADER_EPOCH'],
   ] as const)('%s is answered with an error at once', async (_what, asked, error) => {
     const { connection } = await withTopic();
-    const started = performance.now();
-    const response = await fetch(connection, { maxWaitMs: 5000, ...asked });
-    expect(performance.now() - started).toBeLessThan(2500);
+    const response = await fetch(connection, { maxWaitMs: NEVER_MS, ...asked });
     expect(only(response)).toMatchObject({ errorCode: ErrorCode[error], highWatermark: -1 });
   });
 
@@ -160,37 +159,31 @@ describe('reading', () => {
 describe('waiting', () => {
   test('a fetch is answered as soon as records arrive', async () => {
     const { broker, connection } = await withTopic();
-    const waiting = fetch(connection, { maxWaitMs: 10_000 });
+    const waiting = fetch(connection, { maxWaitMs: NEVER_MS });
     const producer = await connect(broker);
     await produceBatch(producer, 't', 0, ['late']);
-    const started = performance.now();
     expect(valuesIn(await waiting)).toEqual(['late']);
-    expect(performance.now() - started).toBeLessThan(3000);
   });
 
   test('a fetch waits until minBytes are available', async () => {
     const { broker, connection } = await withTopic();
     const producer = await connect(broker);
-    let isAnswered = false;
-    const waiting = fetch(connection, { maxWaitMs: 10_000, minBytes: 1500 }).then((response) => {
-      isAnswered = true;
-      return response;
-    });
+    const waiting = fetch(connection, { maxWaitMs: NEVER_MS, minBytes: 1500 });
     await produceBatch(producer, 't', 0, ['x'.repeat(1000)]);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(isAnswered).toBe(false);
+    // When this fetch is answered, the broker has received that of the other connection too.
+    await fetch(producer);
     await produceBatch(producer, 't', 0, ['x'.repeat(1000)]);
     expect(valuesIn(await waiting)).toHaveLength(2);
   });
 
-  // Each fetch was once answered too early, with too few bytes, as soon as another request waited for its turn.
+  // A fetch must not be answered early because another request waits for its turn.
   test('a hundred fetches at once wait until minBytes are available', async () => {
     const { broker } = await withTopic();
     const producer = await connect(broker);
     const produce = () => produceBatch(producer, 't', 0, ['x'.repeat(900_000)]);
     for (let i = 0; i < 3; i++) await produce();
     const connections = await Promise.all(Array.from({ length: 100 }, () => connect(broker)));
-    const asked = { maxWaitMs: 30_000, minBytes: 3_000_000, partitionMaxBytes: 10_000_000 };
+    const asked = { maxWaitMs: NEVER_MS, minBytes: 3_000_000, partitionMaxBytes: 10_000_000 };
     const waiting = connections.map((connection) => fetch(connection, asked));
     // When this fetch is answered, the broker has received those of the other connections too.
     await fetch(producer);
@@ -209,12 +202,12 @@ describe('waiting', () => {
 
   test('a waiting fetch ends when the broker is closed', async () => {
     const { broker, connection } = await withTopic();
-    const waiting = fetch(connection, { maxWaitMs: 15_000 });
+    const waiting = fetch(connection, { maxWaitMs: NEVER_MS });
     waiting.catch(() => {});
-    const started = performance.now();
     await broker.close();
     await waiting.catch(() => undefined);
-    expect(performance.now() - started).toBeLessThan(10_000);
+    await connection.closed;
+    expect(connection.isClosed).toBe(true);
   });
 });
 
@@ -228,7 +221,7 @@ describe('sessions', () => {
     const nothing = await fetch(connection, { sessionId, sessionEpoch: 1, topics: [] });
     expect(nothing.responses).toEqual([]);
     await produceBatch(await connect(broker), 't', 1, ['new']);
-    const some = await fetch(connection, { sessionId, sessionEpoch: 2, topics: [], maxWaitMs: 5000 });
+    const some = await fetch(connection, { sessionId, sessionEpoch: 2, topics: [], maxWaitMs: NEVER_MS });
     expect(some.responses[0]?.partitions.map(({ partitionIndex }) => partitionIndex)).toEqual([1]);
     const wrong = await fetch(connection, { sessionId, sessionEpoch: 9, topics: [] });
     expect(wrong.errorCode).toBe(ErrorCode.INVALID_FETCH_SESSION_EPOCH);

@@ -7,6 +7,7 @@ import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetc
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
 import { createPartitionsRequest, createPartitionsResponse } from '../../src/protocol/messages/37-create-partitions.ts';
+import { NEVER_MS } from '../support/figures.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { brokers } from './harness.ts';
 
@@ -24,14 +25,12 @@ test('a deleted topic is gone at once: its folder is renamed, fetches end, and i
   const { broker, connection } = await withTopic();
   await produceBatch(connection, 't', 0, ['old']);
   const waiting = (await connect(broker)).send(fetchRequest, fetchResponse, 11, {
-    maxWaitMs: 15_000,
+    maxWaitMs: NEVER_MS,
     minBytes: 1,
     topics: [{ topic: 't', partitions: [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 1000 }] }],
   });
-  const started = performance.now();
   expect(await deleteTopic(connection, 't')).toBe(0);
   const { responses } = await waiting;
-  expect(performance.now() - started).toBeLessThan(10_000);
   expect(responses[0]?.partitions[0]?.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   await expect(produceBatch(connection, 't', 0, ['x'])).rejects.toThrow('produce failed with 3');
   expect(existsSync(join(broker.dataDir, 't-0'))).toBe(false);

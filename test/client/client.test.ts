@@ -174,7 +174,11 @@ describe('a server that is not a working Kafka broker', () => {
     const broker = keep(await FakeBroker.start());
     const answer = behave(broker);
     broker.script(ApiKey.ApiVersions, (_body, header) => answer(header));
-    const client = await clientOf(broker.address, settings);
+    // On a busy machine, a short timeout would pass before the answer is read.
+    const client = await clientOf(
+      broker.address,
+      what.endsWith('in time') ? settings : { 'request.timeout.ms': '3000' },
+    );
     const error = await listTopics(client).catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(KafkaError);
     expect((error as KafkaError).message).toContain(`${broker.address} ${what}`);

@@ -208,11 +208,11 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
     'ssl.endpoint.identification.algorithm': '',
   };
   const asAdmin = { ...client, ...login('admin', 'hunter2') };
-  await expect.poll(() => topicsSeen(asAdmin), { timeout: 30_000 }).toEqual(['_schemas', 'hidden', 'orders']);
+  await expect.poll(() => topicsSeen(asAdmin)).toEqual(['_schemas', 'hidden', 'orders']);
   expect(await topicsSeen({ ...client, ...login('admin', 'wrong') })).toBe('refused');
   const list = ['exec', 'kafka1', 'kafka-topics', '--list', '--bootstrap-server'];
   const asBob = [...list, 'kafka1:9092', '--command-config', '/etc/kafka/secrets/bob.properties'];
-  await expect.poll(async () => (await compose(...asBob)).stdout, { timeout: 60_000 }).toBe('orders\n');
+  await expect.poll(async () => (await compose(...asBob)).stdout).toBe('orders\n');
   expect((await compose(...list, 'kafka1:29092')).stdout).toBe('_schemas\nhidden\norders\n');
 
   const [project = ''] = readdirSync(join(folder, 'data'));
@@ -270,15 +270,13 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
       '--user',
       'app',
     ];
-    await expect
-      .poll(async () => (await compose(...describe)).stdout, { timeout: 30_000 })
-      .toContain('byte_rate=10000');
+    await expect.poll(async () => (await compose(...describe)).stdout).toContain('byte_rate=10000');
 
     const authorization = `Basic ${btoa('app:app')}`;
     const metrics = () => fetch(`http://localhost:${port}/metrics`, { headers: { authorization } });
     const [, grant = ''] = /ottla (acls [^"\n]*)/.exec(await (await metrics()).text()) ?? [];
     expect(await ottla('ottla', splitWords(grant))).toMatchObject({ code: 0 });
-    await expect.poll(async () => (await metrics()).status, { timeout: 30_000 }).toBe(200);
+    await expect.poll(async () => (await metrics()).status).toBe(200);
     const page = await fetch(`http://localhost:${port}/_/hello`, { headers: { authorization } });
     expect(await page.text()).toContain(`ottla ui --bootstrap-server localhost:${port} `);
     // The tools give the same advice, and do not offer the file for the published port.

@@ -49,7 +49,7 @@ beforeAll(async () => {
   writeProperties(2, `CONTROLLER://localhost:${two}`, voters);
   writeProperties(3, `CONTROLLER://localhost:${three}`, `controller.quorum.bootstrap.servers=${controllers}`);
   await Promise.all([startNode(1), startNode(2)]);
-}, 60_000);
+});
 afterAll(async () => {
   for (const node of nodes.values()) await node.stop('SIGKILL');
   removeFolder(folder);
@@ -98,4 +98,4 @@ test('voters can be added only after the upgrade, and a downgrade is refused', a
   }
   expect(await kraftVersion()).toBe('1');
   await until('the voters are those of the log', async () => (await voterIds()).join() === '1,2,3');
-}, 120_000);
+});

@@ -39,7 +39,7 @@ test('a broker that keeps the question knows no leader', async () => {
   const { broker, examine } = await startKafka();
   broker.on(describeQuorumRequest, describeQuorumResponse, () => 'silence');
   expect(await examine()).toEqual({ rules: ['no-active-controller'], isChecked: false });
-}, 20_000);
+});
 
 test('a Kafka that does not know the question, refuses it or hangs up causes no finding', async () => {
   const { broker, examine } = await startKafka();
@@ -49,4 +49,4 @@ test('a Kafka that does not know the question, refuses it or hangs up causes no 
   expect(await examine()).toEqual(nothing);
   broker.on(describeQuorumRequest, describeQuorumResponse, () => 'close');
   expect(await examine()).toEqual(nothing);
-}, 20_000);
+});

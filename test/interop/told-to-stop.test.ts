@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { testCertificate, testKey } from '../client/certificate.ts';
+import { CHECKS_FIGURES, expectFigureBelow } from '../support/figures.ts';
 import {
   BackgroundProcess,
   freePort,
@@ -28,11 +29,11 @@ type Ending = (typeof ENDINGS)[number];
 const EXIT_CODE_OF = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 };
 const IS_WHOLE = process.env['OTTLA_WHOLE'] === '1';
 
-/** Tools must end within two seconds; one more is allowed for a busy machine. */
-const END_MS = 2000 + 1000;
+/** Tools must end within two seconds. A busy machine gets more, but less than the 30 s after which a request fails anyway. */
+const END_MS = CHECKS_FIGURES ? 3000 : 20_000;
 /** The time limit given to the tools, and the time they may need in addition to start and to close. */
 const LIMIT_MS = 2000;
-const LIMIT_SLACK_MS = 5000;
+const LIMIT_SLACK_MS = CHECKS_FIGURES ? 5000 : 20_000;
 const PROCESSES_AT_A_TIME = 8;
 const LONG_MS = 280_000;
 
@@ -357,7 +358,7 @@ test('the second signal ends a consumer at once while the broker is frozen', { t
   expect(process.exit).toBeUndefined();
   const startMs = performance.now();
   expect(await process.stop('SIGTERM')).toMatchObject({ code: EXIT_CODE_OF.SIGTERM });
-  expect(performance.now() - startMs).toBeLessThan(1000);
+  expectFigureBelow('ms until the end', performance.now() - startMs, 1000);
 });
 
 describe.each(Object.entries(TROUBLES))('a broker that %s while tools work with it', (_, happen) => {

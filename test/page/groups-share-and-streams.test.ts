@@ -121,6 +121,6 @@ describe('a share group', () => {
   test('has its unfinished records as lag in the metrics', async () => {
     const broker = await withQueue();
     const lag = 'kafka_consumergroup_lag{consumergroup="jobs",topic="jobs",partition="0"} 104\n';
-    await expect.poll(() => scrape(broker), { timeout: 5000 }).toContain(lag);
+    await expect.poll(() => scrape(broker)).toContain(lag);
   });
 });

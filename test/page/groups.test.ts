@@ -48,6 +48,7 @@ function post(broker: Broker, path: string, body: unknown): Promise<Response> {
 const ORDERS = { name: 'orders', partitions: 1, records: ['first', 'second', 'third'] };
 
 test('a group appears by itself; its page has members, offsets, times, and what happened', async () => {
+  const startedMs = Date.now();
   const broker = await start({ page: true, topics: [ORDERS] });
   const list = await open(broker, '/live');
   expect(await list.next<GroupsEvent>('groups')).toMatchObject({ groups: [] });
@@ -68,7 +69,7 @@ test('a group appears by itself; its page has members, offsets, times, and what 
     { topic: 'orders', partition: 0, committedOffset: 3, endOffset: 3, lag: 0, memberId: member?.memberId },
   ]);
   for (const timeMs of [group.partitions[0]?.lastCommitMs, group.partitions[0]?.lastFetchMs]) {
-    expect(Date.now() - (timeMs ?? 0)).toBeLessThan(20_000);
+    expect(timeMs).toBeGreaterThanOrEqual(startedMs);
   }
 
   await consumer.disconnect();

@@ -3,6 +3,7 @@ import { afterEach, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../src/index.ts';
 import type { ClusterView, Diagnosis } from '../../src/page/api.ts';
 import { tool } from '../../src/tools/doctor/command.ts';
+import { expectFigureBelow } from '../support/figures.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { EventReader } from './event-reader.ts';
@@ -81,7 +82,7 @@ test('one controller dies, then the majority, then one comes back', { timeout: 1
 
   const askedMs = performance.now();
   const response = await fetch(`http://${address}/_/topics`, { method: 'POST', body: '{"name":"late"}' });
-  expect(performance.now() - askedMs).toBeLessThan(SOON_MS);
+  expectFigureBelow('ms until the refusal', performance.now() - askedMs, SOON_MS);
   expect([response.status, await response.json()]).toEqual([
     503,
     { error: 'No controller leads the cluster, so nothing can be changed. See Doctor.' },

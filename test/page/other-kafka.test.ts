@@ -8,7 +8,7 @@ import { pageServers } from './page-server.ts';
 const { start } = brokers();
 const servePage = pageServers();
 
-test('open pages learn that the Kafka is gone and back, and new ones get the reason', { timeout: 60_000 }, async () => {
+test('open pages learn that the Kafka is gone and back, and new ones get the reason', async () => {
   const kafka = await start({ topics: ['orders'] });
   const port = Number(kafka.bootstrapServers.split(':').at(-1));
   const url = await servePage(kafka.bootstrapServers);

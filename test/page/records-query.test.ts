@@ -153,11 +153,10 @@ test('a query tells which partitions it can skip', async () => {
 });
 
 test.each([
-  ['/(a+)+b/', 'a'],
-  ['/a(?:a|b){900}c/', 'ab'],
-])('%s on a large value does not stop the broker', async (query, part) => {
-  const startMs = performance.now();
-  expect(await matches(query, { valueText: `${part.repeat(500_000)}d`, keyText: null, headers: [] })).toBe(false);
-  // Without a limit this takes ten times as long.
-  expect(performance.now() - startMs).toBeLessThan(3000);
+  ['/(a+)+b/', 'a', 'ab'],
+  ['/a(?:a|b){900}c/', 'ab', `a${'b'.repeat(900)}c`],
+])('%s searches only the start of a large value, so that it does not stop the broker', async (query, part, found) => {
+  const isFoundIn = (valueText: string) => matches(query, { valueText, keyText: null, headers: [] });
+  expect(await isFoundIn(found + part.repeat(500_000))).toBe(true);
+  expect(await isFoundIn(part.repeat(500_000) + found)).toBe(false);
 });

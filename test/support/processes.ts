@@ -99,7 +99,7 @@ export class BackgroundProcess {
   }
 
   /** Waits until stdout matches the pattern. Throws an Error with the output when the process ends first. */
-  async untilPrinted(pattern: RegExp, timeoutMs = 30_000): Promise<RegExpExecArray> {
+  async untilPrinted(pattern: RegExp, timeoutMs = 60_000): Promise<RegExpExecArray> {
     return until(
       `${this.child.spawnfile} prints ${pattern}; its output: ${this.stdout.slice(-1000)} ${this.stderr.slice(-1000)}`,
       () => {
@@ -113,7 +113,7 @@ export class BackgroundProcess {
   }
 
   /** Sends a signal, and waits until the process has ended. */
-  async stop(signal: NodeJS.Signals = 'SIGTERM', timeoutMs = 30_000): Promise<{ code: number | null }> {
+  async stop(signal: NodeJS.Signals = 'SIGTERM', timeoutMs = 60_000): Promise<{ code: number | null }> {
     if (this.exit === undefined) this.child.kill(signal);
     return until(`${this.child.spawnfile} ends after ${signal}`, () => this.exit, timeoutMs);
   }

@@ -2,7 +2,7 @@
 export async function until<T>(
   what: string,
   probe: () => T | undefined | false | Promise<T | undefined | false>,
-  timeoutMs = 30_000,
+  timeoutMs = 60_000,
 ): Promise<T> {
   const deadline = Date.now() + timeoutMs;
   for (;;) {
@@ -14,6 +14,6 @@ export async function until<T>(
 }
 
 /** Waits until a condition holds. The error message contains the source text of the condition. */
-export async function untilTrue(condition: () => boolean, timeoutMs = 5000): Promise<void> {
+export async function untilTrue(condition: () => boolean, timeoutMs = 60_000): Promise<void> {
   await until(String(condition), condition, timeoutMs);
 }

@@ -185,7 +185,7 @@ test('a protected cluster replicates, and its controllers ask for a login, too',
   expect(await cluster.records('orders')).toMatchObject([{ value: 'one' }]);
   await getRefused(cluster);
   // A busy machine may be too slow for the first diagnosis, which loads the doctor.
-  await expect.poll(() => cluster.refusals(), { timeout: 60_000 }).toContainEqual(expect.stringContaining('password'));
+  await expect.poll(() => cluster.refusals()).toContainEqual(expect.stringContaining('password'));
   await expectRefusalsIn(cluster.waitForGroup('shop', { timeoutMs: 0 }));
   const atController = { ...properties, 'bootstrap.servers': cluster.controllerBootstrapServers };
   expect(await mechanismsOf(atController, 'alice', 'wrong')).toEqual([]);

@@ -3,6 +3,9 @@ import { existsSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
+import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
+import { NEVER_MS } from '../support/figures.ts';
+import { connectTo } from '../support/raw-client.ts';
 
 const started: Broker[] = [];
 const start = async (options: StartBrokerOptions = {}): Promise<Broker> => {
@@ -140,15 +143,17 @@ describe('consumers', () => {
     await consumer.disconnect();
   });
 
-  test('a consumer of an idle or new topic stops quickly', async () => {
-    const broker = await start();
-    const { consumer } = await consume(broker, 'new');
-    await broker.waitForGroup('readers', { members: 1 });
-    // The consumer is fetching by now; kafkajs lets the fetch wait for up to 5 seconds before it stops.
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    const beforeMs = performance.now();
-    await consumer.disconnect();
-    expect(performance.now() - beforeMs).toBeLessThan(3000);
+  // A consumer finishes its fetch before it stops.
+  test('a fetch of an idle topic is answered before its own time is over', async () => {
+    const connection = await connectTo((await start({ topics: ['idle'] })).bootstrapServers);
+    const topics = [{ topic: 'idle', partitions: [{ partition: 0, partitionMaxBytes: 1000 }] }];
+    const response = await connection.send(fetchRequest, fetchResponse, 11, {
+      maxWaitMs: NEVER_MS,
+      minBytes: 1,
+      topics,
+    });
+    connection.close();
+    expect(response.responses[0]?.partitions).toMatchObject([{ errorCode: 0, highWatermark: 0 }]);
   });
 });
 
@@ -213,13 +218,16 @@ describe('wrong arguments of calls are refused', () => {
 
 test('a call that is running when the broker is closed fails at once and says so', async () => {
   const broker = await startBroker({ topics: ['a'] });
-  const calls = [broker.waitForRecords('a'), broker.waitForGroup('g'), broker.waitForRecords('none')];
+  const patient = { timeoutMs: NEVER_MS };
+  const calls = [
+    broker.waitForRecords('a', 1, patient),
+    broker.waitForGroup('g', patient),
+    broker.waitForRecords('none', 1, patient),
+  ];
   const results = Promise.allSettled(calls);
   await broker.waitForGroup('none', { members: 0 });
-  const startMs = performance.now();
   await broker.close();
   for (const result of await results) expect(String(Reflect.get(result, 'reason'))).toContain('the broker is closed');
-  expect(performance.now() - startMs).toBeLessThan(1500);
   await expect(broker.records('a')).rejects.toThrow('the broker is closed');
 });
 

@@ -35,7 +35,7 @@ test('a wait for the records of an open transaction says why it fails', async ()
   await expect(broker.waitForRecords('t', 2, { timeoutMs: 100 })).rejects.toThrow(/expected 2$/);
   await producer.untilWritten('t', 'open');
   const failure = () => broker.waitForRecords('t', 2, { timeoutMs: 200 }).catch(String);
-  await expect.poll(failure, { timeout: 30_000 }).toContain('an open transaction holds back');
+  await expect.poll(failure).toContain('an open transaction holds back');
 });
 
 test('records refuses options, because it would ignore them', async () => {

@@ -87,7 +87,7 @@ describe('a broker that answers', () => {
     forget();
     frozen.close();
     expect(stdout).toContain('Nobody reads for group invoices');
-  }, 6000);
+  });
 
   test('a mistake that only the broker saw is a problem: exit code 1, also as JSON', async () => {
     const { nodeId, clusterId, bootstrapServers, port } = broker;

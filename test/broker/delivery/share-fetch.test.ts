@@ -222,7 +222,7 @@ describe('on three brokers', () => {
     expect(await c.acquire()).toBe('0-0#1 2-2#2 3-3#1');
     await c.acknowledge({}, [2, 2, reject]);
     expect((await queue.deadLetters(1, node(1).bootstrapServers))[0]?.headers).toContain('__dlq.errors.offset=2');
-  }, 60_000);
+  });
 
   test('a group that started at the end loses no delivered record with its leader', async () => {
     const { queue, node, a } = await start({ 'share.auto.offset.reset': 'latest' }, REPLICATED, [2, 3, 1]);
@@ -236,5 +236,5 @@ describe('on three brokers', () => {
     await node(2).close();
     queue.bootstrap = node(3).bootstrapServers;
     expect(await (await queue.member('c')).acquire()).toBe('2-3#1');
-  }, 60_000);
+  });
 });

@@ -202,7 +202,8 @@ describe('a broken peer', () => {
       before = handled;
       return isSteady;
     });
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    // A connection that went on would handle a request in each turn at least.
+    for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
     expect(handled).toBeLessThan(50);
     expect(memory.usedBytes).toBeLessThan(3_000_000);
     peer.socket.destroy();

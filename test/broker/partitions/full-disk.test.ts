@@ -66,7 +66,7 @@ test('other brokers lead while the disk of one is full; it is in sync again when
   await produceBatch(toLeader, 't', 0, ['b']);
 
   empty();
-  await until('node 1 is in sync again', () => registrationIn(brokers[1]).isr.includes(1), 20_000);
+  await until('node 1 is in sync again', () => registrationIn(brokers[1]).isr.includes(1));
   expect(await readAll(toLeader, 't', 0)).toEqual(['a', 'b']);
 });
 

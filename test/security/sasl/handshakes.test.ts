@@ -20,7 +20,7 @@ beforeAll(async () => {
   const listeners = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SIGNED://localhost:0';
   broker = await nodes.start({ ...loginConfigs(nodes.folder), listeners });
   await addUsers(broker);
-}, 60_000);
+});
 afterAll(() => nodes.close());
 
 test.each(CONVERSATIONS)('$what', async ({ listener, steps, answers }) => {
@@ -91,7 +91,7 @@ test('no request has an effect in the middle of a login', async () => {
   );
   expect(broker.server.internals.loader.image.topic('made-by-a-stranger')).toBeUndefined();
   expect(nodes.linesWith(/^ERROR/)).toEqual([]);
-}, 60_000);
+});
 
 test('damaged logins are refused, and the broker carries on', async () => {
   const random = seededRandom(13);
@@ -143,4 +143,4 @@ test('damaged logins are refused, and the broker carries on', async () => {
   expect(nodes.linesWith(/^ERROR/)).toEqual([]);
   const [whole] = CONVERSATIONS;
   expect(await converse(broker.login, whole?.steps ?? [])).toEqual(whole?.answers);
-}, 120_000);
+});

@@ -66,7 +66,7 @@ test("a JAAS file serves broker and client, and a listener's own section has pri
   };
   expect(await list('own')).toEqual([]);
   await expect(list('common')).rejects.toThrow('Invalid username or password');
-}, 60_000);
+});
 
 describe('a broker does not start', () => {
   const JAAS = 'listener.name.login.plain.sasl.jaas.config';

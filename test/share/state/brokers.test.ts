@@ -55,7 +55,7 @@ test('offsets are set, described and deleted across three brokers, and survive t
   expect(described).toMatchObject({
     groups: [{ topics: [{ partitions: partitions.map(() => ({ startOffset: -1 })) }] }],
   });
-}, 90_000);
+});
 
 test('a pruned and compressed log has the whole state after a restart', async () => {
   const properties = {

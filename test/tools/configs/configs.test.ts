@@ -153,9 +153,7 @@ describe('loggers at a terminal', () => {
     await cluster.stop(3);
     const [address = ''] = cluster.bootstrapServers.split(',');
     const argv = ['--bootstrap-server', address, '--broker-logger', '3', '--describe'];
-    await expect
-      .poll(async () => (await runCaptured(tool, argv)).stdout, { timeout: 20_000 })
-      .toContain("doesn't exist");
+    await expect.poll(async () => (await runCaptured(tool, argv)).stdout).toContain("doesn't exist");
     expect((await runCaptured(tool, argv, { terminal: true })).stderr).toContain('broker 3 is down');
   });
 });
@@ -164,15 +162,11 @@ test('a person hears that the other SCRAM mechanism of a user keeps its password
   const change = async (...argv: string[]) =>
     (await bench.run(tool, ['--alter', '--user', 'billing', ...argv], { terminal: true })).stderr;
   expect(await change('--add-config', 'SCRAM-SHA-256=[password=old]')).not.toContain('can still log in');
-  await expect
-    .poll(async () => (await configs('--describe', '--user', 'billing')).stdout, { timeout: 20_000 })
-    .toContain('SCRAM');
+  await expect.poll(async () => (await configs('--describe', '--user', 'billing')).stdout).toContain('SCRAM');
   expect(await change('--add-config', 'SCRAM-SHA-512=[password=new]')).toMatch(
     /billing can still log in with SCRAM-SHA-256 .*\n.* --entity-name billing --delete-config SCRAM-SHA-256\n/,
   );
-  await expect
-    .poll(async () => (await configs('--describe', '--user', 'billing')).stdout, { timeout: 20_000 })
-    .toContain('SCRAM-SHA-512');
+  await expect.poll(async () => (await configs('--describe', '--user', 'billing')).stdout).toContain('SCRAM-SHA-512');
   expect(await change('--delete-config', 'SCRAM-SHA-256')).toContain(
     'billing keeps SCRAM-SHA-512, and logs in with that from now on',
   );

@@ -63,7 +63,7 @@ describe('delivery', () => {
     const io = new TypingIo();
     const running = runTool(tool, [...args, '--timeout', '60000'], io);
     io.stdin.write('a\r');
-    await until('the line arrives', () => values.length === 1, 10_000);
+    await until('the line arrives', () => values.length === 1);
     io.stdin.end();
     expect((await running).code).toBe(0);
   });

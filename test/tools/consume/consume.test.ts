@@ -161,7 +161,7 @@ describe('a reader in a group', () => {
       const offsets = (await listConsumerGroupOffsets(client, new Map([['steady', undefined]]))).get('steady');
       return offsets instanceof Map && offsets.size === 3;
     };
-    await until('all is committed', committed, 4000);
+    await until('all is committed', committed);
     client.close();
     io.interrupt('SIGINT');
     expect((await running).stderr).toBe('');

@@ -21,7 +21,7 @@ beforeAll(async () => {
   queue = await busyQueue(bootstrapServers);
   // The first request loads the page from its sources, which takes longer than the tool waits.
   await (await fetch(`${broker.url}/_/groups/jobs/deliveries`)).json();
-}, 60_000);
+});
 
 afterAll(async () => {
   queue?.close();

@@ -128,7 +128,7 @@ describe('kafka-transactions', () => {
       async () => (await producer.write('hanging', 'x', { version: 11 })).errorCode === 0,
     );
     const find = () => json(transactions, 'find-hanging --broker-id 1 --max-transaction-timeout 0');
-    await expect.poll(find, { timeout: 30_000 }).toMatchObject([{ Topic: 'hanging', StartOffset: '0' }]);
+    await expect.poll(find).toMatchObject([{ Topic: 'hanging', StartOffset: '0' }]);
     expect((await run(transactions, 'abort --topic hanging --partition 0 --start-offset 0', true)).stdout).toContain(
       'is aborted',
     );

@@ -8,6 +8,7 @@ import { BrokerWatch } from '../../../../src/tools/shared/admin/broker-watch.ts'
 import type { TerminalFlags } from '../../../../src/tools/shared/tool.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { TestIo } from '../../../support/tool-io.ts';
+import { untilTrue } from '../../../support/wait.ts';
 
 class TerminalIo extends TestIo {
   override readonly terminal: TerminalFlags = { stdin: true, stdout: true, stderr: true };
@@ -112,7 +113,7 @@ describe('before a broker has answered', () => {
     const { io, hear, pass } = watching();
     hear('accepted', { host: '127.0.0.1', port });
     await pass(600);
-    for (let tries = 0; io.ends.length === 0 && tries < 500; tries++) await new Promise((done) => setTimeout(done, 10));
+    await untilTrue(() => io.ends.length > 0);
     server.close();
     expect(io.stderr.text).toBe(`localhost:${port} is an HTTP server, not a Kafka broker\n`);
   });

@@ -8,13 +8,14 @@ import { tool as clientMetrics } from '../../../../src/tools/client-metrics/comm
 import { tool as consumerGroups } from '../../../../src/tools/consumer-groups/command.ts';
 import { tool as groups } from '../../../../src/tools/groups/command.ts';
 import { temporaryFolder } from '../../../log/harness.ts';
+import { expectFigureBelow } from '../../../support/figures.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 test.each([
   [groups, '--list'],
   [consumerGroups, '--list'],
   [clientMetrics, '--describe'],
-])('$name $1 ends after it when the broker does not answer', { timeout: 9000 }, async (tool, action) => {
+])('$name $1 ends after it when the broker does not answer', async (tool, action) => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
@@ -22,7 +23,9 @@ test.each([
   const file = join(temporaryFolder(), 'client.properties');
   writeFileSync(file, 'default.api.timeout.ms=300\nrequest.timeout.ms=300\n');
   const argv = ['--bootstrap-server', `127.0.0.1:${port}`, '--command-config', file, action];
+  const startMs = performance.now();
   const { stdout, stderr } = await runCaptured(tool, argv);
+  expectFigureBelow('ms until the end', performance.now() - startMs, 9000);
   server.close();
   expect(stdout + stderr).toMatch(/does not answer in time/);
 });

@@ -1,6 +1,7 @@
 /** Goal: lines typed at a terminal can be edited, recalled from the history and pasted. */
 import { expect, test } from 'vitest';
 import { TypedLines } from '../../../../src/tools/shared/records/typed-lines.ts';
+import { expectFigureBelow } from '../../../support/figures.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
 
 const [LEFT, UP, HOME, END] = ['\x1b[D', '\x1b[A', '\x1b[H', '\x1b[F'];
@@ -40,7 +41,7 @@ test('100 KB can be pasted into one line without a long wait', async () => {
   const startMs = performance.now();
   const [line] = await typed([...pieces, '\r']);
   expect(line === text).toBe(true);
-  expect(performance.now() - startMs).toBeLessThan(5000);
+  expectFigureBelow('ms for the paste', performance.now() - startMs, 5000);
 });
 
 test('Ctrl-C interrupts once, like a signal', async () => {
