@@ -13,13 +13,18 @@ export default defineConfig({
       'test/broker/{data-folder,lifecycle,log-dirs,offline-dir,topic-folders,topics}.test.ts',
       'test/cluster/*.test.ts',
     ],
-    // That file tests Apache Kafka's reading, and Java does not see this disk.
-    exclude: ['test/log/kafka-reads-our-files.test.ts'],
+    exclude: [
+      // This tests Apache Kafka's reading, and Java does not see this disk.
+      'test/log/kafka-reads-our-files.test.ts',
+      // These test logins and HTTP. Their nodes use the disk as those of compose-project.test.ts do.
+      'test/cluster/compose-{registry,security}.test.ts',
+    ],
     setupFiles: ['test/platforms/strict-disk/setup.ts'],
     pool: 'forks',
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    maxWorkers: 2,
+    // The tests of clusters mostly wait.
+    maxWorkers: 3,
     minWorkers: 1,
   },
 });
