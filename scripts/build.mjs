@@ -279,6 +279,7 @@ const built = await Promise.all([
     ...common,
     entryPoints: Object.fromEntries(LOADED_LATE.map((name) => [name, `package:${name}`])),
     outdir: 'dist/packages',
+    minify: true,
     outExtension: { '.js': '.cjs' },
     plugins: [latePackages],
   }),
