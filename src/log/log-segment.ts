@@ -107,12 +107,13 @@ export class LogSegment implements ScannedSegment {
   }
 
   /**
-   * Changes the suffix of all files, as the steps of a compaction do. The log file is renamed last, because its name shows
-   * that the step is complete. After a disk error this can be called again.
+   * Changes the suffix of all files, as the steps of a compaction do. The log file gets a suffix last, because its name shows
+   * that the step is complete. It loses the suffix first: a start that finds a `.log.swap` takes all files of the segment
+   * without a suffix for old ones, and removes them. After a disk error this can be called again.
    */
   changeSuffix(from: string, to: string): void {
     const { fileSystem } = this.#pool;
-    for (const file of this.#allFiles.reverse()) {
+    for (const file of to === '' ? this.#allFiles : this.#allFiles.reverse()) {
       if (!file.path.endsWith(from)) continue;
       file.close();
       const path = file.path.slice(0, file.path.length - from.length) + to;
