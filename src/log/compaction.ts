@@ -28,6 +28,8 @@ export interface CleanableLog {
   readonly doubtfulRanges: readonly DoubtfulRange[];
   /** True while the segments still belong to the log, and no further transactions have become doubtful. */
   isValid(): boolean;
+  /** Completes a replacement that a disk error has interrupted. */
+  finishSwap(): void;
   replace(former: readonly LogSegment[], cleaned: LogSegment): void;
 }
 
@@ -46,6 +48,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     doubtfulRanges,
     isValid: () =>
       !core.isClosed && generation === core.generation && repairer.doubtfulRanges.length <= doubtfulRanges.length,
+    finishSwap: () => core.guarded('replacing compacted segments', () => core.segments.finishSwap()),
     replace: (former, cleaned) => {
       core.guarded('replacing compacted segments', () => {
         // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
@@ -118,6 +121,8 @@ export function* compact(
   maxMapBytes: number,
   waitsForDisk = false,
 ): Generator<CompactionPause, number | undefined, undefined> {
+  // A start removes `.swap` files that it finds beside `.cleaned` ones.
+  log.finishSwap();
   const offsets = new OffsetMap(maxMapBytes);
   yield* buildMap(log, range, offsets);
   if (!log.isValid()) return undefined;

@@ -12,12 +12,20 @@ afterEach(() => {
 
 /** The number of syncs in the life of a broker that gets a record. */
 async function syncsOf(options: StartBrokerOptions): Promise<number> {
-  const spies = (['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync'] as const).map((name) => vi.spyOn(fs, name));
+  const opens = vi.spyOn(fs, 'openSync');
+  const spies = (['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync'] as const).map((name) => vi.spyOn(fs, name).mock);
   syncBuiltinESMExports();
   const broker = await startBroker({ ...options, topics: ['t'] });
   await broker.produce('t', ['a']);
   await broker.close();
-  return spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
+  // Files of other tests may still be synced in this process.
+  const { calls, results, invocationCallOrder } = opens.mock;
+  const isOwn = (descriptor: number, order = 0): boolean => {
+    const last = results.findLastIndex(({ value }, i) => value === descriptor && (invocationCallOrder[i] ?? 0) < order);
+    return String(calls[last]?.[0]).startsWith(broker.dataDir);
+  };
+  return spies.flatMap((spy) => spy.calls.filter(([descriptor], i) => isOwn(descriptor, spy.invocationCallOrder[i])))
+    .length;
 }
 
 test('a broker whose data is removed at its end never syncs', async () => {

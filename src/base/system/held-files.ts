@@ -2,7 +2,7 @@ import { systemClock } from '../clock.ts';
 import { systemErrorOf } from './disk-error.ts';
 
 /** The pauses between the attempts of one call. */
-const PAUSES_MS = [1, 2, 4, 8, 16, 32, 64];
+const PAUSES_MS = [0, 1, 2, 4, 8, 16, 32, 64];
 /** All calls together pause for this time at most within one window. Nothing else runs in a pause. */
 const MAX_PAUSED_MS = 250;
 const WINDOW_MS = 2000;
@@ -43,6 +43,7 @@ export class HeldFiles {
   }
 
   #tryToPause(pauseMs: number): boolean {
+    if (pauseMs === 0) return true;
     const startMs = this.#monotonicMs();
     if (startMs >= this.#windowEndMs) {
       this.#windowEndMs = startMs + WINDOW_MS;
