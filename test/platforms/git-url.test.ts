@@ -1,5 +1,5 @@
 /** Goal: a clone works as the README says, and an installation from a git URL builds the package and runs the main job. */
-import { existsSync, lstatSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { BackgroundProcess, removeFolder, temporaryFolder } from '../support/processes.ts';
@@ -36,6 +36,13 @@ test('a fresh clone says what to do; then npm ci && npm start runs a broker, and
   }
   expect(started.exit?.code).toBe(0);
   expect(await succeed(['git', 'status', '--porcelain'], { cwd })).toBe('');
+});
+
+test('a package whose script was not allowed to run points to the tarball', async () => {
+  const project = projectOfTest();
+  cpSync(origin, join(project, 'node_modules/ottla'), { recursive: true });
+  const stderr = expect.stringMatching(/^ottla: nothing is built yet; .* "npm pack" .*\n$/);
+  expect(await runAsUser(['node_modules/ottla/bin/ottla'], { cwd: project })).toEqual({ stdout: '', stderr, code: 1 });
 });
 
 test('npm install', async () => {

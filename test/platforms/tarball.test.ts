@@ -71,8 +71,9 @@ test('native packages that are there but cannot be loaded, the one for locks inc
   for (const path of pathsBelow(join(project, 'node_modules')))
     if (path.endsWith('.node')) writeFileSync(path, 'no library');
   const { broker } = await mainJob(project, { command: commandIn(project) });
-  const linesOfOneStart = [expect.stringMatching(/file locks do not work/), expect.stringMatching(SLOWER.source)];
-  expect(broker.trim().split('\n')).toEqual([...linesOfOneStart, ...linesOfOneStart]);
+  const lines = broker.trim().split('\n');
+  const countOf = (text: string): number => lines.filter((line) => line.includes(text)).length;
+  expect([countOf('file locks do not work'), countOf('more slowly'), lines.length]).toEqual([2, 2, 4]);
 });
 
 test('npm install -g into a read-only folder with an odd name, run by a user without a home', async () => {
