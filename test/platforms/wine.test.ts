@@ -75,6 +75,21 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     expect([hasStoppedCleanly('one'), leftovers()]).toEqual([true, []]);
   });
 
+  test('the name of a device is refused, and the longest name works although its path has over 260 characters', async () => {
+    const program = `
+      import { startBroker } from 'ottla';
+      const device = await startBroker({ topics: ['nul.events'] }).catch((error) => error.message);
+      const topics = ['nul', 'x'.repeat(249)];
+      const broker = await startBroker({ topics });
+      for (const topic of topics) await broker.produce(topic, ['a']);
+      const counts = await Promise.all(topics.map(async (topic) => (await broker.records(topic)).length));
+      await broker.close();
+      console.log(JSON.stringify({ device, counts }));`;
+    const printed: unknown = JSON.parse(await outputOf(script('names.mjs', program)));
+    expect(printed).toEqual({ device: expect.stringContaining('takes for the device NUL'), counts: [1, 1] });
+    expect(leftovers()).toEqual([]);
+  });
+
   describe('a cluster', () => {
     const inFolder = ['--data-dir', 'cluster'];
     const start = () => ottla(['cluster', 'start', '--detach', '--brokers', '1', '--port', '0', ...inFolder]);
