@@ -1,0 +1,70 @@
+/** The released commits, and their packages. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+
+/**
+ * The released commits, oldest first. Each has a folder here with its programs (`library.ts`, `commands.ts`) and its recorded
+ * surface (`surface.txt`, written by record.ts).
+ */
+export const RELEASES: readonly string[] = ['58032be', '854bda8'];
+
+/** An installed package of ottla. */
+export interface Build {
+  /** The commit of a release, or `today`. */
+  readonly name: string;
+  /** The folder with its package.json. */
+  readonly root: string;
+}
+
+/** The releases whose programs a build must run: itself and the earlier ones. */
+export function releasesUpTo({ name }: Build): readonly string[] {
+  return RELEASES.includes(name) ? RELEASES.slice(0, RELEASES.indexOf(name) + 1) : RELEASES;
+}
+
+export function releaseFolder(commit: string): string {
+  return join(repository, 'test/releases', commit);
+}
+
+const INSTALL_TIMEOUT_MS = 600_000;
+
+async function mustRun(cwd: string, command: string, ...args: string[]): Promise<void> {
+  const { code, stdout, stderr } = await run(command, args, { cwd, timeoutMs: INSTALL_TIMEOUT_MS });
+  if (code !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${code}: ${stdout}${stderr}`);
+}
+
+/** Builds a release from the history, with its own lock file. The result is kept in node_modules/.cache. */
+export async function buildRelease(commit: string): Promise<Build> {
+  const cache = join(repository, 'node_modules/.cache/releases');
+  const root = join(cache, commit);
+  if (existsSync(root)) return { name: commit, root };
+  if ((await run('git', ['cat-file', '-e', `${commit}^{commit}`])).code !== 0) {
+    throw new Error(`the release ${commit} is not in the history of this clone; get it with: git fetch --unshallow`);
+  }
+  // TypeScript writes no declarations for sources below node_modules, so the build runs elsewhere.
+  const source = temporaryFolder();
+  try {
+    await mustRun(repository, 'git', 'archive', '--output', join(source, 'source.tar'), commit);
+    await mustRun(source, 'tar', '-xf', 'source.tar');
+    await mustRun(source, 'npm', 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund');
+    await mustRun(source, process.execPath, 'scripts/build.mjs', '--types');
+    mkdirSync(cache, { recursive: true });
+    const partial = mkdtempSync(`${root}-`);
+    for (const path of ['package.json', 'bin', 'dist', ...runtimePackages(source)])
+      cpSync(join(source, path), join(partial, path), { recursive: true });
+    renameSync(partial, root);
+  } finally {
+    removeFolder(source);
+  }
+  return { name: commit, root };
+}
+
+/** The folders of the packages that users get with a release. */
+function runtimePackages(source: string): string[] {
+  const lock: { packages: Record<string, { dev?: boolean }> } = JSON.parse(
+    readFileSync(join(source, 'package-lock.json'), 'utf8'),
+  );
+  return Object.entries(lock.packages).flatMap(([path, { dev }]) =>
+    path !== '' && dev !== true && existsSync(join(source, path)) ? [path] : [],
+  );
+}

@@ -1,0 +1,154 @@
+/** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { type Build, buildRelease, RELEASES } from './builds.ts';
+import {
+  type Check,
+  read,
+  writeCompactedTopic,
+  writeCutTopic,
+  writeOrders,
+  writeSchema,
+  writeShareGroup,
+  writeTransactions,
+} from './data.ts';
+import { type Machine, onMachine } from './harness.ts';
+import { installToday } from './today.ts';
+
+const SLOW = { timeout: 600_000 };
+const folder = temporaryFolder();
+let today: Build;
+const builds = new Map<string, Build>();
+beforeAll(async () => {
+  const releases = RELEASES.map(async (commit) => builds.set(commit, await buildRelease(commit)));
+  [today] = await Promise.all([installToday(folder), ...releases]);
+}, 1_200_000);
+afterAll(() => removeFolder(folder));
+
+/** Writes client settings for a SCRAM user, and returns the option that names them. */
+function scramLogin(machine: Machine, user: string, password: string, others: string): string {
+  const login = `org.apache.kafka.common.security.scram.ScramLoginModule required username="${user}" password="${password}";`;
+  machine.write(`${user}.properties`, `${others}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${login}\n`);
+  return `--command-config ${user}.properties`;
+}
+
+describe.each(RELEASES)('data of %s', (commit) => {
+  const upgrade = (name: string, use: (machine: Machine) => Promise<void>): void => {
+    test.concurrent(name, SLOW, () => onMachine(builds.get(commit) as Build, use));
+  };
+
+  for (const [how, signal] of [
+    ['stopped', 'SIGTERM'],
+    ['killed', 'SIGKILL'],
+  ] as const) {
+    upgrade(`a broker that was ${how}`, async (machine) => {
+      const broker = await machine.serve('--override log.cleaner.backoff.ms=100');
+      const checks: Check[] = [
+        await writeOrders(machine, ['none', 'gzip', 'snappy', 'lz4', 'zstd']),
+        await writeCompactedTopic(machine),
+      ];
+      // A killed broker knows only the start offset of its last checkpoint, which is up to a minute old.
+      if (how === 'stopped') checks.push(await writeCutTopic(machine));
+      if (machine.isAtLeast('854bda8'))
+        for (const write of [writeTransactions, writeShareGroup, writeSchema]) checks.push(await write(machine));
+      await broker.stop(signal);
+      machine.build = today;
+      await machine.serve();
+      for (const check of checks) await check();
+    });
+  }
+
+  upgrade('a broker with metadata.log.dir', async (machine) => {
+    const options = '--override log.dirs=data --override metadata.log.dir=metadata';
+    const broker = await machine.serve(options);
+    const check = await writeOrders(machine);
+    await broker.stop();
+    machine.build = today;
+    await machine.serve(options);
+    await check();
+  });
+
+  upgrade('a secured broker', async (machine) => {
+    // 58032be stores users and quotas, but has no logins, TLS or ACLs.
+    const isSecured = machine.isAtLeast('854bda8');
+    const options = '--user admin:secret --tls --acls --override delegation.token.secret.key=key';
+    const useAdmin = (): string => {
+      machine.env['OTTLA_COMMAND_CONFIG'] = machine.expand('$DATA/client.properties');
+      return readFileSync(machine.env['OTTLA_COMMAND_CONFIG'], 'utf8');
+    };
+    const broker = await machine.serve(isSecured ? options : '');
+    const oldSettings = isSecured ? useAdmin() : undefined;
+    const check = await writeOrders(machine);
+    for (const config of ['SCRAM-SHA-512=[password=secret2]', 'producer_byte_rate=1000000'])
+      await machine.run(`kafka-configs $AT --alter --user shop --add-config ${config}`);
+    const allow = 'kafka-acls $AT --add --allow-principal User:shop --operation Read --topic orders';
+    const tokens = 'kafka-delegation-tokens $AT --command-config $DATA/client.properties --output json';
+    if (isSecured) await machine.run(allow);
+    const token = isSecured ? await machine.run(`${tokens} --create --max-life-time-period -1`) : undefined;
+    const authority = isSecured ? readFileSync(machine.expand('$DATA/ottla-ca.pem'), 'utf8') : undefined;
+    await broker.stop();
+
+    machine.build = today;
+    await machine.serve(options);
+    const settings = useAdmin();
+    await check();
+    expect(await machine.run('kafka-configs $AT --describe --user shop')).toContain('producer_byte_rate=1000000');
+    if (token === undefined) await machine.run(allow);
+    else {
+      expect(readFileSync(machine.expand('$DATA/ottla-ca.pem'), 'utf8')).toBe(authority);
+      expect(await machine.run(`${tokens} --describe`)).toContain(/"tokenId": ?"([^"]+)"/i.exec(token)?.[1]);
+    }
+    const shop = scramLogin(machine, 'shop', 'secret2', oldSettings ?? settings);
+    expect(await read(machine, 'orders', 1, shop)).toMatchObject([{ key: 'of-none' }]);
+    expect((await machine.attempt(`kafka-topics $AT ${shop} --delete --topic orders`)).code).toBe(1);
+  });
+
+  upgrade('a cluster of three', async (machine) => {
+    type Started = { clusterId: string; bootstrapServers: string };
+    const start = 'ottla cluster start --detach --output json';
+    const security = machine.isAtLeast('854bda8') ? '--user admin:secret --tls' : '';
+    const { clusterId, bootstrapServers } = await machine.json<Started>(
+      `${start} --port ${await freePort()} ${security}`,
+    );
+    machine.values['BROKER'] = bootstrapServers;
+    if (security !== '')
+      machine.env['OTTLA_COMMAND_CONFIG'] = `${machine.env['HOME']}/.local/share/ottla/cluster/client.properties`;
+    const check = await writeOrders(machine);
+    // The nodes of the release still run at the upgrade.
+    machine.build = today;
+    await machine.run('ottla cluster stop');
+    expect((await machine.attempt('ottla ready $AT')).code).toBe(1);
+    expect(await machine.json(start)).toMatchObject({ clusterId, bootstrapServers, nodes: [{}, {}, {}] });
+    await check();
+  });
+
+  upgrade('a compose project, whose file changes with the upgrade', async (machine) => {
+    const port = await freePort();
+    machine.values['BROKER'] = `localhost:${port}`;
+    const writeFile = (tag: string): void => {
+      const environment = {
+        KAFKA_BROKER_ID: 7,
+        KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
+        KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://localhost:${port}`,
+      };
+      const kafka = {
+        image: `confluentinc/cp-kafka:${tag}`,
+        ports: [`${port}:${port}`],
+        environment,
+        volumes: ['data:/var/lib/kafka/data'],
+      };
+      const services = { zookeeper: { image: `confluentinc/cp-zookeeper:${tag}` }, kafka };
+      machine.write('compose.yaml', JSON.stringify({ services, volumes: { data: {} } }));
+    };
+    writeFile('7.6.0');
+    await machine.run('ottla compose up -d');
+    const check = await writeOrders(machine);
+    await machine.run('ottla compose down');
+    machine.build = today;
+    writeFile('7.6.1');
+    await machine.run('ottla compose up -d');
+    await check();
+    expect(await machine.json('ottla compose --output json ls')).toMatchObject([{ name: 'shop', running: 1 }]);
+  });
+});
