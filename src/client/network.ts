@@ -152,8 +152,10 @@ export class Network {
   hopelessness(node: Node, isOver: boolean): KafkaError | undefined {
     const link = this.#links.get(node.id);
     if (link === undefined || link.connection !== undefined) return undefined;
-    if (isOver && link.isAccepted) return finalError(silentPeer(node));
-    const { uselessSinceMs, lastError } = link;
+    const { uselessSinceMs, lastError, slowFromMs = 0 } = link;
+    // An attempt that has only begun says less about the node than the one that failed before it.
+    const knowsMore = lastError instanceof PeerError && this.#environment.clock.monotonicMs() < slowFromMs;
+    if (isOver && link.isAccepted) return finalError(knowsMore ? lastError : silentPeer(node));
     if (uselessSinceMs === undefined || !(lastError instanceof PeerError)) return undefined;
     // The request timeout of kafka-console-producer is only 1.5 s; a broker may need more time to start.
     const setupTimeoutMs = this.#config.values.number('socket.connection.setup.timeout.ms');

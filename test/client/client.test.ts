@@ -8,6 +8,8 @@ import { ApiKey } from '../../src/protocol/api-keys.ts';
 import type { RequestHeader } from '../../src/protocol/header.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
+import { ManualClock } from '../support/clock.ts';
+import { untilTrue } from '../support/wait.ts';
 import { FakeBroker } from './fake-broker.ts';
 import { FakeCluster, LogLines, quickSettings } from './fake-cluster.ts';
 
@@ -183,6 +185,24 @@ describe('a server that is not a working Kafka broker', () => {
     expect(error).toBeInstanceOf(KafkaError);
     expect((error as KafkaError).message).toContain(`${broker.address} ${what}`);
     expect(isRetriable(error)).toBe(false);
+  });
+
+  test('closes: an attempt that has only begun when the time is over does not hide that', async () => {
+    const broker = keep(await FakeBroker.start());
+    let attempts = 0;
+    broker.script(ApiKey.ApiVersions, () => (++attempts === 1 ? 'close' : 'silence'));
+    const clock = new ManualClock();
+    const properties = quickSettings(broker.address, { 'default.api.timeout.ms': '900', 'request.timeout.ms': '900' });
+    const client = keep(await KafkaClient.create('admin', properties, { logger: new LogLines(), clock }));
+    let error: unknown;
+    listTopics(client).catch((reason: unknown) => {
+      error = reason;
+    });
+    await untilTrue(() => {
+      clock.advance(attempts > 1 ? 50 : attempts);
+      return error !== undefined;
+    });
+    expect([attempts, String(error)]).toEqual([2, expect.stringContaining('closes them without an answer')]);
   });
 
   test('is reported when it answers only the handshake', async () => {

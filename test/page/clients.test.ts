@@ -175,7 +175,7 @@ function frameOf<F extends Fields>(schema: MessageSchema<F>, body: InputFields<F
   return Buffer.concat(encodeRequest(schema, schema.versions.max, 1, 'client', body)).subarray(4);
 }
 
-test('when requests come too fast, a part of them is only counted', () => {
+test('when requests come too fast, a part of them is only counted, but not the first few', () => {
   // Each look at this clock takes a millisecond.
   let nowMs = 0;
   const clock = { ...systemClock, monotonicMs: () => nowMs++ };
@@ -193,7 +193,7 @@ test('when requests come too fast, a part of them is only counted', () => {
   tap.start();
   for (let i = 0; i < 20; i++) observe?.(frameOf(metadataRequest, {}), connection)(undefined);
   const { decodedCount, skippedCount } = tap.trafficOf(connection);
-  expect(decodedCount).toBeGreaterThan(0);
+  expect(decodedCount).toBeGreaterThanOrEqual(5);
   expect(skippedCount).toBe(20 - decodedCount);
   expect(skippedCount).toBeGreaterThan(0);
 });

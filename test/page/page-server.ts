@@ -1,12 +1,14 @@
 import { createServer, type Server } from 'node:net';
 import { afterEach } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { Page } from '../../src/page/index.ts';
 
 /** Serves pages for a Kafka that is not in this process, as `ottla ui` does. They are closed after each test. */
-export function pageServers(): (bootstrapServers: string, settings?: Record<string, string>) => Promise<string> {
+export function pageServers(
+  clock: Clock = systemClock,
+): (bootstrapServers: string, settings?: Record<string, string>) => Promise<string> {
   const started: { readonly page: Page; readonly server: Server }[] = [];
   afterEach(() => {
     for (const { page, server } of started.splice(0)) {
@@ -16,7 +18,7 @@ export function pageServers(): (bootstrapServers: string, settings?: Record<stri
   });
   return async (bootstrapServers, settings = {}) => {
     const page = new Page({
-      clock: systemClock,
+      clock,
       random: systemRandom,
       logger: silentLogger,
       clientProperties: new Map([...Object.entries(settings), ['bootstrap.servers', bootstrapServers]]),

@@ -1,5 +1,6 @@
 /** Goal: the page shows records as they arrive, finds old ones, tells all about one record, and writes and exports records. */
 import { describe, expect, test } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { recordFromJson } from '../../src/client/record-json.ts';
@@ -20,6 +21,9 @@ import { pageServers } from './page-server.ts';
 
 const { start } = brokers();
 const servePage = pageServers();
+let looks = 0;
+/** Each look at its clock takes a second. */
+const serveStalledPage = pageServers({ ...systemClock, monotonicMs: () => 1000 * looks++ });
 
 type Served = Pick<Broker, 'url'>;
 
@@ -252,6 +256,15 @@ test('the records of brokers in other processes are read through the Kafka proto
   expect(values((await events.next<RecordsEvent>('records')).records)).toEqual(['new']);
   expect(values(await searchAll(outside, 'old'))).toEqual(['old 2', 'old 1']);
   expect(await json<RecordDetail>(outside, '/orders/0/1')).toMatchObject({ previousOffset: 0, writer: null });
+  await events.close();
+});
+
+test('a few records are shown, not only counted, even when the time for reading is over at once', async () => {
+  const broker = await start({ topics: [{ name: 'orders', records: ['old'] }] });
+  const events = await EventReader.open(urlOf({ url: await serveStalledPage(broker.bootstrapServers) }, '/live'));
+  expect(values((await events.next<RecordsHistory>('history')).records)).toEqual(['old']);
+  await broker.produce('orders', ['new']);
+  expect(await events.next('records')).toMatchObject({ records: [{ value: 'new' }], skipped: 0 });
   await events.close();
 });
 

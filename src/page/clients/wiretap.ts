@@ -12,23 +12,28 @@ const PERIOD_MS = 100;
 /** The time for decoding in each period: for the clients that somebody watches, and for all others together. */
 const WATCHED_MS = 5;
 const OTHERS_MS = 2;
+/** These are decoded in each period whatever they cost, so that one slow moment does not hide the requests of a quiet client. */
+const MIN_REQUESTS = 5;
 
 /** Limits the time for decoding. With more requests, a part of them is only counted. */
 class DecodingTime {
   readonly #limitMs: number;
   #usedMs = 0;
+  #requestCount = 0;
   #periodEndMs = 0;
 
   constructor(limitMs: number) {
     this.#limitMs = limitMs;
   }
 
-  isLeft(nowMs: number): boolean {
+  /** Tells whether one more request may be decoded. */
+  admits(nowMs: number): boolean {
     if (nowMs >= this.#periodEndMs) {
       this.#periodEndMs = nowMs + PERIOD_MS;
       this.#usedMs = 0;
+      this.#requestCount = 0;
     }
-    return this.#usedMs < this.#limitMs;
+    return this.#requestCount++ < MIN_REQUESTS || this.#usedMs < this.#limitMs;
   }
 
   use(ms: number): void {
@@ -93,7 +98,7 @@ export class Wiretap {
     const traffic = this.trafficOf(connection);
     const startedMs = this.#clock.monotonicMs();
     const time = traffic.watcherCount > 0 ? this.#watchedTime : this.#othersTime;
-    if (!time.isLeft(startedMs)) {
+    if (!time.admits(startedMs)) {
       traffic.skippedCount++;
       return (_response, refusal) => {
         if (refusal !== undefined) noteError(traffic, `Connection closed: ${refusal}`);

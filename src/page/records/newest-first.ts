@@ -19,6 +19,8 @@ export interface LogRange {
 
 /** The number of matching records that one step keeps. What is older is read again when it is needed. */
 const MAX_KEPT = 100;
+/** These steps are taken even when the time is over. On a busy machine it can pass before anything was read. */
+const MIN_STEPS = 4;
 const FIRST_STEP = 50;
 const MAX_STEP = 200_000;
 const READ_BYTES = 256 * 1024;
@@ -111,12 +113,12 @@ export class NewestFirst {
   async next(limit: number, slices: Slices, isTimeOver: () => boolean): Promise<RecordSummary[]> {
     const records: RecordSummary[] = [];
     await this.#findTimes(slices);
-    while (records.length < limit && !slices.isStopped) {
+    for (let steps = 0; records.length < limit && !slices.isStopped; ) {
       const tail = this.#tails[0];
       if (tail === undefined) break;
       const record = tail.found.pop();
       if (record !== undefined) records.push(record);
-      else if (isTimeOver()) break;
+      else if (steps++ >= MIN_STEPS && isTimeOver()) break;
       else await this.#step(tail, slices);
       if (tail.isFinished) this.#removeFirst();
       else this.#sink(0);
