@@ -1,21 +1,22 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { mockingFiles, SLOW, UNIT, WITH_FOREIGN_PROGRAMS } from './test/suites.ts';
+import { isolatedFiles, SLOW, UNIT, WITH_FOREIGN_PROGRAMS } from './test/suites.ts';
 
 /** Many tests wait for other processes, so there is one worker more than there are cores. */
 const WORKERS = Math.min(availableParallelism() + 1, 8);
 
 // The tests of `npm test`. `--mode unit` chooses those that need no build.
 export default defineConfig(({ mode }) => {
-  const mocking = mockingFiles();
-  const exclude = [...SLOW, ...WITH_FOREIGN_PROGRAMS, ...mocking];
+  const alone = isolatedFiles();
+  const exclude = [...SLOW, ...WITH_FOREIGN_PROGRAMS, ...alone];
   const shared = { name: 'shared', include: mode === 'unit' ? UNIT : ['test/**/*.test.ts'], exclude };
-  const isolated = { name: 'isolated', include: mocking, pool: 'threads' };
+  const isolated = { name: 'isolated', include: alone, pool: 'threads' };
   return {
     test: {
       projects: (mode === 'unit' ? [shared] : [shared, isolated]).map((test) => ({ extends: true, test })),
       // Loading the broker takes longer than most test files run, so the files of one worker share their modules.
       poolOptions: { forks: { isolate: false } },
+      setupFiles: ['test/setup.ts'],
       restoreMocks: true,
       unstubEnvs: true,
       testTimeout: 120_000,

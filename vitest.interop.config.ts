@@ -8,6 +8,7 @@ export default defineConfig({
       extends: true,
       test: { name, include, exclude: ON_STRICT_DISK },
     })),
+    setupFiles: ['test/setup.ts'],
     env: { KAFKA_QUICK: '1' },
     testTimeout: 180_000,
     hookTimeout: 180_000,

@@ -22,12 +22,13 @@ export const WITH_FOREIGN_PROGRAMS = ['test/{ci,interop,platforms,releases}/**/*
 /** `npm run test:strict-disk` runs these, and many tests of the other commands again. */
 export const ON_STRICT_DISK = ['test/platforms/strict-disk/**'];
 
-/** The files that replace modules. They cannot share their modules with other files. */
-export function mockingFiles(): string[] {
+/** The files that cannot share their modules with others: those that replace a module, and one that tests the first use. */
+export function isolatedFiles(): string[] {
   return readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
     .filter((path) =>
       /\bvi\.(?:mock|doMock|resetModules)\(/.test(readFileSync(join(import.meta.dirname, path), 'utf8')),
     )
-    .map((path) => `test/${path.replaceAll('\\', '/')}`);
+    .map((path) => `test/${path.replaceAll('\\', '/')}`)
+    .concat('test/behaviour/start-up.test.ts');
 }

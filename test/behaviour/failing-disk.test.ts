@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { expectFigureBelow } from '../support/figures.ts';
-import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
+import { BackgroundProcess, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 
 const folders: string[] = [];
@@ -33,6 +33,12 @@ fs.fdatasync = (descriptor, done) => {
   setImmediate(done, Object.assign(new Error('EIO: i/o error, fdatasync'), { code: 'EIO' }));
 };
 `;
+
+/** Starts to create a topic. The tool may never get its answer; it is ended after the test. */
+function startCreating(bootstrap: string, topic: string): void {
+  const args = ['--bootstrap-server', bootstrap, '--create', '--topic', topic];
+  processes.push(new BackgroundProcess(process.execPath, [join(repository, 'bin/kafka-topics'), ...args]));
+}
 
 /** The environment of a process whose disk fails after a call of `fail`. */
 function failingDisk() {
@@ -64,7 +70,7 @@ const AT_ONCE_MS = 60_000;
 test('a running broker ends when a sync fails', async () => {
   const { broker, dataDir, fail } = await brokerOnFailingDisk();
   fail();
-  void ottla('kafka-topics', ['--bootstrap-server', broker.bootstrap, '--create', '--topic', 't']);
+  startCreating(broker.bootstrap, 't');
   await until('the broker has ended', () => broker.process.exit, AT_ONCE_MS);
   expect(broker.process.exit?.code).toBe(1);
   expect(broker.process.stderr.split('\n').filter((line) => line.startsWith('ottla:'))).toEqual([
@@ -74,10 +80,10 @@ test('a running broker ends when a sync fails', async () => {
 
 test('a broker ends at once, even if it would create a partition folder again later', async () => {
   const { broker, fail } = await brokerOnFailingDisk();
-  void ottla('kafka-topics', ['--bootstrap-server', broker.bootstrap, '--create', '--topic', 'unlucky']);
+  startCreating(broker.bootstrap, 'unlucky');
   await until('the folder was refused', () => /unlucky-0 cannot be opened/.test(broker.process.stderr));
   fail();
-  void ottla('kafka-topics', ['--bootstrap-server', broker.bootstrap, '--create', '--topic', 't']);
+  startCreating(broker.bootstrap, 't');
   await until('the broker says that it cannot go on', () => broker.process.stderr.includes('cannot go on'));
   const saidMs = performance.now();
   await until('the broker has ended', () => broker.process.exit, AT_ONCE_MS);
