@@ -9,7 +9,7 @@ export default defineConfig({
       test: { name, include, exclude: ON_STRICT_DISK },
     })),
     setupFiles: ['test/setup.ts'],
-    env: { KAFKA_QUICK: '1' },
+    env: { QUICK_KAFKA: '1' },
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 60_000 } },

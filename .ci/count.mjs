@@ -10,11 +10,6 @@ import { join, relative } from 'node:path';
  * @typedef {{ name: string, details: string }} Failure
  */
 
-/** The only tests that may be skipped, by the start of their names. */
-const EXPECTED_SKIPS = [
-  // Node 22 and newer keep compiled code themselves, so ottla's own cache is not used.
-  ...(process.versions.node.startsWith('20.') ? [] : ['test/tools/load-bundle.test.ts: cached compiled code']),
-];
 const MAX_DETAILS = 3000;
 
 const [results = '', ...testFiles] = process.argv.slice(2);
@@ -35,8 +30,7 @@ function failuresOfFile({ name: path, status, message, assertionResults }) {
     if (test.status === 'passed' && test.failureMessages.length === 0) passed++;
     else if (test.status === 'passed') failures.push({ name: `${name} passed only at a later try`, details: '' });
     else if (test.status === 'failed') failures.push({ name, details: test.failureMessages.slice(0, 2).join('\n') });
-    else if (!EXPECTED_SKIPS.some((start) => name.startsWith(start)))
-      failures.push({ name: `${name} did not run`, details: '' });
+    else failures.push({ name: `${name} did not run`, details: '' });
   }
   // A file fails without a failed test when it cannot be loaded, or when a hook throws.
   if (status === 'failed' && failures.length === 0) failures.push({ name: file, details: message });

@@ -2,20 +2,11 @@
  * Goal: the published package works in other projects: with jest (babel and ts-jest), vitest, node:test, and TypeScript
  * in each module setting. A broker that the tests do not close does not keep any runner from ending.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { tarball } from '../platforms/installs.ts';
 import { removeFolder, run, temporaryFolder } from '../support/processes.ts';
-
-const PACKAGES = [
-  '@babel/plugin-transform-modules-commonjs',
-  'jest@30',
-  'ts-jest@29',
-  'vitest@3',
-  'typescript@5.0',
-  '@types/node@20',
-  '@types/jest@30',
-];
 
 let project: string;
 const write = (name: string, text: string) => writeFileSync(join(project, name), text);
@@ -23,11 +14,9 @@ const inProject = (command: string, ...args: string[]) => run(command, args, { c
 
 beforeAll(async () => {
   project = temporaryFolder();
-  const packed = await run('npm', ['pack', '--json', '--pack-destination', project], { timeoutMs: 400_000 });
-  expect(packed.code, packed.stderr).toBe(0);
-  const [{ filename }] = JSON.parse(packed.stdout.slice(packed.stdout.indexOf('[\n')));
-  write('package.json', '{ "private": true }');
-  const installed = await inProject('npm', 'install', '--no-audit', '--no-fund', `./${filename}`, ...PACKAGES);
+  // These files pin the runners.
+  cpSync(join(import.meta.dirname, 'test-runners'), project, { recursive: true });
+  const installed = await inProject('npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', await tarball());
   expect(installed.code, installed.stderr).toBe(0);
   write(
     'tsconfig.json',

@@ -48,7 +48,7 @@ test("serve.md lists every default that differs from Kafka's, with both values",
 
 /** A package manager, its verb and options, and then the bare name. A tarball, a path or a URL does not match. */
 const ASKS_REGISTRY =
-  /\b(?:p?npx|bunx|(?:p?npm|yarn|bun|deno)(?: global)? (?:i|install|add|exec|x|dlx|run(?= .*npm:)))(?: -[\w-]*)*[ =](?:npm:)?ottla(?![\w-])/;
+  /\b(?:p?npx|bunx|(?:p?npm|yarn|bun|deno)(?: global)? (?:i|install|add|exec|x|dlx|run(?= .*npm:)))(?: -[\w-]*)*[ =](?:npm:)?ottla(?![\w-]|@file:)/;
 
 test.each([
   ['npx ottla serve', true],
@@ -58,6 +58,7 @@ test.each([
   ['deno run -A npm:ottla', true],
   ['npm install -g ./ottla-0.1.0.tgz', false],
   ['yarn ottla serve', false],
+  ['yarn add -D ottla@file:./ottla-0.1.0.tgz', false],
 ])('"%s" asks a registry for the name ottla: %s', (command, isAsking) => {
   expect(ASKS_REGISTRY.test(command)).toBe(isAsking);
 });

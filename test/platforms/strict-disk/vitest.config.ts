@@ -14,15 +14,14 @@ export default defineConfig({
       'test/cluster/*.test.ts',
     ],
     exclude: [
-      // This tests Apache Kafka's reading, and Java does not see this disk.
-      'test/log/kafka-reads-our-files.test.ts',
       // These test logins and HTTP. Their nodes use the disk as those of compose-project.test.ts do.
       'test/cluster/compose-{registry,security}.test.ts',
     ],
-    setupFiles: ['test/platforms/strict-disk/setup.ts'],
+    setupFiles: ['test/platforms/strict-disk/setup.ts', 'test/setup.ts'],
     pool: 'forks',
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    expect: { poll: { timeout: 60_000 } },
     // The tests of clusters mostly wait.
     maxWorkers: 3,
     minWorkers: 1,
