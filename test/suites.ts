@@ -10,7 +10,7 @@ export const UNIT = [
 /** `npm run test:slow`: searches with chance, attacks, and clusters that wait for real timeouts. */
 export const SLOW = [
   'test/behaviour/{crash,fairness,requests,secured-users}.test.ts',
-  'test/cluster/{compose-security,everyday,lost-quorum}.test.ts',
+  'test/cluster/{compose-project,compose-security,everyday,lost-quorum,static-quorum}.test.ts',
   'test/page/lost-majority.test.ts',
   'test/raft/chaos.test.ts',
   'test/simulation/cluster.test.ts',

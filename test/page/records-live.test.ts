@@ -75,15 +75,15 @@ class MemoryLog implements ReadableLog {
 /** Lets all promises that are ready continue. */
 const settle = () => new Promise((resolve) => setImmediate(resolve));
 
-async function startLive({ isRemote = false, readMs = 0 } = {}) {
+async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[] } = {}) {
   const clock = new ManualClock();
   const log = new MemoryLog();
   const other = new MemoryLog(1);
-  for (const each of [log, other]) each.onRead = () => clock.advance(readMs);
+  for (const each of [log, other, ...more]) each.onRead = () => clock.advance(readMs);
   const cluster = { isGone: false };
   const refresh = async () => {
     if (cluster.isGone) throw new KafkaError('REQUEST_TIMED_OUT', 'no answer');
-    return [log, other];
+    return [log, other, ...more];
   };
   const logs = { isRemote, refresh, unreadableTopics: [] };
   const decoding = new Decoding(async () => async () => undefined);
@@ -167,14 +167,14 @@ test('a tab learns that the cluster does not answer, and that it is back', async
 });
 
 test.each([
-  { isRemote: true, values: ['b', 'a', 'd', 'c'], skipped: 0 },
-  { isRemote: false, values: ['b', 'a'], skipped: 2 },
-])('time to read is short in the broker, but not for another one: %j', async ({ isRemote, values, skipped }) => {
-  const { clock, log, other, open, look } = await startLive({ isRemote, readMs: 10 });
+  { isRemote: true, shown: 6, skipped: 0 },
+  { isRemote: false, shown: 4, skipped: 2 },
+])('time to read is short in the broker, but not for another one: %j', async ({ isRemote, shown, skipped }) => {
+  const more = [2, 3, 4, 5, 6, 7].map((partition) => new MemoryLog(partition));
+  const { clock, open, look } = await startLive({ isRemote, readMs: 10, more });
   const tab = await open();
   await look();
-  for (const value of ['a', 'b']) log.write(value, 2);
-  for (const value of ['c', 'd']) other.write(value);
+  for (const log of more) log.write('a');
   await look();
   // The reader rests between its slices.
   for (let i = 0; i < 100 && tab.records.length === 0; i++) {
@@ -182,5 +182,5 @@ test.each([
     await settle();
   }
   const [event] = tab.records;
-  expect([event?.records.map(({ value }) => value), event?.skipped]).toEqual([values, skipped]);
+  expect([event?.records.length, event?.skipped]).toEqual([shown, skipped]);
 });
