@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join, relative } from 'node:path';
 import { type Finished, removeFolder, repository, temporaryFolder } from '../support/processes.ts';
-import { NPM_OPTIONS, succeed } from './installs.ts';
+import { copySources, NPM_OPTIONS, succeed } from './installs.ts';
 
 const WINE = '/usr/lib/wine/wine64';
 const WINESERVER = '/usr/lib/wine/wineserver64';
@@ -96,6 +96,14 @@ export class Wine {
   async #installOttla(tarball: string): Promise<void> {
     writeFileSync(join(this.project, 'package.json'), '{}');
     await succeed(['npm', 'install', ...FOR_WINDOWS, tarball], { cwd: this.project });
+  }
+
+  /** Copies the sources to C:\my clone, and installs the packages of the build for Windows. Returns the folder. */
+  async clone(): Promise<string> {
+    const folder = join(this.#drive, 'my clone');
+    await copySources(folder);
+    await succeed(['npm', 'ci', ...FOR_WINDOWS], { cwd: folder });
+    return folder;
   }
 
   /** The variables that hide the library which the native packages need, as on a Windows without the Visual C++ runtime. */

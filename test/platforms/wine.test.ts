@@ -53,6 +53,16 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
   }, SLOW_MS);
   afterAll(() => wine.close());
 
+  test('a clone builds, with its types, and runs', { timeout: SLOW_MS }, async () => {
+    const cwd = await wine.clone();
+    await outputOf(wine.node(['scripts/build.mjs', '--types'], { cwd }));
+    expect(readFileSync(join(cwd, 'dist/index.d.ts'), 'utf8')).toContain('startBroker');
+    const create = ['node', 'bin/ottla', 'topics', '--create', '--topic', 'built'];
+    expect(await outputOf(wine.node(['bin/ottla', 'exec', '--', ...create], { cwd }))).toContain(
+      'Created topic built.',
+    );
+  });
+
   test('the main job', { timeout: SLOW_MS }, async () => {
     copyFileSync(join(repository, 'test/platforms/main-job.mjs'), join(wine.project, 'main-job.mjs'));
     // Wine fails a connection that gets its keep-alive before it is established, and the job's fetch() does that.
