@@ -63,7 +63,7 @@ export async function copySources(folder: string): Promise<void> {
 }
 
 /** Returns a folder in node_modules/.cache that `fill` has filled for these files. Test files that run at the same time share it. */
-async function cached(
+export async function cached(
   name: string,
   paths: readonly string[],
   fill: (folder: string) => Promise<void>,

@@ -1,6 +1,7 @@
 /** The released commits, and their packages. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { cached } from '../platforms/installs.ts';
 import { removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
 
 /**
@@ -35,9 +36,10 @@ async function mustRun(cwd: string, command: string, ...args: string[]): Promise
 
 /** Builds a release from the history, with its own lock file. The result is kept in node_modules/.cache. */
 export async function buildRelease(commit: string): Promise<Build> {
-  const cache = join(repository, 'node_modules/.cache/releases');
-  const root = join(cache, commit);
-  if (existsSync(root)) return { name: commit, root };
+  return { name: commit, root: await cached(`ottla-${commit}`, [], (folder) => buildInto(folder, commit)) };
+}
+
+async function buildInto(folder: string, commit: string): Promise<void> {
   if ((await run('git', ['cat-file', '-e', `${commit}^{commit}`])).code !== 0) {
     throw new Error(`the release ${commit} is not in the history of this clone; get it with: git fetch --unshallow`);
   }
@@ -48,15 +50,11 @@ export async function buildRelease(commit: string): Promise<Build> {
     await mustRun(source, 'tar', '-xf', 'source.tar');
     await mustRun(source, 'npm', 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund');
     await mustRun(source, process.execPath, 'scripts/build.mjs', '--types');
-    mkdirSync(cache, { recursive: true });
-    const partial = mkdtempSync(`${root}-`);
     for (const path of ['package.json', 'bin', 'dist', ...runtimePackages(source)])
-      cpSync(join(source, path), join(partial, path), { recursive: true });
-    renameSync(partial, root);
+      cpSync(join(source, path), join(folder, path), { recursive: true });
   } finally {
     removeFolder(source);
   }
-  return { name: commit, root };
 }
 
 /** The folders of the packages that users get with a release. */
