@@ -1,19 +1,17 @@
-import { createHash } from 'node:crypto';
 import {
   chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   realpathSync,
-  renameSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { cached } from '../support/cached.ts';
 import {
   type Finished,
   type RunOptions,
@@ -28,8 +26,6 @@ import {
 /** The limit for an installation with empty caches on a crowded machine. */
 export const INSTALL_MS = 600_000;
 export const NPM_OPTIONS = ['--no-audit', '--no-fund', '--prefer-offline'];
-
-const cache = join(repository, 'node_modules', '.cache');
 
 /** npm, npx and the test runner pass their settings on in variables. A user's terminal has none of them. */
 const WITHOUT_NPM = Object.fromEntries(
@@ -60,29 +56,6 @@ async function sourceFiles(): Promise<string[]> {
 /** Copies the sources into a folder. Nothing is built or installed there. */
 export async function copySources(folder: string): Promise<void> {
   for (const path of await sourceFiles()) cpSync(join(repository, path), join(folder, path));
-}
-
-/** Returns a folder in node_modules/.cache that `fill` has filled for these files. Test files that run at the same time share it. */
-export async function cached(
-  name: string,
-  paths: readonly string[],
-  fill: (folder: string) => Promise<void>,
-): Promise<string> {
-  const digest = createHash('sha256');
-  for (const path of paths) digest.update(path).update(readFileSync(join(repository, path)));
-  const folder = join(cache, name, digest.digest('hex').slice(0, 16));
-  if (existsSync(folder)) return folder;
-  mkdirSync(dirname(folder), { recursive: true });
-  const unfinished = mkdtempSync(`${folder}-`);
-  try {
-    await fill(unfinished);
-    renameSync(unfinished, folder);
-  } catch (error) {
-    removeFolder(unfinished);
-    // Another test file may have been faster.
-    if (!existsSync(folder)) throw error;
-  }
-  return folder;
 }
 
 /** The path of the file that `npm pack` writes. It is packed in a copy, because other tests use the checkout's dist/. */

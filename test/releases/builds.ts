@@ -1,7 +1,7 @@
 /** The released commits, and their packages. */
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cached } from '../platforms/installs.ts';
+import { cached } from '../support/cached.ts';
 import { removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
 
 /**
