@@ -56,6 +56,8 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
     // A doctor waits for frozen nodes, so the failing waits of an open cluster do without it.
     async () =>
       cluster.access.tls || cluster.access.users.length > 0 ? clusterRefusals(cluster, clientOptions().properties) : [],
+    // Only a controller gives out producer ids.
+    () => hasQuorum(cluster),
   );
   const close = (): Promise<void> => {
     endCalls();
@@ -76,6 +78,11 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
 function runningBrokers({ nodes, bootstrapServers }: LaunchedCluster): string {
   const running = nodes.filter(({ port, state }) => port !== undefined && state === 'running');
   return running.map(({ host, port }) => `${host}:${port}`).join() || bootstrapServers;
+}
+
+function hasQuorum({ nodes }: LaunchedCluster): boolean {
+  const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
+  return 2 * controllers.filter(({ state }) => state === 'running').length > controllers.length;
 }
 
 /** The latest start in each folder. */

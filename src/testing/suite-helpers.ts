@@ -74,13 +74,22 @@ class NetworkHelpers implements SuiteHelpers {
   readonly #what: string;
   readonly #bootstrapServers: () => string;
   readonly #access: () => Access;
+  /** True when `produce` uses an idempotent producer. In a cluster a write may be repeated after its time limit. */
+  readonly #isIdempotent: () => boolean;
   readonly refusals: SuiteHelpers['refusals'];
   /** The clients of the calls that are not finished. */
   readonly #clients = new Set<Closable>();
   #isEnded = false;
   #lastTimestamp = 0;
 
-  constructor(what: string, bootstrapServers: () => string, access: () => Access, refusals: SuiteHelpers['refusals']) {
+  constructor(
+    what: string,
+    bootstrapServers: () => string,
+    access: () => Access,
+    refusals: SuiteHelpers['refusals'],
+    isIdempotent: () => boolean,
+  ) {
+    this.#isIdempotent = isIdempotent;
     this.refusals = refusals;
     this.#access = access;
     this.#what = what;
@@ -185,7 +194,7 @@ class NetworkHelpers implements SuiteHelpers {
       ['linger.ms', '0'],
       ['max.request.size', String(MAX_REQUEST_BYTES)],
       ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
-      ['enable.idempotence', 'false'],
+      ['enable.idempotence', String(this.#isIdempotent())],
       ['max.block.ms', String(DEFAULT_TIMEOUT_MS)],
       ['delivery.timeout.ms', API_TIMEOUT_MS],
     ];
@@ -283,8 +292,9 @@ export function suiteHelpers(
   bootstrapServers: () => string,
   access: () => Access,
   refusals: SuiteHelpers['refusals'],
+  isIdempotent = (): boolean => false,
 ): SuiteHelpers & { readonly endCalls: () => void } {
-  const helpers = new NetworkHelpers(what, bootstrapServers, access, refusals);
+  const helpers = new NetworkHelpers(what, bootstrapServers, access, refusals, isIdempotent);
   const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = helpers;
   return { clientOptions, produce, records, waitForRecords, waitForGroup, refusals, clear, endCalls };
 }

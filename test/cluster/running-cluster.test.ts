@@ -132,6 +132,16 @@ test('a second start in the same folder is refused, and the first cluster keeps 
   expect(await cluster.waitForRecords('orders', 1)).toMatchObject([{ value: 'a' }]);
 });
 
+test('a record that is written while a dead follower is still in sync is stored once', async () => {
+  // The write waits for the follower, and so outlasts a request's time limit.
+  const config = { 'broker.session.timeout.ms': 4000 };
+  await using cluster = await startCluster({ brokers: 3, controllers: 1, config, topics: ['orders'] });
+  const { leader, isr = [] } = await partitionOf(cluster, 'orders');
+  await cluster.kill(isr.find((id) => id !== leader) ?? 0);
+  await cluster.produce('orders', ['once']);
+  expect((await cluster.records('orders')).map(({ value }) => value)).toEqual(['once']);
+});
+
 test('errors name the wrong option', async () => {
   await expect(startCluster({ brokers: 0 })).rejects.toThrow('brokers must be a whole number, 1 or more; received 0');
   await expect(startCluster({ brokers: 1, replicationFactor: 3 })).rejects.toThrow('replicationFactor must be');
