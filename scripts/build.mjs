@@ -7,10 +7,14 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, wr
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
 import { shareLines } from './shared-lines.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
+const { build } = await import('esbuild').catch((error) => {
+  if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
+  console.error(`ottla: the packages of the build are not installed; run "npm ci" in ${root}`);
+  process.exit(1);
+});
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
 // Dependencies are native packages, and a few that are loaded only on first use. All others are bundled.

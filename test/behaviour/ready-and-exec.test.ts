@@ -121,6 +121,9 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
     const missing = await ottla('ottla', ['exec', '--', 'no-such-command'], { env });
     expect(missing).toEqual({ stdout: '', stderr: 'ottla exec: no-such-command is not there\n', code: 127 });
+    for (const line of ['echo a b', 'FOO=1']) {
+      expect((await ottla('ottla', ['exec', '--', line])).stderr).toContain('no shell reads the command');
+    }
     expect(existsSync(folder)).toBe(true);
   });
 

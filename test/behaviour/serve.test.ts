@@ -228,7 +228,9 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
-    expect(await failure(['--ephemeral', '--port', String(port)])).toMatch(new RegExp(`^ottla: .*${port}.*in use`));
+    expect(await failure(['--ephemeral', '--port', String(port)])).toMatch(
+      new RegExp(`^ottla: .*${port}.*in use.*--port`),
+    );
     await new Promise((resolve) => server.close(resolve));
   });
 

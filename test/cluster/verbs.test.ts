@@ -101,6 +101,13 @@ test('a broker cannot be added to a cluster that does not run', async () => {
   expect(existsSync(join(folder, 'node-2'))).toBe(false);
 });
 
+test('stop says when the cluster was not running, because the user may mean another one', async () => {
+  await start('--brokers', '1');
+  expect(await verb('stop')).toEqual({ code: 0, stdout: 'stopped\n', stderr: '' });
+  const stderr = expect.stringContaining(`the cluster in ${folder} was not running`);
+  expect(await verb('stop')).toEqual({ code: 0, stdout: 'stopped\n', stderr });
+});
+
 test('a start that fails does not stop the nodes that ran before', async () => {
   await start('--brokers', '1', '--controllers', '1');
   const controller = pidOf(2);

@@ -24,6 +24,7 @@ test('a fresh clone says what to do; then npm ci && npm start runs a broker, and
   await succeed(['git', 'clone', origin, cwd], {});
   const stderr = `ottla: nothing is built yet; run "npm ci" in ${cwd}\n`;
   expect(await runAsUser(['bin/ottla', 'serve'], { cwd })).toEqual({ stdout: '', stderr, code: 1 });
+  expect((await runAsUser(['npm', 'start'], { cwd })).stderr).toMatch(/^ottla: .* not installed; run "npm ci"/);
   await succeed(['npm', 'ci', ...NPM_OPTIONS], { cwd });
   expect(await succeed(['bin/ottla', '--version'], { cwd })).toMatch(/^ottla \d/);
   const started = new BackgroundProcess('npm', ['start', '--', '--port', '0', '--ephemeral', '--until-stdin-ends'], {

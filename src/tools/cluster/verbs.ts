@@ -142,6 +142,11 @@ export async function status(context: VerbContext, isWatching: boolean): Promise
 
 export async function stop(context: VerbContext, id: number | undefined): Promise<number> {
   const cluster = context.open();
+  if (id === undefined && cluster.runningIds().length === 0) {
+    context.io.stderr.write(
+      `the cluster in ${cluster.layout.directory} was not running; --data-dir names another one\n`,
+    );
+  }
   if (id === undefined) await cluster.stop();
   else await cluster.stopNode(cluster.node(id).id);
   return done(context, id === undefined ? 'stopped' : `node ${id} stopped`);

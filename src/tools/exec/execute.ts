@@ -22,7 +22,11 @@ async function runCommand(
     return await command.exitCode;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    io.stderr.write(`ottla exec: ${file} ${code === 'ENOENT' ? 'is not there' : `cannot be run: ${message}`}\n`);
+    const hint = /[\s=|&;]/.test(file)
+      ? '; no shell reads the command, so give each word as an argument of its own'
+      : '';
+    const reason = code === 'EACCES' ? 'it is not an executable file' : message;
+    io.stderr.write(`ottla exec: ${file} ${code === 'ENOENT' ? `is not there${hint}` : `cannot be run: ${reason}`}\n`);
     return code === 'ENOENT' ? NOT_FOUND : NOT_EXECUTABLE;
   } finally {
     unhook();

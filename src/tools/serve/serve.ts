@@ -28,6 +28,9 @@ function failure(error: unknown): string {
     if (code !== undefined) return systemFailure(error as NodeJS.ErrnoException);
     return error instanceof Error ? (error.stack ?? error.message) : String(error);
   }
+  if ((error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE') {
+    return `${error.message}; a broker may run there already. --port 0 takes any free port`;
+  }
   const isInUse = /acquire lock/.test(error.message);
   return isInUse ? `${error.message} For another broker use --ephemeral or --data-dir DIR.` : error.message;
 }
