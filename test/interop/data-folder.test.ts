@@ -238,17 +238,17 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     await apache.process.stop('SIGKILL');
 
     const ours = await serve([], { dataDir });
-    // Apache Kafka opens the metadata log before it looks at the lock. If that log changes at the wrong moment, it gives up for
-    // another reason, so this may need a second start.
-    const reasons: string[] = [];
-    const isLocked = () => reasons.at(-1)?.includes('Failed to acquire lock on file .lock') === true;
-    while (!isLocked() && reasons.length < 3) {
-      const second = new BackgroundProcess(apacheKafka, ['broker', directory, String(await freePort())]);
-      processes.push(second);
-      expect(await until('Apache Kafka gives up', () => second.exit, 60_000)).toMatchObject({ code: 1 });
-      reasons.push((second.stdout + second.stderr).replaceAll(/^(WARNING|\s+at) .*\n/gm, ''));
-    }
-    expect(isLocked(), reasons.join('\n')).toBe(true);
+    processes.push(ours.process);
+    // Apache Kafka opens the metadata log before it looks at the lock. If that log changes meanwhile, it fails in other ways.
+    // A frozen ottla keeps its lock and writes nothing.
+    ours.process.child.kill('SIGSTOP');
+    const second = new BackgroundProcess(apacheKafka, ['broker', directory, String(await freePort())]);
+    processes.push(second);
+    const exit = await until('Apache Kafka gives up', () => second.exit, 120_000).catch(String);
+    const reason = (second.stdout + second.stderr).replaceAll(/^(WARNING|\s+at) .*\n/gm, '');
+    expect(exit, reason).toMatchObject({ code: 1 });
+    expect(reason).toContain('Failed to acquire lock on file .lock');
+    ours.process.child.kill('SIGCONT');
     // Apache Kafka wrote to the metadata log before it gave up; ottla then replaces the log with a snapshot.
     await ottla('kafka-topics', ['--bootstrap-server', ours.bootstrap, '--create', '--topic', 'after']);
     const log = join(dataDir, '__cluster_metadata-0/00000000000000000000.log');
