@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import * as batch from '../records/record-batch.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
@@ -332,7 +333,7 @@ export class LogLoader {
     const { directory, topic, partition, highWatermark = 0 } = this.#options;
     const hasRecords = this.#segments.some(({ sizeBytes }) => sizeBytes > 0);
     const name = retiredDirectoryName(topic, partition, random.bytes(16).toString('hex'), 'stray');
-    const stray = `${directory.slice(0, directory.lastIndexOf('/'))}/${name}`;
+    const stray = `${dirname(directory)}/${name}`;
     const isSetAside = hasRecords && logStartOffset > highWatermark;
     if (isSetAside) {
       fileSystem.makeDirectory(stray);

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
@@ -419,7 +420,7 @@ export class PartitionLog {
    */
   retireDirectory(kind: 'delete' | 'stray', renames: FolderRenames): string {
     const { environment, directory: former, config } = this.#core;
-    const directory = markedPath(environment, former.slice(0, former.lastIndexOf('/')), this, kind);
+    const directory = markedPath(environment, dirname(former), this, kind);
     this.#core.guarded(`renaming the directory to ${directory}`, () => {
       this.close(kind !== 'delete');
       renames.rename(this.topicPartition, former, directory, () => {

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -11,11 +11,14 @@ import { PartitionLog } from '../../src/log/partition-log.ts';
 import type { LogEnvironment, OpenLogOptions } from '../../src/log/partition-log-types.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
 import { ManualClock } from '../support/clock.ts';
+import { removeFolder } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
+import { until } from '../support/wait.ts';
 
 /** Creates a folder that is removed after the test. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-log-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  onTestFinished(() => removeFolder(folder));
   return folder;
 }
 
@@ -53,6 +56,11 @@ export function setUp(options: { fileSystem?: FileSystem; maxOpenFiles?: number;
         ...more,
       }),
   };
+}
+
+/** A sync keeps its file open after the log was closed. On Windows the file's name stays in use for that time. */
+export async function untilNamesAreFree({ filePool }: LogEnvironment): Promise<void> {
+  if (IS_WINDOWS) await until('the syncs have ended', () => filePool.files.pinned.size === 0);
 }
 
 /** Returns `count` different values, padded to `bytes` bytes. */

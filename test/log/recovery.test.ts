@@ -19,7 +19,7 @@ import * as batch from '../../src/records/record-batch.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { keyedBatchOf, T0 } from '../support/batches.ts';
-import { contentsOf, setUp, temporaryFolder, values } from './harness.ts';
+import { contentsOf, setUp, temporaryFolder, untilNamesAreFree, values } from './harness.ts';
 
 const LOG = '00000000000000000000.log';
 
@@ -74,7 +74,7 @@ describe('after an unclean stop', () => {
     const second = log.segmentBaseOffsets[1] ?? -1;
     expect(log.segmentBaseOffsets.length).toBeGreaterThan(3);
     log.close(false);
-    const path = join(directory, `${String(second).padStart(20, '0')}.log`);
+    const path = `${directory}/${String(second).padStart(20, '0')}.log`;
     const bytes = readFileSync(path);
     const sizeBytes = batch.batchSizeBytes(bytes, 0);
     bytes[sizeBytes + 70] = (bytes[sizeBytes + 70] ?? 0) ^ 1;
@@ -103,7 +103,7 @@ describe('after an unclean stop', () => {
       }
       const second = log.segmentBaseOffsets[1] ?? -1;
       log.close(false);
-      const path = join(directory, `${String(second).padStart(20, '0')}.log`);
+      const path = `${directory}/${String(second).padStart(20, '0')}.log`;
       const position = batchesLeft * batch.batchSizeBytes(readFileSync(path), 0);
       truncateSync(path, position);
       const recovered = open();
@@ -129,7 +129,7 @@ describe('after an unclean stop', () => {
     for (let i = 0; i < 20; i++) log.appendAsLeader(keyedBatchOf([`v${i}`.padEnd(50)]), 0);
     const second = log.segmentBaseOffsets[1] ?? -1;
     log.close(false);
-    const path = join(directory, `${String(second).padStart(20, '0')}.log`);
+    const path = `${directory}/${String(second).padStart(20, '0')}.log`;
     truncateSync(path, batch.batchSizeBytes(readFileSync(path), 0));
     const third = log.segmentBaseOffsets[2] ?? 0;
     for (const known of [{ recoveryPoint: third }, { cleanedOffset: third }]) {
@@ -275,12 +275,13 @@ describe('after an unclean stop', () => {
     expect(contentsOf(clean)).toHaveLength(active + 2);
   });
 
-  test('leftover files of deletions and orphaned indexes are removed, and interrupted swaps are finished', () => {
-    const { open, directory } = setUp();
+  test('leftover files of deletions and orphaned indexes are removed, and interrupted swaps are finished', async () => {
+    const { open, directory, environment } = setUp();
     const log = open({ segmentBytes: 300 });
     for (let i = 0; i < 6; i++) log.appendAsLeader(keyedBatchOf([`v${i}`.padEnd(50)]), 0);
     const bases = log.segmentBaseOffsets;
     log.close();
+    await untilNamesAreFree(environment);
     const name = (offset: number, suffix: string): string =>
       join(directory, `${String(offset).padStart(20, '0')}${suffix}`);
     writeFileSync(name(77, '.log.deleted'), 'x');
@@ -291,6 +292,17 @@ describe('after an unclean stop', () => {
     expect(recovered.segmentBaseOffsets).toEqual(bases);
     expect(contentsOf(recovered)).toHaveLength(6);
     expect(readdirSync(directory).filter((file) => /deleted|swap|00088/.test(file))).toEqual([]);
+  });
+
+  test('records below a start offset that nothing confirms are moved to a folder beside the log', () => {
+    const { open, directory } = setUp();
+    const log = open();
+    log.appendAsLeader(keyedBatchOf(['a', 'b']), 0);
+    log.close(false);
+    rmSync(join(directory, 'leader-epoch-checkpoint'), { force: true });
+    expect(open({}, { logStartOffset: 5 }).logEndOffset).toBe(5);
+    const [stray = ''] = readdirSync(join(directory, '..')).filter((name) => name.endsWith('-stray'));
+    expect(readdirSync(join(directory, '..', stray))).toContain(LOG);
   });
 
   // Found by the crash test: the process died between the writes of two files.
@@ -322,7 +334,7 @@ describe('after an unclean stop', () => {
     rmSync(checkpoint);
     let writes = 0;
     const rename: FileSystem['rename'] = (from, to) => {
-      if (to === checkpoint) writes++;
+      if (join(to) === checkpoint) writes++;
       nodeFileSystem.rename(from, to);
     };
     const recovered = setUp({ fileSystem: { ...nodeFileSystem, rename }, folder: join(directory, '..') }).open();

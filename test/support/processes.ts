@@ -1,9 +1,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { IS_WINDOWS } from './system.ts';
 import { until } from './wait.ts';
 
 /** The nearest parent folder that has a package.json. A bundled benchmark is in another folder than its source. */
@@ -75,15 +76,26 @@ process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL');
 });
 
+/** Returns false when the process is no running broker. */
+async function askBrokerToStop(pid: number | undefined, env: NodeJS.ProcessEnv): Promise<boolean> {
+  const { runningNodes } = await import('../../src/tools/shared/admin/running-nodes.ts');
+  const { askToStop } = await import('../../src/base/system/signals.ts');
+  const node = runningNodes(env).find((found) => found.pid === pid);
+  if (node !== undefined) askToStop(node);
+  return node !== undefined;
+}
+
 export class BackgroundProcess {
   readonly child: ChildProcessWithoutNullStreams;
+  readonly #env: NodeJS.ProcessEnv;
   stdout = '';
   stderr = '';
   /** Undefined while the process runs. */
   exit: { code: number | null; signal: NodeJS.Signals | null } | undefined;
 
   constructor(command: string, args: readonly string[], options: RunOptions = {}) {
-    this.child = spawn(command, args, { cwd: options.cwd ?? repository, env: { ...process.env, ...options.env } });
+    this.#env = { ...process.env, ...options.env };
+    this.child = spawn(command, args, { cwd: options.cwd ?? repository, env: this.#env });
     running.add(this.child);
     this.child.stdout.on('data', (chunk: Buffer) => {
       this.stdout += chunk.toString();
@@ -112,9 +124,10 @@ export class BackgroundProcess {
     );
   }
 
-  /** Sends a signal, and waits until the process has ended. */
+  /** Sends a signal, and waits until the process has ended. On Windows a broker is asked to stop, as by kafka-server-stop. */
   async stop(signal: NodeJS.Signals = 'SIGTERM', timeoutMs = 60_000): Promise<{ code: number | null }> {
-    if (this.exit === undefined) this.child.kill(signal);
+    const isAsked = IS_WINDOWS && signal !== 'SIGKILL' && (await askBrokerToStop(this.child.pid, this.#env));
+    if (this.exit === undefined && !isAsked) this.child.kill(signal);
     return until(`${this.child.spawnfile} ends after ${signal}`, () => this.exit, timeoutMs);
   }
 }
@@ -216,13 +229,22 @@ export async function freePort(): Promise<number> {
   throw new Error('there are no free ports');
 }
 
-/** Creates a temporary folder for a test; remove it with {@link removeFolder}. */
+/**
+ * Creates a temporary folder for a test; remove it with {@link removeFolder}. Its path is the real one: macOS names the
+ * temporary folder through a link, and Windows may name it by a short form.
+ */
 export function temporaryFolder(): string {
-  return mkdtempSync(join(tmpdir(), 'ottla-test-'));
+  return mkdtempSync(join(realpathSync.native(tmpdir()), 'ottla-test-'));
 }
 
+/** Windows removes no folder with an open file. There the folder of a test that ends like a crash may stay. */
 export function removeFolder(folder: string): void {
-  rmSync(folder, { recursive: true, force: true });
+  try {
+    rmSync(folder, { recursive: true, force: true });
+  } catch (error) {
+    const isInUse = ['ENOTEMPTY', 'EBUSY', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '');
+    if (!IS_WINDOWS || !isInUse) throw error;
+  }
 }
 
 /** Tells whether a command is on the PATH or, if it contains a slash, exists. Apache Kafka needs Java and Maven. */
@@ -231,6 +253,9 @@ export function isInstalled(command: string): boolean {
   if (command.includes('/')) return existsSync(command);
   return (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, command)));
 }
+
+/** True where `script` of util-linux gives a command a terminal. The `script` of macOS has other options. */
+export const HAS_TERMINALS = process.platform === 'linux' && isInstalled('script');
 
 /**
  * Tells whether tests must be skipped because a foreign program is not installed. With OTTLA_INTEROP=required, as in CI, a
