@@ -6,6 +6,7 @@ import { FileInUseError } from '../../src/base/system/file-lock.ts';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { DATA_DIR_FILES, leftAlone, removeDataDir, removeOwnFiles } from '../../src/base/system/own-files.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { withSlashes } from '../support/system.ts';
 
 let root: string;
 let folder: string;
@@ -61,7 +62,7 @@ describe('a data dir', () => {
     write(...OWN, ...others);
     mkdirSync(join(folder, 'replication-offset-checkpoint.d'));
     const kept = removeDataDir(nodeFileSystem, folder);
-    expect(kept).toEqual([
+    expect(kept.map(withSlashes)).toEqual([
       '0-notes.txt',
       'a-topic-0/notes.txt',
       'backup-1',
@@ -72,7 +73,7 @@ describe('a data dir', () => {
     for (const name of others) expect(existsSync(join(folder, name)), name).toBe(true);
     expect(readdirSync(folder)).toHaveLength(6);
     expect(leftAlone(folder, kept)).toBe(
-      `${folder} was kept because it also has other files: 0-notes.txt, a-topic-0/notes.txt, backup-1, ` +
+      `${folder} was kept because it also has other files: 0-notes.txt, ${join('a-topic-0/notes.txt')}, backup-1, ` +
         'replication-offset-checkpoint.d, src and 1 more',
     );
   });
@@ -104,7 +105,7 @@ describe('a data dir', () => {
     write(...OWN);
     const removed: string[] = [];
     const remove = (path: string): void => {
-      removed.push(path.slice(folder.length + 1));
+      removed.push(withSlashes(path.slice(folder.length + 1)));
       nodeFileSystem.remove(path);
     };
     removeOwnFiles({ ...nodeFileSystem, remove }, folder, DATA_DIR_FILES);

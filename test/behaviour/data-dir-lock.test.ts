@@ -20,6 +20,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 /** Runs a command like a container, with new process ids. Some machines do not allow this. */
@@ -87,7 +88,9 @@ describe('a data folder that is in use', () => {
     const broker = await start([], dataDir);
     unlinkSync(join(dataDir, '.lock'));
     const refused = await run(...command([], dataDir));
-    expect(refused.stderr).toMatch(/^ottla: Failed to acquire lock .* \(its \.lock was removed, but it still runs\)/);
+    // On Windows the name of a removed file may stay while the file is open.
+    const why = /^ottla: Failed to acquire lock .* \(its \.lock was removed, but it still runs\)/;
+    expect(refused.stderr).toMatch(IS_WINDOWS ? /^ottla: .*\.lock/ : why);
     expect(refused.code).toBe(1);
     expect(broker.exit).toBeUndefined();
   });

@@ -5,6 +5,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { expectFigureBelow } from '../support/figures.ts';
 import { BackgroundProcess, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
@@ -48,7 +49,7 @@ function failingDisk() {
   const preload = join(folder, 'failing-disk.cjs');
   writeFileSync(preload, FAILING_DISK.replace('FAILS', JSON.stringify(fails)));
   return {
-    env: { NODE_OPTIONS: `--require=${preload}` },
+    env: { NODE_OPTIONS: `--require=${JSON.stringify(preload)}` },
     dataDir: join(folder, 'data'),
     fail: () => writeFileSync(fails, ''),
   };
@@ -102,7 +103,7 @@ test('a broker ends with an error when a sync fails during its shutdown', async 
 test('an embedded broker without a logger prints a warning', async () => {
   const { env, dataDir, fail } = failingDisk();
   const script = `
-    const { startBroker } = await import(${JSON.stringify(join(repository, 'dist/index.js'))});
+    const { startBroker } = await import(${JSON.stringify(pathToFileURL(join(repository, 'dist/index.js')))});
     const broker = await startBroker({ dataDir: ${JSON.stringify(dataDir)} });
     console.log('ready');
     process.stdin.once('data', () => broker.close().then(() => process.exit()));`;

@@ -2,11 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { repository, run } from '../support/processes.ts';
+import { ottla, repository, run } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 
 const manifest = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { bin: Record<string, string> };
 
-test.each(['kafka-topics', 'kafka-topics.sh', 'kafka-topic.sh', 'kafka-console-consumer.sh', 'kafka-configs'])(
+// Windows cannot run a script by its first line.
+test
+  .skipIf(IS_WINDOWS)
+  .each(['kafka-topics', 'kafka-topics.sh', 'kafka-topic.sh', 'kafka-console-consumer.sh', 'kafka-configs'])(
   'bin/%s is executable',
   async (name) => {
     const { stdout, code } = await run(join(repository, 'bin', name), ['--version']);
@@ -16,10 +20,9 @@ test.each(['kafka-topics', 'kafka-topics.sh', 'kafka-topic.sh', 'kafka-console-c
 );
 
 test('ottla accepts the short name of a tool, and names an unknown command', async () => {
-  const ottla = join(repository, 'bin/ottla');
-  expect((await run(ottla, ['topics', '--version'])).stdout).toBe('4.4.0\n');
-  expect((await run(ottla, ['kafka-topics.sh', '--version'])).stdout).toBe('4.4.0\n');
-  const { stderr, code } = await run(ottla, ['topcis']);
+  expect((await ottla('ottla', ['topics', '--version'])).stdout).toBe('4.4.0\n');
+  expect((await ottla('ottla', ['kafka-topics.sh', '--version'])).stdout).toBe('4.4.0\n');
+  const { stderr, code } = await ottla('ottla', ['topcis']);
   expect(stderr).toContain('"topcis"');
   expect(code).toBe(1);
 });

@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BackgroundProcess, removeFolder, repository, type ServeReady, temporaryFolder } from '../support/processes.ts';
 import { connectTo, produceBatch, readAll } from '../support/raw-client.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 const PARTITIONS = Array.from({ length: 270 }, (_, partition) => partition);
 
 // Windows has no such limit to set.
-test.skipIf(process.platform === 'win32')('270 partitions and 180 clients fit into a hard limit of 256', async () => {
+test.skipIf(IS_WINDOWS)('270 partitions and 180 clients fit into a hard limit of 256', async () => {
   const folder = temporaryFolder();
   const command = [process.execPath, join(repository, 'bin/ottla'), 'serve', '--output', 'json', '--port', '0'];
   const options = ['--data-dir', folder, '--topic', `t:${PARTITIONS.length}`];

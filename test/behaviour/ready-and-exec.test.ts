@@ -7,13 +7,14 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import { ADDRESS_VARIABLES, addressVariables, REGISTRY_VARIABLES } from '../../src/tools/exec/variables.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS, withTemporaryFolder } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
 let env: NodeJS.ProcessEnv;
 beforeEach(() => {
   folder = temporaryFolder();
-  env = { TMPDIR: folder };
+  env = withTemporaryFolder(folder);
 });
 afterEach(() => removeFolder(folder));
 
@@ -48,16 +49,19 @@ describe('exec', () => {
   const inner = `"${process.execPath}" "${join(repository, 'bin/ottla')}"`;
 
   test('starts a broker with topics for the command, returns its exit code, and removes all files', async () => {
-    const registry = 'fetch(process.env.SCHEMA_REGISTRY_URL + "/subjects").then((r) => r.text()).then(console.log)';
-    const ask = `"${process.execPath}" -e '${registry}'`;
-    const command = ['sh', '-c', `echo $KAFKA_BOOTSTRAP_SERVERS; ${inner} topics --list; ${ask}; exit 7`];
+    const list = JSON.stringify([join(repository, 'bin/ottla'), 'topics', '--list']);
+    const script = `console.log(process.env.KAFKA_BOOTSTRAP_SERVERS);
+      process.stdout.write(child_process.execFileSync(process.execPath, ${list}));
+      fetch(process.env.SCHEMA_REGISTRY_URL + '/subjects').then((r) => r.text()).then(console.log);
+      process.exitCode = 7;`;
+    const command = [process.execPath, '-e', script];
     const { stdout, code } = await ottla('ottla', ['exec', '--topic', 'orders:3', '--', ...command], { env });
     expect(code).toBe(7);
     expect(stdout).toMatch(/^localhost:\d+\norders\n\[\]\n$/);
     expect(ours()).toEqual([]);
   });
 
-  test('protects the broker, and gives the command the way in', async () => {
+  test.skipIf(IS_WINDOWS)('protects the broker, and gives the command the way in', async () => {
     const { stdout, stderr } = await ottla(
       'ottla',
       [
@@ -78,7 +82,7 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
   });
 
-  test('lets the doctor see the clients that were refused, but not an earlier doctor', async () => {
+  test.skipIf(IS_WINDOWS)('lets the doctor see the clients that were refused, but not an earlier doctor', async () => {
     const script = `sed 's/"alice"/"bob"/' $OTTLA_COMMAND_CONFIG > $TMPDIR/bob.properties
       ${inner} doctor --command-config /dev/null > /dev/null
       ${inner} topics --create --topic made --command-config $TMPDIR/bob.properties; ${inner} doctor --output json`;
@@ -103,14 +107,15 @@ describe('exec', () => {
   });
 
   test('removes the folder that a killed one has left', async () => {
-    expect((await ottla('ottla', ['exec', '--', 'sh', '-c', 'kill -KILL $PPID'], { env })).code).toBe(null);
+    const killer = [process.execPath, '-e', "process.kill(process.ppid, 'SIGKILL')"];
+    expect((await ottla('ottla', ['exec', '--', ...killer], { env })).code).toBe(IS_WINDOWS ? 1 : null);
     const { pid } = JSON.parse(readFileSync(join(folder, ours()[0] ?? '', 'node-1', 'process.json'), 'utf8'));
     await until('its broker has stopped', () => identifyProcess(pid) === undefined);
-    expect((await ottla('ottla', ['exec', '--', 'true'], { env })).code).toBe(0);
+    expect((await ottla('ottla', ['exec', '--', process.execPath, '--version'], { env })).code).toBe(0);
     expect(ours()).toEqual([]);
   });
 
-  test('forwards a signal, and ends with exit code 127 when the command does not exist', async () => {
+  test.skipIf(IS_WINDOWS)('forwards a signal', async () => {
     const script = `trap 'echo bye; exit 3' TERM; echo up $$; while :; do sleep 0.05; done`;
     const args = [join(repository, 'bin/ottla'), 'exec', '--', 'sh', '-c', script];
     const process = new BackgroundProcess(globalThis.process.execPath, args, { env });
@@ -119,8 +124,13 @@ describe('exec', () => {
     expect(process.stdout).toContain('bye');
     await until('the command has ended', () => identifyProcess(Number(pid)) === undefined);
     expect(ours()).toEqual([]);
+  });
+
+  test('ends with exit code 127 when the command does not exist', async () => {
     const missing = await ottla('ottla', ['exec', '--', 'no-such-command'], { env });
-    expect(missing).toEqual({ stdout: '', stderr: 'ottla exec: no-such-command is not there\n', code: 127 });
+    const text = 'ottla exec: no-such-command is not there\n';
+    // On Windows cmd.exe looks for the command, and says so first.
+    expect(missing).toEqual({ stdout: '', stderr: IS_WINDOWS ? expect.stringContaining(text) : text, code: 127 });
     for (const line of ['echo a b', 'FOO=1']) {
       expect((await ottla('ottla', ['exec', '--', line])).stderr).toContain('no shell reads the command');
     }

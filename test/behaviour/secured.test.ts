@@ -8,13 +8,14 @@ import { withoutSecrets as hiddenInError } from '../../src/tools/shared/refusals
 import { MECHANISMS, mechanismsOf, topicsSeen } from '../support/logins.ts';
 import {
   BackgroundProcess,
-  isInstalled,
+  HAS_TERMINALS,
   ottla,
   removeFolder,
   repository,
   serve,
   temporaryFolder,
 } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
@@ -55,7 +56,8 @@ test('the ready lines of serve lead in, and a later start without users is warne
   const [, address = ''] = await broker.untilPrinted(/ready on (\S+)[\s\S]*open https:\/\/localhost/);
   const [, file = ''] = await until(
     'the commands',
-    () => /export OTTLA_COMMAND_CONFIG=(\S+)[\s\S]*Ctrl-C/.exec(broker.stderr) ?? undefined,
+    () =>
+      /(?:export |set "|\$env:)OTTLA_COMMAND_CONFIG(?:=| = ")([^\s"]+)[\s\S]*Ctrl-C/.exec(broker.stderr) ?? undefined,
   );
   expect(broker.stdout).toContain(`only for alice (super user); ACLs are checked; TLS with the authority ${folder}`);
   const listed = await ottla('kafka-topics', ['--bootstrap-server', address, '--list'], {
@@ -66,7 +68,7 @@ test('the ready lines of serve lead in, and a later start without users is warne
     expect(readFileSync(`/proc/${broker.child.pid}/cmdline`, 'utf8')).toContain('--user alice:* --tls');
   await broker.stop();
   expect(broker.stdout + broker.stderr).not.toContain('hunter2');
-  expect(readableFilesWith('hunter2')).toEqual([]);
+  if (!IS_WINDOWS) expect(readableFilesWith('hunter2')).toEqual([]);
 
   const open = await serve([], { dataDir: folder });
   const withOldExport = () => ottla('ottla', ['topics', '--list'], { env: { OTTLA_COMMAND_CONFIG: file } });
@@ -89,7 +91,7 @@ test('OTTLA_USERS names users, and the JSON names the files', async () => {
   expect(await mechanismsOf(clientOfFolder(broker.bootstrap), 'alice', 'a:1')).toEqual(MECHANISMS);
 });
 
-test.skipIf(!isInstalled('script'))('a terminal asks for a missing password and does not show it', async () => {
+test.skipIf(!HAS_TERMINALS)('a terminal asks for a missing password and does not show it', async () => {
   const line = `${process.execPath} ${OTTLA} serve --port 0 --data-dir ${folder} --user alice`;
   const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
   onTestFinished(async () => void (await terminal.stop()));
@@ -161,7 +163,7 @@ test('a cluster keeps its protection for all commands, until start changes it', 
     expect(await mechanismsOf(properties, 'bob', 'b')).toEqual([]);
     await cluster('stop');
     expect(printed).not.toContain('hunter');
-    expect(readableFilesWith('hunter')).toEqual([]);
+    if (!IS_WINDOWS) expect(readableFilesWith('hunter')).toEqual([]);
   } finally {
     await cluster('purge', '--yes');
   }

@@ -16,6 +16,7 @@ import {
   serve,
   temporaryFolder,
 } from '../support/processes.ts';
+import { IS_WINDOWS, withSlashes, withTemporaryFolder } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 const folders: string[] = [];
@@ -75,9 +76,9 @@ describe('a stop', () => {
   test('of an ephemeral broker removes all its files', async () => {
     const parent = mkdtempSync(join(tmpdir(), 'ottla-parent-'));
     folders.push(parent);
-    const broker = await serve(['--topic', 'gone:1'], { env: { TMPDIR: parent } });
-    // Newer versions of Node keep compiled code there, too.
-    const ours = () => readdirSync(parent).filter((name) => name.startsWith('ottla-'));
+    const broker = await serve(['--topic', 'gone:1'], { env: withTemporaryFolder(parent) });
+    // Newer versions of Node keep compiled code there, too, and on Windows each process has a mark.
+    const ours = () => readdirSync(parent).filter((name) => /^ottla-(?!process-)/.test(name));
     // The data folder, and the file with which tools find the broker.
     expect(ours()).toHaveLength(2);
     await broker.stop();
@@ -99,8 +100,8 @@ describe('a stop', () => {
 });
 
 describe('messages for people', () => {
-  test('the printed commands work without changes, and without an address', async () => {
-    const env = { TMPDIR: folder() };
+  test.skipIf(IS_WINDOWS)('the printed commands work without changes, and without an address', async () => {
+    const env = withTemporaryFolder(folder());
     const broker = start(['--port', '0', '--ephemeral'], env);
     await until('the commands are there', () => broker.stderr.includes('Ctrl-C stops'));
     const [create = '', produce = ''] = broker.stderr.split('\n').filter((line) => line.startsWith('  '));
@@ -187,7 +188,7 @@ describe('messages for people', () => {
     await until('TLS is named', () => broker.stderr.includes('speaks TLS'));
   });
 
-  test('--exit-with-parent ends the broker when its parent was killed', async () => {
+  test.skipIf(IS_WINDOWS)('--exit-with-parent ends the broker when its parent was killed', async () => {
     const data = folder();
     const broker = `"${process.execPath}" bin/ottla serve --port 0 --data-dir "${data}" --exit-with-parent --output json`;
     const parent = new BackgroundProcess('sh', ['-c', `${broker} & wait`]);
@@ -200,7 +201,7 @@ describe('messages for people', () => {
 });
 
 test('kafka-server-stop stops all brokers on this machine and waits; without a broker it fails', async () => {
-  const env = { TMPDIR: folder() };
+  const env = withTemporaryFolder(folder());
   const data = folder();
   const broker = start(['--port', '0', '--data-dir', data], env);
   await broker.untilPrinted(/ready on/);
@@ -281,8 +282,8 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     const absent = join(parent, 'absent');
     expect(await failure(['--config', absent])).toBe(`ottla: ${absent} is not there\n`);
     expect(await failure(['--config', parent])).toBe(`ottla: ${parent} is a folder, not a file\n`);
-    expect(await failure(['--ephemeral', '--port', '0'], { TMPDIR: absent })).toMatch(
-      /^ottla: the temporary folder cannot be created \(see TMPDIR\): .*absent is not there\n$/,
+    expect(await failure(['--ephemeral', '--port', '0'], withTemporaryFolder(absent))).toBe(
+      `ottla: the temporary folder cannot be created (see ${IS_WINDOWS ? 'TEMP' : 'TMPDIR'}): ${absent} is not there\n`,
     );
     expect(await failure(['--data-dir', ''])).toContain('It must not be empty.');
   });
@@ -301,7 +302,7 @@ test("Kafka's own properties file works; an unknown key gets one warning; variab
   const file = join(parent, 'server.properties');
   writeFileSync(
     file,
-    `node.id=5\nlisteners=PLAINTEXT://localhost:0\nlog.dirs=${join(parent, 'data')}\nnum.partitions=2\nno.such.key=1\n`,
+    `node.id=5\nlisteners=PLAINTEXT://localhost:0\nlog.dirs=${withSlashes(join(parent, 'data'))}\nnum.partitions=2\nno.such.key=1\n`,
   );
   const broker = start(['--config', file, '--override', 'default.replication.factor=1', '--output', 'json'], {
     KAFKA_NUM_PARTITIONS: '4',

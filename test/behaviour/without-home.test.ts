@@ -13,6 +13,8 @@ const unknownUser = join(folder, 'unknown-user.mjs');
 writeFileSync(
   unknownUser,
   `import os from 'node:os';
+  // Windows gives this variable to every child.
+  delete process.env.USERPROFILE;
   os.userInfo = os.homedir = () => {
     throw Object.assign(new Error('uv_os_get_passwd returned ENOENT'), { code: 'ERR_SYSTEM_ERROR' });
   };`,

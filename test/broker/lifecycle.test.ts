@@ -24,6 +24,7 @@ import {
   incrementalAlterConfigsResponse,
 } from '../../src/protocol/messages/44-incremental-alter-configs.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 import { brokers } from './harness.ts';
 
@@ -180,7 +181,7 @@ describe('a broker does not start', () => {
     const file = join(newFolder(), 'file');
     writeFileSync(file, '');
     await refused({ dataDir: file }, /is not a folder/, 'KAFKA_STORAGE_ERROR');
-    if (process.getuid?.() === 0) return;
+    if (IS_WINDOWS || process.getuid?.() === 0) return;
     const readOnly = join(newFolder(), 'read-only');
     mkdirSync(readOnly);
     chmodSync(readOnly, 0o500);

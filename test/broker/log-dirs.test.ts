@@ -214,7 +214,11 @@ test('a metadata log in the first of log.dirs stays in use when metadata.log.dir
   await before.close();
   const after = await (await plan([lone({ 'log.dirs': data, 'metadata.log.dir': metadata })])).start(1);
   expect([after.clusterId, after.node.metadataLogDir]).toEqual([before.clusterId, data]);
-  expect(readdirSync(data).filter((name) => /-\d$/.test(name))).toEqual(['__cluster_metadata-0', 't-0', 't-1']);
+  expect(
+    readdirSync(data)
+      .filter((name) => /-\d$/.test(name))
+      .sort(),
+  ).toEqual(['__cluster_metadata-0', 't-0', 't-1']);
 });
 
 test('an empty metadata log in the first of log.dirs does not replace metadata.log.dir', () => {

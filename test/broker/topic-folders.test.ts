@@ -12,6 +12,7 @@ import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/me
 import { createPartitionsRequest, createPartitionsResponse } from '../../src/protocol/messages/37-create-partitions.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 import { clusters } from './cluster-harness.ts';
 import { brokers } from './harness.ts';
@@ -31,7 +32,7 @@ function canWrite(path: string): boolean {
 }
 
 const ignoresCase = canWrite(join(root, 'case')) && existsSync(join(root, 'CASE'));
-const hasDevices = process.platform === 'win32' || !canWrite(join(root, 'aux.txt'));
+const hasDevices = IS_WINDOWS || !canWrite(join(root, 'aux.txt'));
 
 const CREATED = { errorCode: ErrorCode.NONE, errorMessage: null };
 const refused = (reason: string) => ({
@@ -124,7 +125,7 @@ test('the names of devices are refused where they cannot be folders, and the tes
 });
 
 // Windows allows paths of 32767 characters, but then cannot work in such a folder.
-test.skipIf(process.platform === 'win32')('in a deep data folder only names that leave room are taken', async () => {
+test.skipIf(IS_WINDOWS)('in a deep data folder only names that leave room are taken', async () => {
   const maxPathLength = process.platform === 'darwin' ? 1023 : 4095;
   let dataDir = root;
   while (dataDir.length < maxPathLength - 200) dataDir = join(dataDir, 'd'.repeat(20));

@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { type ComposeFile, type ComposeService, readComposeFile } from '../../src/cluster/compose/file.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { withSlashes } from '../support/system.ts';
 
 /** Writes the YAML texts and the `others` (text by file name) into one folder and reads them as one compose file. */
 function read(
@@ -114,7 +115,9 @@ services:
     profiles: [two]
 `);
     expect(ports.map(({ host }) => host)).toEqual([9092, 9999, 9094]);
-    expect(mounts.map(({ source, target, isReadOnly }) => [source.split('/').at(-1), target, isReadOnly])).toEqual([
+    expect(
+      mounts.map(({ source, target, isReadOnly }) => [withSlashes(source).split('/').at(-1), target, isReadOnly]),
+    ).toEqual([
       ['other', '/var/lib/kafka/data', true],
       ['scripts', '/scripts', false],
       ['more', '/more', false],

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import { BackgroundProcess, ottla, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 const root = temporaryFolder();
@@ -38,7 +39,8 @@ async function expectBystanderUnharmed(): Promise<void> {
 const readJson = (path: string) => JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
 const change = (path: string, values: object) => writeFileSync(path, JSON.stringify({ ...readJson(path), ...values }));
 
-describe.each([
+// On Windows a mark proves a process; see test/base/process-identity.test.ts.
+describe.skipIf(IS_WINDOWS).each([
   ['proc', {}],
   ['ps', withoutProc],
   ['neither', { ...withoutProc, PATH: root }],

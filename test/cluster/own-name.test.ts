@@ -4,6 +4,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ownName } from '../../src/cluster/own-name.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -25,6 +26,9 @@ function link(launcher: string, ...path: string[]): string {
   return bin;
 }
 
+/** Windows cannot run a script by its first line. */
+const byFullPath = (launcher: string, word = launcher): string => (IS_WINDOWS ? `node "${launcher}"` : word);
+
 test('a global installation is called as ottla', () => {
   const launcher = makeLauncher('lib', 'node_modules', 'ottla');
   const PATH = ['/usr/bin', link(launcher, 'global')].join(delimiter);
@@ -34,9 +38,9 @@ test('a global installation is called as ottla', () => {
 test('ottla in a project is called by its path, because only npm puts its folder on the PATH', () => {
   const launcher = makeLauncher('project', 'node_modules', 'ottla');
   const PATH = link(launcher, 'project', 'node_modules', '.bin');
-  expect(ownName({ PATH }, folder, launcher)).toBe(launcher);
-  expect(ownName({ PATH }, join(folder, 'project'), launcher)).toBe('node_modules/.bin/ottla');
-  expect(ownName({ PATH }, join(folder, 'project', 'test'), launcher)).toBe('../node_modules/.bin/ottla');
+  expect(ownName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
+  expect(ownName({ PATH }, join(folder, 'project'), launcher)).toBe(join('node_modules/.bin/ottla'));
+  expect(ownName({ PATH }, join(folder, 'project', 'test'), launcher)).toBe(join('../node_modules/.bin/ottla'));
 });
 
 test('a global installation with a .cmd script is called as ottla', () => {
@@ -48,7 +52,7 @@ test('a global installation with a .cmd script is called as ottla', () => {
 test('ottla in the cache of npx is called by its full path, quoted for the shell', () => {
   const launcher = makeLauncher('my cache', '_npx', 'node_modules', 'ottla');
   const PATH = link(launcher, 'my cache', '_npx', 'node_modules', '.bin');
-  expect(ownName({ PATH }, folder, launcher)).toBe(`'${launcher}'`);
+  expect(ownName({ PATH }, folder, launcher)).toBe(byFullPath(launcher, `'${launcher}'`));
 });
 
 test('ottla in an archive of Yarn is called through Yarn', () => {
@@ -58,6 +62,6 @@ test('ottla in an archive of Yarn is called through Yarn', () => {
 test('a clone is called as bin/ottla or by its full path, even if another ottla is on the PATH', () => {
   const launcher = makeLauncher('clone');
   const PATH = link(makeLauncher('other'), 'global');
-  expect(ownName({ PATH }, join(folder, 'clone'), launcher)).toBe('bin/ottla');
-  expect(ownName({ PATH }, folder, launcher)).toBe(launcher);
+  expect(ownName({ PATH }, join(folder, 'clone'), launcher)).toBe(IS_WINDOWS ? 'node bin/ottla' : 'bin/ottla');
+  expect(ownName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
 });

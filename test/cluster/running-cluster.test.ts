@@ -3,12 +3,14 @@
 import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import { describeTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../src/index.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 /** Leader and replicas of a topic's first partition, as reported by the brokers. */
@@ -72,7 +74,7 @@ describe('a cluster of two brokers and a controller', () => {
     await until('both are in sync', async () => (await partitionOf(cluster, 'orders')).isr?.length === 2);
   });
 
-  test('a paused node is reported as paused, and an unknown node id is refused', async () => {
+  test.skipIf(IS_WINDOWS)('a paused node is reported as paused', async () => {
     await cluster.pause(2);
     expect(cluster.nodes[1]?.state).toBe('paused');
     // The calls for tests use the other broker.
@@ -80,6 +82,9 @@ describe('a cluster of two brokers and a controller', () => {
     expect((await cluster.records('orders')).at(-1)?.value).toBe('while paused');
     await cluster.resume(2);
     expect(cluster.nodes[1]?.state).toBe('running');
+  });
+
+  test('an unknown node id is refused', async () => {
     await expect(cluster.kill(9)).rejects.toThrow(new ClusterError('there is no node 9; the cluster has 1, 2, 3'));
   });
 
@@ -176,7 +181,7 @@ test('when a test process is killed, its nodes end too', async () => {
   const dataDir = join(folder, 'cluster');
   writeFileSync(
     script,
-    `import { startCluster } from ${JSON.stringify(library)};
+    `import { startCluster } from ${JSON.stringify(pathToFileURL(library))};
      const cluster = await startCluster({ brokers: 1, dataDir: ${JSON.stringify(dataDir)} });
      process.stdout.write(String(cluster.nodes[0].pid));
      setInterval(() => {}, 1000);`,

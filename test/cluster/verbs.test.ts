@@ -7,12 +7,13 @@ import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import type { StartedCluster } from '../support/clusters.ts';
 import {
   BackgroundProcess,
-  isInstalled,
+  HAS_TERMINALS,
   ottla,
   removeFolder,
   repository,
   temporaryFolder,
 } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
@@ -59,7 +60,9 @@ test('a folder that cannot be created gives a plain error message', async () => 
   const file = join(folder, '..', 'file');
   writeFileSync(file, '');
   const { code, stderr } = await ottla('ottla', ['cluster', 'start', '--data-dir', join(file, 'cluster')]);
-  expect([code, stderr]).toEqual([1, `ottla cluster: ${join(file, 'cluster')} is not a folder\n`]);
+  // Windows has the same error for a parent that is missing and one that is a file.
+  const why = IS_WINDOWS ? 'is not there' : 'is not a folder';
+  expect([code, stderr]).toEqual([1, `ottla cluster: ${join(file, 'cluster')} ${why}\n`]);
 });
 
 test('starting twice is harmless, another number of brokers is refused, and a broken cluster.json can be purged', async () => {
@@ -150,30 +153,39 @@ test('a foreign process that reuses the pid of a dead node is not taken for the 
   expect((await start()).nodes[0]?.pid).toBe(pidOf(1));
 });
 
-test('a node whose launcher was killed before it wrote process.json is found by the lock it holds', async () => {
-  await start('--brokers', '1');
-  const pid = pidOf(1);
-  rmSync(join(folder, 'node-1', 'process.json'));
-  expect((await start()).nodes.map((node) => node.pid)).toEqual([pid]);
-  expect((await verb('stop')).code).toBe(0);
-  expect(isAlive(pid)).toBe(false);
-});
+// Windows tells no command line, so there the holder of the lock cannot be told from another broker on that folder.
+test.skipIf(IS_WINDOWS)(
+  'a node whose launcher was killed before it wrote process.json is found by the lock it holds',
+  async () => {
+    await start('--brokers', '1');
+    const pid = pidOf(1);
+    rmSync(join(folder, 'node-1', 'process.json'));
+    expect((await start()).nodes.map((node) => node.pid)).toEqual([pid]);
+    expect((await verb('stop')).code).toBe(0);
+    expect(isAlive(pid)).toBe(false);
+  },
+);
 
 describe('in the foreground', () => {
   const command = [join(repository, 'bin/ottla'), 'cluster', 'start', '--port', '0', '--brokers', '1'];
   const launch = (...args: string[]) =>
     new BackgroundProcess(process.execPath, [...command, ...args, '--data-dir', folder]);
 
-  test('the last log lines of a node that ends are shown, and SIGTERM stops the other nodes', async () => {
-    const launcher = launch('--controllers', '1');
-    await launcher.untilPrinted(/cluster of 1 broker ready on/);
-    const pids = [pidOf(1), pidOf(2)];
-    await verb('kill', '1');
-    await until('its death is told', () => /node 1 ended; its last output .*node\.log\):\n {2}/.test(launcher.stderr));
-    expect((await launcher.stop()).code).toBe(0);
-    expect(launcher.stderr).toContain('ottla cluster: stopping ...');
-    expect(pids.map(isAlive)).toEqual([false, false]);
-  });
+  test.skipIf(IS_WINDOWS)(
+    'the last log lines of a node that ends are shown, and SIGTERM stops the other nodes',
+    async () => {
+      const launcher = launch('--controllers', '1');
+      await launcher.untilPrinted(/cluster of 1 broker ready on/);
+      const pids = [pidOf(1), pidOf(2)];
+      await verb('kill', '1');
+      await until('its death is told', () =>
+        /node 1 ended; its last output .*node\.log\):\n {2}/.test(launcher.stderr),
+      );
+      expect((await launcher.stop()).code).toBe(0);
+      expect(launcher.stderr).toContain('ottla cluster: stopping ...');
+      expect(pids.map(isAlive)).toEqual([false, false]);
+    },
+  );
 
   test('nodes survive a launcher that is killed; the next start finds them, and stop ends them', async () => {
     const launcher = launch();
@@ -188,19 +200,22 @@ describe('in the foreground', () => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  test('a second start brings back a missing node and ends; the nodes stay with the first', async () => {
-    const launcher = launch('--controllers', '1');
-    await launcher.untilPrinted(/ready on/);
-    await verb('kill', '1');
-    const second = await verb('start');
-    expect([second.code, second.stdout]).toEqual([0, expect.stringContaining('ready on')]);
-    const pids = [pidOf(1), pidOf(2)];
-    expect(pids.map(isAlive)).toEqual([true, true]);
-    expect((await launcher.stop()).code).toBe(0);
-    expect(pids.map(isAlive)).toEqual([false, false]);
-  });
+  test.skipIf(IS_WINDOWS)(
+    'a second start brings back a missing node and ends; the nodes stay with the first',
+    async () => {
+      const launcher = launch('--controllers', '1');
+      await launcher.untilPrinted(/ready on/);
+      await verb('kill', '1');
+      const second = await verb('start');
+      expect([second.code, second.stdout]).toEqual([0, expect.stringContaining('ready on')]);
+      const pids = [pidOf(1), pidOf(2)];
+      expect(pids.map(isAlive)).toEqual([true, true]);
+      expect((await launcher.stop()).code).toBe(0);
+      expect(pids.map(isAlive)).toEqual([false, false]);
+    },
+  );
 
-  test('Ctrl-C while nodes are starting leaves nothing behind', async () => {
+  test.skipIf(IS_WINDOWS)('Ctrl-C while nodes are starting leaves nothing behind', async () => {
     const launcher = launch('--controllers', '3');
     await until('a node runs', () => existsSync(join(folder, 'node-1', 'process.json')));
     const pid = pidOf(1);
@@ -212,7 +227,7 @@ describe('in the foreground', () => {
   });
 
   // `exec` replaces the shell that `script` starts: dash would handle Ctrl-C itself and exit with 130.
-  test.skipIf(!isInstalled('script'))('a terminal shows the nodes live; Ctrl-C stops them', async () => {
+  test.skipIf(!HAS_TERMINALS)('a terminal shows the nodes live; Ctrl-C stops them', async () => {
     const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
     await terminal.untilPrinted(/Out of sync[\s\S]*active controller[\s\S]*Ctrl-C stops the cluster/);
@@ -223,7 +238,7 @@ describe('in the foreground', () => {
     expect([terminal.exit?.code, isAlive(pid)]).toEqual([0, false]);
   });
 
-  test.skipIf(!isInstalled('script'))('closing the terminal stops the nodes', async () => {
+  test.skipIf(!HAS_TERMINALS)('closing the terminal stops the nodes', async () => {
     const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
     await terminal.untilPrinted(/Ctrl-C stops the cluster/);

@@ -17,7 +17,7 @@ import { forEachRecord } from '../../src/records/record-cursor.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { T0 } from '../support/batches.ts';
-import { setUp, temporaryFolder } from './harness.ts';
+import { setUp, temporaryFolder, untilNamesAreFree } from './harness.ts';
 
 const CONFIG = { cleanupPolicy: ['compact'] as const, deleteRetentionMs: 1000 };
 const UNVERIFIED = { verifyTransactions: () => false };
@@ -342,9 +342,10 @@ describe('the cleaner', () => {
       nodeFileSystem.rename(from, to);
     };
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG });
-    const open = (fileSystem: FileSystem = nodeFileSystem) =>
-      LogManager.open({ directories: [folder], configOf, environment: setUp({ fileSystem }).environment });
-    const manager = open({ ...nodeFileSystem, rename });
+    const open = (environment = setUp().environment) =>
+      LogManager.open({ directories: [folder], configOf, environment });
+    const { environment } = setUp({ fileSystem: { ...nodeFileSystem, rename } });
+    const manager = open(environment);
     const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
     for (const value of ['1', '2']) add(log, rows(['a', value], ['b', value])());
     renamesLeft = step;
@@ -356,15 +357,16 @@ describe('the cleaner', () => {
     expect(recordsOf(log).slice(-2)).toEqual(['2 a=2', '3 b=2']);
     if (renamesLeft >= 0) return undefined;
     renamesLeft = Number.POSITIVE_INFINITY;
-    return { manager, log, open };
+    return { manager, log, open, environment };
   }
 
   // Found by the crash test: the compacted segment was deleted after it had replaced the others.
-  test('a disk error at any step loses no key, and the log is compacted after the next start', () => {
+  test('a disk error at any step loses no key, and the log is compacted after the next start', async () => {
     for (let step = 0; ; step++) {
       const failed = compactOnBadDisk('EIO', step);
       if (failed === undefined) break;
       failed.manager.abandon();
+      await untilNamesAreFree(failed.environment);
       const next = failed.open();
       const found = next.get('t', 0) ?? failed.log;
       expect(recordsOf(found).slice(-2)).toEqual(['2 a=2', '3 b=2']);
@@ -376,27 +378,31 @@ describe('the cleaner', () => {
   });
 
   // Found by the crash test: the next compaction confused the new segment of the failed one with the segments it replaced.
-  test.each(['compaction', 'truncation', 'kill'])('after a full disk at any step the next %s loses nothing', (next) => {
-    for (let step = 0; ; step++) {
-      const failed = compactOnBadDisk('ENOSPC', step);
-      if (failed === undefined) break;
-      const { manager, log, open } = failed;
-      const expected = ['2 a=2', '3 b=2'];
-      if (next !== 'kill') {
-        add(log, rows(['c', '1'])());
-        if (next === 'truncation') log.truncateTo(4);
-        else {
-          expected.push('4 c=1');
-          manager.cleaner.cleanNow(log);
+  test.each(['compaction', 'truncation', 'kill'])(
+    'after a full disk at any step the next %s loses nothing',
+    async (next) => {
+      for (let step = 0; ; step++) {
+        const failed = compactOnBadDisk('ENOSPC', step);
+        if (failed === undefined) break;
+        const { manager, log, open, environment } = failed;
+        const expected = ['2 a=2', '3 b=2'];
+        if (next !== 'kill') {
+          add(log, rows(['c', '1'])());
+          if (next === 'truncation') log.truncateTo(4);
+          else {
+            expected.push('4 c=1');
+            manager.cleaner.cleanNow(log);
+          }
+          expect(recordsOf(log).slice(-expected.length), `after step ${step}`).toEqual(expected);
         }
-        expect(recordsOf(log).slice(-expected.length), `after step ${step}`).toEqual(expected);
+        manager.abandon();
+        await untilNamesAreFree(environment);
+        const again = open();
+        expect(recordsOf(again.get('t', 0) ?? log).slice(-expected.length), `after step ${step}`).toEqual(expected);
+        again.abandon();
       }
-      manager.abandon();
-      const again = open();
-      expect(recordsOf(again.get('t', 0) ?? log).slice(-expected.length), `after step ${step}`).toEqual(expected);
-      again.abandon();
-    }
-  });
+    },
+  );
 
   // Found by the simulation: the error stopped the broker.
   test('a full disk on which a wrong index cannot be rebuilt delays that log, but does not stop the broker', () => {
@@ -443,6 +449,7 @@ describe('the cleaner', () => {
       expect(readdirSync(log.directory)).toContain('00000000000000000000.log.cleaned');
     });
     manager.close(1);
+    await untilNamesAreFree(environment);
     expect(readdirSync(log.directory).filter((name) => name.includes('.cleaned'))).toEqual([]);
     const next = LogManager.open({ directories: [folder], configOf, environment });
     expect(recordsOf(next.get('t', 0) ?? log)).toHaveLength(5);

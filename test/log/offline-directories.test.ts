@@ -68,7 +68,7 @@ describe('a data dir goes offline', () => {
     ]);
     expect([...manager.directoryIds.keys()]).toEqual([first]);
     expect([...manager.logs()]).toEqual([safe]);
-    expect(manager.getOrCreate('new', 0, TOPIC_ID).directory).toBe(join(first, 'new-0'));
+    expect(manager.getOrCreate('new', 0, TOPIC_ID).directory).toBe(`${first}/new-0`);
     manager.close(5);
   });
 
@@ -111,7 +111,7 @@ test('a missing folder is logged, unless the broker has deleted the log itself',
   const directories = new DataDirectories({ environment: { ...environment, logger } }, () => {});
   directories.open(folder);
   const readMissingFile = (): void => {
-    expect(() => directories.environment.fileSystem.fileSizeBytes(join(folder, 't-0/x'))).toThrow('ENOENT');
+    expect(() => directories.environment.fileSystem.fileSizeBytes(`${folder}/t-0/x`)).toThrow('ENOENT');
     clock.advance(6000);
   };
   readMissingFile();

@@ -11,6 +11,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { DAY_MS, makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
 import { keepAuthority, keepCertificates } from '../../src/security/certificates/kept-certificates.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 
 const now = { nowMs: Date.now(), random: systemRandom };
 
@@ -62,7 +63,7 @@ test('the server certificate is made again only for other hosts or near its end,
   expect(later.ca).toBe(first.ca);
 });
 
-test.skipIf(process.platform === 'win32')('only the owner can read the keys', () => {
+test.skipIf(IS_WINDOWS)('only the owner can read the keys', () => {
   const { keep, directory } = newFolder();
   expect(keep().ca).not.toContain('PRIVATE');
   for (const name of ['ottla-ca-key.pem', 'ottla-server.pem'])

@@ -5,7 +5,7 @@ import { FileInUseError, type FileLock } from '../../src/base/system/file-lock.t
 import type { FileHandle, FileSystem } from '../../src/base/system/file-system.ts';
 import { LOG_SUFFIX, SWAP_SUFFIX } from '../../src/log/log-files.ts';
 import { SimulatedFile } from './simulated-file.ts';
-import { SimulatedNames } from './simulated-names.ts';
+import { nameOf, SimulatedNames } from './simulated-names.ts';
 
 function systemError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${path}`), { code, path });
@@ -103,7 +103,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   #get(path: string): SimulatedFile {
-    const file = this.#names.files.get(path);
+    const file = this.#names.files.get(nameOf(path));
     if (file === undefined) throw systemError('ENOENT', path);
     return file;
   }
@@ -137,12 +137,12 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   open(path: string, mode: 'read' | 'write'): FileHandle {
-    let file = this.#names.files.get(path);
+    let file = this.#names.files.get(nameOf(path));
     if (file === undefined) {
       if (mode === 'read') throw systemError('ENOENT', path);
       this.#checkFailure(path);
       file = new SimulatedFile(0o644);
-      this.#names.put(path, file);
+      this.#names.put(nameOf(path), file);
     }
     return this.#handle(path, file);
   }
@@ -207,12 +207,12 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   exists(path: string): boolean {
-    return this.#names.files.has(path) || this.isDirectory(path);
+    return this.#names.files.has(nameOf(path)) || this.isDirectory(path);
   }
 
   list(directory: string): string[] {
     if (!this.isDirectory(directory)) throw systemError('ENOENT', directory);
-    const prefix = directory.endsWith('/') ? directory : `${directory}/`;
+    const prefix = directory.endsWith('/') ? nameOf(directory) : `${nameOf(directory)}/`;
     const names = new Set<string>();
     for (const path of [...this.#names.files.keys(), ...this.#names.directories]) {
       if (path.startsWith(prefix) && path.length > prefix.length)
@@ -222,7 +222,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   isDirectory(path: string): boolean {
-    return this.#names.directories.has(path);
+    return this.#names.directories.has(nameOf(path));
   }
 
   fileSizeBytes(path: string): number {
@@ -253,17 +253,17 @@ export class SimulatedFileSystem implements FileSystem {
     const file = new SimulatedFile(fileMode);
     file.write(typeof data === 'string' ? Buffer.from(data) : data, 0);
     file.sync();
-    this.#names.put(path, file);
+    this.#names.put(nameOf(path), file);
     this.syncDirectory(dirname(path));
   }
 
   makeDirectory(path: string): void {
-    this.#names.makeDirectory(path);
+    this.#names.makeDirectory(nameOf(path));
   }
 
   rename(from: string, to: string): void {
     if (this.#isLastWrite(from)) this.#die(from);
-    if (!this.#names.rename(from, to)) throw systemError('ENOENT', from);
+    if (!this.#names.rename(nameOf(from), nameOf(to))) throw systemError('ENOENT', from);
     if (!to.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) return;
     const directory = dirname(to);
     this.swapCounts.set(directory, (this.swapCounts.get(directory) ?? 0) + 1);
@@ -271,7 +271,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   remove(path: string): void {
-    this.#names.remove(path);
+    this.#names.remove(nameOf(path));
   }
 
   isLink(): boolean {
@@ -279,7 +279,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   removeDirectory(path: string): void {
-    if (this.isDirectory(path) && this.list(path).length === 0) this.#names.removeDirectory(path);
+    if (this.isDirectory(path) && this.list(path).length === 0) this.#names.removeDirectory(nameOf(path));
   }
 
   lock(path: string): FileLock {
@@ -296,13 +296,13 @@ export class SimulatedFileSystem implements FileSystem {
 
   lockAsItIs(path: string): FileLock {
     const life = this.#life;
-    if (this.#locks.get(path) === life) throw new FileInUseError(path, 'this process');
+    if (this.#locks.get(nameOf(path)) === life) throw new FileInUseError(path, 'this process');
     this.open(path, 'write').close();
-    this.#locks.set(path, life);
+    this.#locks.set(nameOf(path), life);
     return {
       weakness: undefined,
       release: () => {
-        if (life === this.#life) this.#locks.delete(path);
+        if (life === this.#life) this.#locks.delete(nameOf(path));
       },
     };
   }
@@ -310,12 +310,12 @@ export class SimulatedFileSystem implements FileSystem {
   syncDirectory(path: string): void {
     this.#checkFailure(path);
     if (this.#isLastWrite(path)) this.#die(path);
-    this.#names.sync(path);
+    this.#names.sync(nameOf(path));
   }
 
   syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void {
     const life = this.#life;
-    const endSync = this.#names.beginSync(path);
+    const endSync = this.#names.beginSync(nameOf(path));
     this.#clock.schedule(this.#random.float() * this.#maxSyncMs, () => {
       if (life !== this.#life) return;
       const error = this.#failureOf(path);

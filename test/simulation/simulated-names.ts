@@ -1,5 +1,11 @@
-import { dirname } from 'node:path';
+import { dirname } from 'node:path/posix';
 import type { Random } from '../../src/base/random.ts';
+import { IS_WINDOWS, withSlashes } from '../support/system.ts';
+
+/** The name of a path on a simulated disk, which has no drives and only one separator. */
+export function nameOf(path: string): string {
+  return IS_WINDOWS ? withSlashes(path).replace(/^[a-z]:/i, '') : path;
+}
 
 /** The creation, renaming or removal of a file. It may not be on the disk yet. */
 interface Change {
@@ -10,7 +16,7 @@ interface Change {
 
 /**
  * The file names on a simulated disk. Changes reach the disk in their order, as with a journal. A change is certainly on
- * the disk when one of its directories was synced.
+ * the disk when one of its directories was synced. Each path has the form of {@link nameOf}.
  */
 export class SimulatedNames<File> {
   readonly #files = new Map<string, File>();

@@ -1,4 +1,5 @@
 import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { withSlashes } from './system.ts';
 
 type Operation = 'read' | 'write';
 type Answer = (error: Error | undefined) => void;
@@ -29,7 +30,8 @@ const HARMLESS: ReadonlySet<string> = new Set([
 export function failingDisk(folder: string, disk: FileSystem = nodeFileSystem): FailingDisk {
   let failure: { readonly code: string; readonly operation: Operation | undefined } | undefined;
   const check = (call: string, path: string): void => {
-    if (failure === undefined || HARMLESS.has(call) || !`${path}/`.startsWith(`${folder}/`)) return;
+    if (failure === undefined || HARMLESS.has(call) || !withSlashes(`${path}/`).startsWith(withSlashes(`${folder}/`)))
+      return;
     const operation = READS.has(call) ? 'read' : 'write';
     if (failure.operation !== undefined && failure.operation !== operation) return;
     const { code } = failure;

@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
+import { propertiesText } from '../../src/configs/properties.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
 import { tool as acls } from '../../src/tools/acls/command.ts';
@@ -79,8 +80,7 @@ export class GuardedBroker {
   /** Writes a client.properties; returns its path. */
   settingsFile(settings: Readonly<Record<string, string>>): string {
     const path = join(this.#folder, `client-${this.#fileCount++}.properties`);
-    const lines = Object.entries(settings).map(([name, value]) => `${name}=${value.replaceAll('\n', '\\n')}\n`);
-    writeFileSync(path, lines.join(''));
+    writeFileSync(path, propertiesText(settings));
     return path;
   }
 

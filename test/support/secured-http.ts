@@ -7,6 +7,7 @@ import { KafkaError } from '../../src/base/kafka-error.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { createAcls } from '../../src/client/admin/acls.ts';
 import { KafkaClient } from '../../src/client/index.ts';
+import { propertiesText } from '../../src/configs/properties.ts';
 import {
   AclOperation,
   AclPattern,
@@ -73,8 +74,7 @@ export function clientOf(bootstrapServers: string, settings: Record<string, stri
 /** Writes client settings into a file for `--command-config`. */
 export function settingsFile(folder: string, settings: Record<string, string>): string {
   const path = join(folder, `${systemRandom.bytes(6).toString('hex')}.properties`);
-  const lines = Object.entries(settings).map(([name, value]) => `${name}=${value.replaceAll('\n', '\\n')}\n`);
-  writeFileSync(path, lines.join(''));
+  writeFileSync(path, propertiesText(settings));
   return path;
 }
 

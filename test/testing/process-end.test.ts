@@ -3,8 +3,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { identifyProcess } from '../../src/base/system/process-identity.ts';
 import { freePort, ottla, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS, withTemporaryFolder } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
@@ -17,10 +20,10 @@ afterEach(() => {
   removeFolder(folder);
 });
 
-const env = () => ({ TMPDIR: folder });
+const env = () => withTemporaryFolder(folder);
 const scriptOf = (code: string): string => {
   const path = join(folder, 'suite.mjs');
-  const library = JSON.stringify(join(repository, 'dist/index.js'));
+  const library = JSON.stringify(pathToFileURL(join(repository, 'dist/index.js')));
   writeFileSync(path, `import { startBroker, startCluster } from ${library};\n${code}`);
   return path;
 };
@@ -67,7 +70,7 @@ test('a start that fails ends the script with its error', async () => {
   expect(stderr.length).toBeLessThan(5000);
 });
 
-test('a paused node ends when its process is killed', async () => {
+test.skipIf(IS_WINDOWS)('a paused node ends when its process is killed', async () => {
   const code = `const cluster = await startCluster({ brokers: 1 }); await cluster.pause(1);
     console.log(cluster.nodes[0].pid); setInterval(() => {}, 1000);`;
   const child = await startScript(code);
@@ -75,10 +78,7 @@ test('a paused node ends when its process is killed', async () => {
   const { pid } = JSON.parse(readFileSync(join(folder, name, 'node-1/process.json'), 'utf8')) as { pid: number };
   expect(() => process.kill(pid, 0)).not.toThrow();
   child.kill('SIGKILL');
-  await until('the node has ended', () => {
-    const state = existsSync(`/proc/${pid}/stat`) ? readFileSync(`/proc/${pid}/stat`, 'utf8') : ' Z ';
-    return state.includes(' Z ');
-  });
+  await until('the node has ended', () => identifyProcess(pid) === undefined);
 });
 
 test.each([

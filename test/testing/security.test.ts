@@ -8,6 +8,7 @@ import { type StartBrokerOptions, type SuiteHelpers, startBroker, startCluster }
 import * as suite from '../../src/testing/setups/suite.ts';
 import { login, MECHANISMS, mechanismsOf, topicsSeen, withClient } from '../support/logins.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { IS_WINDOWS } from '../support/system.ts';
 
 const ODD_PASSWORD = 'pä"ss\\ wo:r=d;#€';
 
@@ -118,7 +119,7 @@ test('a start on a folder in use does not change its users', async () => {
   expect(files()).toEqual(before);
 });
 
-test.skipIf(process.platform === 'win32')('only the owner can read the secrets and the metadata log', async () => {
+test.skipIf(IS_WINDOWS)('only the owner can read the secrets and the metadata log', async () => {
   const { dataDir } = await started({ users: { alice: 'a' }, tls: true });
   const own = readdirSync(dataDir).filter((name) => (statSync(join(dataDir, name)).mode & 0o077) === 0);
   expect(own).toEqual(

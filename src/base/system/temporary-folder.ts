@@ -5,6 +5,9 @@ import { nodeFileSystem } from './file-system.ts';
 import { removeDataDir } from './own-files.ts';
 import { identifyProcess } from './process-identity.ts';
 
+/** The variable that names the system's temporary folder. */
+export const TEMPORARY_FOLDER_VARIABLE = process.platform === 'win32' ? 'TEMP' : 'TMPDIR';
+
 /** Makes a folder in the system's temporary folder. Its name contains `kind` and the id of this process. */
 export function makeTemporaryFolder(kind: string): string {
   return mkdtempSync(join(tmpdir(), `ottla-${kind}-${process.pid}-`));

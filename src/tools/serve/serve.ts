@@ -7,7 +7,7 @@ import { ephemeralFileSystem, nodeFileSystem } from '../../base/system/file-syst
 import { warnOfMissingNatives } from '../../base/system/native-packages.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
 import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
-import { makeBrokerFolder } from '../../base/system/temporary-folder.ts';
+import { makeBrokerFolder, TEMPORARY_FOLDER_VARIABLE } from '../../base/system/temporary-folder.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { announceFlagsChange } from '../flags-change.ts';
@@ -62,7 +62,10 @@ function makeTemporaryDir(): TemporaryDir {
     path = makeBrokerFolder();
   } catch (error) {
     const why = systemFailure({ ...(error as NodeJS.ErrnoException), path: tmpdir(), message: String(error) });
-    throw new KafkaError('KAFKA_STORAGE_ERROR', `the temporary folder cannot be created (see TMPDIR): ${why}`);
+    throw new KafkaError(
+      'KAFKA_STORAGE_ERROR',
+      `the temporary folder cannot be created (see ${TEMPORARY_FOLDER_VARIABLE}): ${why}`,
+    );
   }
   const remove = (): void => {
     process.off('exit', remove);

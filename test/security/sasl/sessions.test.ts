@@ -16,6 +16,7 @@ import { loadTool } from '../../../src/tools/tools.ts';
 import { freePort } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
 import { addScramUser, bearer, jwt, scramLogin, sendToken, shakeHands } from '../../support/raw-login.ts';
+import { withSlashes } from '../../support/system.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 import { JumpingClock, Nodes } from './harness.ts';
@@ -113,7 +114,7 @@ test.each(['all', '0'])('a session ends, and our producer with acks=%s renews it
 
 test('users of kafka-storage and kafka-configs log in, and a session ends with its delegation token', async () => {
   const clock = new JumpingClock();
-  const data = join(nodes.folder, 'formatted');
+  const data = withSlashes(join(nodes.folder, 'formatted'));
   const path = join(nodes.folder, 'server.properties');
   const configs = {
     ...SCRAM,

@@ -11,6 +11,7 @@ import {
   serve,
   temporaryFolder,
 } from '../../support/processes.ts';
+import { IS_WINDOWS } from '../../support/system.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
 let broker: ServedBroker;
@@ -64,7 +65,7 @@ describe('candidates', () => {
 describe('in a shell, Tab completes a topic name', () => {
   const script = async (shell: string) => (await ottla('ottla', ['completion', shell])).stdout;
 
-  test('bash', async () => {
+  test.skipIf(IS_WINDOWS)('bash', async () => {
     const line = 'kafka-topics --topic ord';
     const ask = `COMP_LINE='${line}'; COMP_POINT=${line.length}; _ottla_complete; printf '%s\\n' "\${COMPREPLY[@]}"`;
     expect((await run('bash', ['-c', `${await script('bash')}\n${ask}`], { env })).stdout).toBe('orders\n');

@@ -1,6 +1,6 @@
 /** Goal: `ottla compose` picks the same files as `docker compose`. */
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { composeFiles } from '../../../src/tools/compose/files.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
@@ -35,7 +35,7 @@ test('-f replaces all default files', () => {
 
 test('COMPOSE_FILE names the files, in the environment or in .env', () => {
   write('compose.yml');
-  expect(found([], { COMPOSE_FILE: 'b.yml:a.yml' })).toEqual(['b.yml', 'a.yml']);
+  expect(found([], { COMPOSE_FILE: `b.yml${delimiter}a.yml` })).toEqual(['b.yml', 'a.yml']);
   expect(found([], { COMPOSE_FILE: 'b.yml,a.yml', COMPOSE_PATH_SEPARATOR: ',' })).toEqual(['b.yml', 'a.yml']);
   writeFileSync(join(folder, '.env'), 'COMPOSE_FILE=d.yml\n');
   expect(found([])).toEqual(['d.yml']);

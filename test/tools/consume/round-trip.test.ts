@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Producer } from '../../../src/client/producer.ts';
 import { BackgroundProcess, ottla, repository, run, type ServedBroker, serve } from '../../support/processes.ts';
+import { IS_WINDOWS } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
 let broker: ServedBroker;
@@ -56,7 +57,7 @@ async function produceOddRecords(): Promise<void> {
   await producer.close();
 }
 
-test('a copy has the same keys, values, headers, timestamps and partitions', async () => {
+test.skipIf(IS_WINDOWS)('a copy has the same keys, values, headers, timestamps and partitions', async () => {
   await produceOddRecords();
   await shell('ottla consume odd --exit --output json | ottla produce copy --create 3 --input json');
   const linesOf = async (topic: string) =>
@@ -66,7 +67,7 @@ test('a copy has the same keys, values, headers, timestamps and partitions', asy
   expect((await linesOf('copy')).map((line) => line.replace('"topic":"copy"', '"topic":"odd"'))).toEqual(original);
 });
 
-test('produce also accepts the JSON of the console consumer', async () => {
+test.skipIf(IS_WINDOWS)('produce also accepts the JSON of the console consumer', async () => {
   const before = '--topic odd --from-beginning --max-messages 32 --output json';
   const consumer = `kafka-console-consumer --bootstrap-server ${broker.bootstrap} ${before} 2>/dev/null`;
   await shell(`${consumer} | ottla produce again --create 3 --input json`);
@@ -74,7 +75,7 @@ test('produce also accepts the JSON of the console consumer', async () => {
   expect(await valuesOf('again')).toBe(await valuesOf('odd'));
 });
 
-test('--tail shows the newest records, then new ones as they arrive', async () => {
+test.skipIf(IS_WINDOWS)('--tail shows the newest records, then new ones as they arrive', async () => {
   await shell("printf '1\\n2\\n3\\n' | ottla produce news --create 1");
   const tail = new BackgroundProcess(
     process.execPath,
@@ -89,7 +90,7 @@ test('--tail shows the newest records, then new ones as they arrive', async () =
   expect((await tail.stop('SIGINT')).code).toBe(130);
 });
 
-test('workers in one group share the piped lines, even if there are only a few', async () => {
+test.skipIf(IS_WINDOWS)('workers in one group share the piped lines, even if there are only a few', async () => {
   const workers = [1, 2].map(
     () =>
       new BackgroundProcess(

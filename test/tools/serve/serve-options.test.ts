@@ -1,5 +1,6 @@
 /** Goal: `ottla serve` reads its command line and environment variables as Kafka users expect. */
 import { userInfo } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultFolder } from '../../../src/base/system/user-folders.ts';
 import { propertiesFromEnvironment } from '../../../src/tools/serve/environment.ts';
@@ -53,13 +54,13 @@ describe('--topic', () => {
 
 describe('the default data folder', () => {
   test('follows XDG, Windows or the home folder', () => {
-    expect(defaultFolder('broker', { XDG_DATA_HOME: '/x', HOME: '/h' }, 'linux')).toBe('/x/ottla/broker');
+    expect(defaultFolder('broker', { XDG_DATA_HOME: '/x', HOME: '/h' }, 'linux')).toBe(join('/x/ottla/broker'));
     expect(defaultFolder('broker', { XDG_DATA_HOME: 'relative', HOME: '/h' }, 'linux')).toBe(
-      '/h/.local/share/ottla/broker',
+      join('/h/.local/share/ottla/broker'),
     );
     const home = userInfo().homedir;
-    expect(defaultFolder('broker', { HOME: '' }, 'linux')).toBe(`${home}/.local/share/ottla/broker`);
-    expect(defaultFolder('broker', {}, 'linux')).toBe(`${home}/.local/share/ottla/broker`);
-    expect(defaultFolder('broker', { LOCALAPPDATA: '/l', HOME: '/h' }, 'win32')).toBe('/l/ottla/broker');
+    expect(defaultFolder('broker', { HOME: '' }, 'linux')).toBe(join(`${home}/.local/share/ottla/broker`));
+    expect(defaultFolder('broker', {}, 'linux')).toBe(join(`${home}/.local/share/ottla/broker`));
+    expect(defaultFolder('broker', { LOCALAPPDATA: '/l', HOME: '/h' }, 'win32')).toBe(join('/l/ottla/broker'));
   });
 });

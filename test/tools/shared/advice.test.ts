@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { setVariableLine } from '../../../src/base/system/shell-word.ts';
 import { BrokerServer } from '../../../src/broker/broker-server.ts';
 import { createTopics } from '../../../src/client/admin/topics.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
@@ -124,7 +125,7 @@ describe('a broker with --user, --tls and --acls', () => {
     noteRunningNode(env, { nodeId, clusterId, bootstrapServers, roles: ['broker'], startedAtMs: 0, commandConfig });
     for (const command of ['kafka-topics --list', 'topics', 'consume orders', 'produce orders', 'doctor']) {
       const { text } = await runLine(`${command} --bootstrap-server localhost:${broker.port}`, { env, columns: 300 });
-      expect(text, command).toContain(`export OTTLA_COMMAND_CONFIG=${commandConfig}`);
+      expect(text, command).toContain(setVariableLine('OTTLA_COMMAND_CONFIG', commandConfig));
     }
     const { stderr } = await run('weak', 'kafka-acls @ --list', { env });
     expect(stderr).toContain(`--command-config ${commandConfig} --add`);

@@ -7,12 +7,13 @@ import { seededRandom } from '../../../src/base/random.ts';
 import { tool as dumpLog } from '../../../src/tools/dump-log/command.ts';
 import { tool } from '../../../src/tools/storage/command.ts';
 import { parseScramArgument } from '../../../src/tools/storage/scram-argument.ts';
+import { IS_WINDOWS, withSlashes } from '../../support/system.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-storage-'));
+  folder = withSlashes(mkdtempSync(join(tmpdir(), 'ottla-storage-')));
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -55,7 +56,7 @@ describe('format', () => {
     expect(readFileSync(`${folder}/data/meta.properties`, 'utf8')).toMatch(
       /^#\n#.+\ncluster\.id=4L6g3nShT-eMCtK--X86sw\ndirectory\.id=[\w-]{22}\nnode\.id=1\nversion=1\n$/,
     );
-    expect(statSync(`${folder}/data/${CHECKPOINT}`).mode & 0o777).toBe(0o400);
+    expect(statSync(`${folder}/data/${CHECKPOINT}`).mode & 0o777).toBe(IS_WINDOWS ? 0o444 : 0o400);
     const dump = await runCaptured(dumpLog, ['--cluster-metadata-decoder', '--files', `${folder}/data/${CHECKPOINT}`]);
     expect(dump.stdout).toContain('Snapshot end offset: 0, epoch: 0\n');
     expect(dump.stdout).toContain('KRaftVersion {"version":0,"kRaftVersion":1}');
@@ -80,7 +81,7 @@ describe('format', () => {
     });
     const other = await runCaptured(tool, ['format', '-t', 'other', '-c', config, '-s', '-g']);
     expect(other.stderr).toBe(
-      `Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: ${folder}/data/meta.properties. ` +
+      `Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: ${join(folder, 'data/meta.properties')}. ` +
         `Expected other, but read ${CLUSTER_ID}\n`,
     );
   });

@@ -1,16 +1,18 @@
 /** Goal: a tool without an address finds the local broker, and leftover or foreign files cannot mislead or stop it. */
 
 import { spawn } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, closeSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../../../src/base/system/process-identity.ts';
+import { identifyChild, identifyProcess } from '../../../../src/base/system/process-identity.ts';
+import { openMark } from '../../../../src/base/system/process-mark.ts';
 import { defaultAddress } from '../../../../src/tools/shared/admin/default-address.ts';
 import { noteRunningNode } from '../../../../src/tools/shared/admin/running-nodes.ts';
 import { withAddress } from '../../../../src/tools/shared/options/address-option.ts';
 import type { TerminalFlags, Tool } from '../../../../src/tools/shared/tool.ts';
 import { loadTool } from '../../../../src/tools/tools.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { IS_WINDOWS } from '../../../support/system.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
@@ -71,11 +73,19 @@ describe('the default address', () => {
   });
 
   test('ignores a killed broker, whose note the next broker removes', async () => {
-    const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
+    // On Windows a process is proven by the mark that it has inherited.
+    const mark = IS_WINDOWS ? openMark() : undefined;
+    const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], {
+      stdio: ['ignore', mark?.descriptor],
+    });
+    if (mark !== undefined) closeSync(mark.descriptor);
     const { pid = 0 } = child;
     noteAnother(String(pid), broker('127.0.0.1:5001'));
     const path = join(notes(), `${pid}.json`);
-    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), ...identifyProcess(pid) }));
+    writeFileSync(
+      path,
+      JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), ...identifyChild(child, mark?.path) }),
+    );
     expect((await defaultAddress({ env })).bootstrapServers).toBe('127.0.0.1:5001');
     child.kill('SIGKILL');
     await until('it is gone', () => identifyProcess(pid) === undefined);
@@ -84,12 +94,16 @@ describe('the default address', () => {
     expect(readdirSync(env['TMPDIR'] ?? '')).toEqual([]);
   });
 
-  test('ignores broken notes, and a folder that other users can write to', async () => {
+  test('ignores broken notes', async () => {
     noteAnother('1', broker('127.0.0.1:5001'));
     writeFileSync(join(notes(), '2.json'), '{"pid":');
     writeFileSync(join(notes(), '3.json'), 'null');
     mkdirSync(join(notes(), '4.json'));
     expect((await defaultAddress({ env })).bootstrapServers).toBe('127.0.0.1:5001');
+  });
+
+  test.skipIf(IS_WINDOWS)('ignores a folder that other users can write to', async () => {
+    noteAnother('1', broker('127.0.0.1:5001'));
     chmodSync(notes(), 0o777);
     expect((await defaultAddress({ env })).bootstrapServers).toBe('localhost:9092');
   });
