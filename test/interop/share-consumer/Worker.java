@@ -8,21 +8,12 @@ import org.apache.kafka.common.serialization.*;
 public class Worker {
   public static void main(String[] args) {
     String name = args[1];
-    Map<String, Object> writing = Map.of("bootstrap.servers", args[0], "transactional.id", name);
-    try (var producer = new KafkaProducer<>(writing, new StringSerializer(), new StringSerializer())) {
-      producer.initTransactions();
-      for (String values : List.of("ACCEPT REJECT", "aborted", "RELEASE RENEW")) {
-        producer.beginTransaction();
-        for (String value : values.split(" ")) producer.send(new ProducerRecord<>(name, value));
-        producer.flush();
-        if (values.equals("aborted")) producer.abortTransaction();
-        else producer.commitTransaction();
-      }
-    }
-    // The first member takes one record and leaves without a word.
+    // The first member takes a record and leaves without a word. There is only one yet, because the client may fetch ahead.
+    write(args[0], name, "ACCEPT");
     try (var consumer = join(args[0], name, "record_limit")) {
       while (poll(consumer).isEmpty()) {}
     }
+    write(args[0], name, "REJECT", "aborted", "RELEASE RENEW");
     try (var consumer = join(args[0], name, "batch_optimized")) {
       boolean hasRenewed = false;
       for (int finished = 0; finished < 4; ) {
@@ -34,6 +25,21 @@ public class Worker {
           else if (type != AcknowledgeType.RELEASE || record.deliveryCount().get() == 3) finished++;
         }
         for (var error : consumer.commitSync().values()) if (error.isPresent()) throw error.get();
+      }
+    }
+  }
+
+  /** Writes each text as one transaction, with a record for each word. */
+  static void write(String bootstrap, String name, String... transactions) {
+    Map<String, Object> configs = Map.of("bootstrap.servers", bootstrap, "transactional.id", name);
+    try (var producer = new KafkaProducer<>(configs, new StringSerializer(), new StringSerializer())) {
+      producer.initTransactions();
+      for (String values : transactions) {
+        producer.beginTransaction();
+        for (String value : values.split(" ")) producer.send(new ProducerRecord<>(name, value));
+        producer.flush();
+        if (values.equals("aborted")) producer.abortTransaction();
+        else producer.commitTransaction();
       }
     }
   }
