@@ -22,11 +22,12 @@ import {
 import type { KafkaConnection } from '../support/raw-client.ts';
 import { brokers } from './harness.ts';
 
-const { start, connect } = brokers();
 const folders: string[] = [];
 afterEach(() => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
+// Later hooks run first, so the brokers close before their folders are removed.
+const { start, connect } = brokers();
 
 const config = { 'offsets.topic.num.partitions': 1, 'group.consumer.assignment.interval.ms': 0 };
 const SAFE_DOWNGRADE = 2;

@@ -158,7 +158,7 @@ describe('a doctor that is let in', () => {
   });
 
   async function runAsAdmin(command: string | null | undefined): Promise<void> {
-    const words = (command ?? '').replaceAll("'", '').split(' ');
+    const words = (command ?? '').replaceAll(/['"]/g, '').split(' ');
     const connection = [
       '--bootstrap-server',
       broker.bootstrapServers,

@@ -15,11 +15,12 @@ import { brokers } from '../broker/harness.ts';
 import type { KafkaConnection } from '../support/raw-client.ts';
 import { joinRequest } from './members.ts';
 
-const { start, connect } = brokers();
 const folders: string[] = [];
 afterEach(() => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
+// Later hooks run first, so the brokers close before their folders are removed.
+const { start, connect } = brokers();
 
 const config = { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.num.partitions': 2 };
 

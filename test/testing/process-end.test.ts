@@ -27,7 +27,8 @@ const scriptOf = (code: string): string => {
   writeFileSync(path, `import { startBroker, startCluster } from ${library};\n${code}`);
   return path;
 };
-const left = () => readdirSync(folder).filter((name) => name.startsWith('ottla-'));
+/** On Windows each running process also has a mark there. */
+const left = () => readdirSync(folder).filter((name) => /^ottla-(?!process-)/.test(name));
 
 /** Starts a script that keeps running; resolves when it has printed something. */
 async function startScript(code: string): Promise<ChildProcess> {
