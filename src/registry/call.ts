@@ -1,5 +1,5 @@
 import { badRequest, invalidSubject, invalidVersion, tooLarge, unknownRoute } from './errors.ts';
-import { type JsonObject, parseObject } from './json.ts';
+import { isDeeperThan, type JsonObject, parseObject } from './json.ts';
 import type { ParsedSchemas } from './parsed-schemas.ts';
 import type { SchemasRecord } from './records.ts';
 import type { SchemaState } from './state.ts';
@@ -35,6 +35,8 @@ export class PlainText {
 
 /** Twice the largest record, because JSON escapes the quotes of a schema. */
 const MAX_BODY_BYTES = 2 * 1024 * 1024;
+/** Newer versions of Node can store deeper JSON than older ones can answer with. */
+const MAX_BODY_DEPTH = 500;
 const MAX_INTEGER = 2 ** 31 - 1;
 
 /** The parts of a request that a route reads. The methods throw RegistryError when a part is invalid. */
@@ -132,6 +134,8 @@ export class Call {
     }
     const object = parseObject(body.toString('utf8'));
     if (object === undefined) throw badRequest(`The body must be a JSON object, received ${shortened(body)}`);
+    if (isDeeperThan(object, MAX_BODY_DEPTH))
+      throw badRequest(`The body is nested more than ${MAX_BODY_DEPTH} levels deep`);
     return object;
   }
 }

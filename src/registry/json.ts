@@ -15,6 +15,12 @@ export function parseObject(text: string): JsonObject | undefined {
   }
 }
 
+/** True when objects and arrays lie more than `levels` deep within each other. */
+export function isDeeperThan(value: unknown, levels: number): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return levels === 0 || Object.values(value).some((member) => isDeeperThan(member, levels - 1));
+}
+
 export function stringIn(object: JsonObject, field: string): string | undefined {
   const value = object[field];
   return typeof value === 'string' ? value : undefined;

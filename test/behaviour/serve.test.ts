@@ -282,7 +282,9 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     const absent = join(parent, 'absent');
     expect(await failure(['--config', absent])).toBe(`ottla: ${absent} is not there\n`);
     expect(await failure(['--config', parent])).toBe(`ottla: ${parent} is a folder, not a file\n`);
-    expect(await failure(['--ephemeral', '--port', '0'], withTemporaryFolder(absent))).toBe(
+    // Node 22 and newer would create the folder for their own cache.
+    const env = { ...withTemporaryFolder(absent), NODE_DISABLE_COMPILE_CACHE: '1' };
+    expect(await failure(['--ephemeral', '--port', '0'], env)).toBe(
       `ottla: the temporary folder cannot be created (see ${IS_WINDOWS ? 'TEMP' : 'TMPDIR'}): ${absent} is not there\n`,
     );
     expect(await failure(['--data-dir', ''])).toContain('It must not be empty.');
