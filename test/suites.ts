@@ -7,13 +7,16 @@ export const UNIT = [
   'test/{base,client,configs,coordinator,groups,log,metadata,network,protocol,raft,records,security,share,tidy}/**/*.test.ts',
 ];
 
-/** `npm run test:slow`: searches with chance, attacks, and clusters that wait for real timeouts. */
+/** `npm run test:slow`: searches with chance, attacks, damaged files, and processes that wait for real timeouts. */
 export const SLOW = [
-  'test/behaviour/{crash,fairness,requests,secured-users}.test.ts',
-  'test/cluster/{compose-project,compose-security,everyday,lost-quorum,static-quorum}.test.ts',
+  'test/behaviour/{crash,data-dir-lock,fairness,requests,secured-users}.test.ts',
+  'test/broker/{partitions/full-disk,small-files}.test.ts',
+  'test/cluster/{compose-project,compose-security,everyday,lost-quorum,static-quorum,verbs}.test.ts',
+  'test/log/damage.test.ts',
   'test/page/lost-majority.test.ts',
   'test/raft/chaos.test.ts',
   'test/simulation/cluster.test.ts',
+  'test/testing/process-end.test.ts',
 ];
 
 /** `npm run test:interop` */
