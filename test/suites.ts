@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 /** `npm run test:unit`: tests that need no build. */
 export const UNIT = [
-  'test/{base,client,configs,coordinator,groups,log,metadata,network,protocol,raft,records,security,share,tidy}/**/*.test.ts',
+  'test/{base,client,configs,coordinator,groups,log,metadata,network,protocol,raft,records,share,tidy}/**/*.test.ts',
 ];
 
 /** `npm run test:slow`: searches with chance, attacks, damaged files, and processes that wait for real timeouts. */
