@@ -25,6 +25,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { systemClock } from '../clock.ts';
+import { readAtMost } from './bounded-read.ts';
 import { type Descriptors, ownDescriptors as descriptors } from './descriptors.ts';
 import { type FileLock, lockFile, lockFileAsItIs } from './file-lock.ts';
 import { HeldFiles } from './held-files.ts';
@@ -63,7 +64,8 @@ export interface FileSystem {
   fileSizeBytes(path: string): number;
   /** The time when a file's content last changed; undefined when there is no such file. */
   modifiedMs(path: string): number | undefined;
-  readFile(path: string): Buffer;
+  /** Reads a whole file. With `maxBytes` it may stop there, so that a pipe or a device without an end can be read. */
+  readFile(path: string, maxBytes?: number): Buffer;
   /** Writes `path.tmp`, syncs it, renames it to `path` and syncs the directory. Readers see the old file or the new one. */
   writeFileAtomically(path: string, data: string | Uint8Array, fileMode?: number): void;
   makeDirectory(path: string): void;
@@ -249,7 +251,8 @@ export const nodeFileSystem: FileSystem = {
   isLink: (path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ?? false,
   fileSizeBytes: (path) => statSync(path).size,
   modifiedMs: (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
-  readFile: (path) => descriptors.use(() => readFileSync(path)),
+  readFile: (path, maxBytes) =>
+    descriptors.use(() => (maxBytes === undefined ? readFileSync(path) : readAtMost(path, maxBytes))),
   writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, true),
   makeDirectory: makeDirectoryAndParents,
   restrictToOwner: (path) => {

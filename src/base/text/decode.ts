@@ -1,0 +1,240 @@
+/** The one way from a user's file or stream to text. docs/files.md states the rules. */
+import { isUtf8 } from 'node:buffer';
+import { resolve } from 'node:path';
+import { systemErrorOf } from '../system/disk-error.ts';
+import { type FileSystem, nodeFileSystem } from '../system/file-system.ts';
+
+const MIB = 1024 * 1024;
+/** The limit for a file whose reader states no other. */
+export const MAX_TEXT_FILE_BYTES = 16 * MIB;
+
+export type TextEncoding = 'UTF-8' | 'UTF-16LE' | 'UTF-16BE' | 'Latin-1';
+export type TextProblem = 'missing' | 'unreadable' | 'too large' | 'not text';
+
+/** A file or stream that gives no text. The message is a whole sentence without its full stop: the name, then the cause. */
+export class TextError extends Error {
+  readonly problem: TextProblem;
+  /** The message without the name, such as "is a folder, not a file". */
+  readonly reason: string;
+
+  constructor(name: string, problem: TextProblem, reason: string, cause?: unknown) {
+    super(`${name} ${reason}`, cause === undefined ? undefined : { cause });
+    this.name = 'TextError';
+    this.problem = problem;
+    this.reason = reason;
+  }
+}
+
+export interface DecodeOptions {
+  /** The name of the input in errors. */
+  readonly name?: string | undefined;
+  /** The treatment of bytes that are not UTF-8: an error that names the line (the default), or all is read as Latin-1. */
+  readonly invalidUtf8?: 'refuse' | 'latin1' | undefined;
+}
+
+export interface ReadOptions extends DecodeOptions {
+  /** {@link MAX_TEXT_FILE_BYTES} by default. */
+  readonly maxBytes?: number | undefined;
+  /** The folder that a relative path starts from. Errors show the path as it was given. */
+  readonly cwd?: string | undefined;
+  readonly fileSystem?: FileSystem | undefined;
+}
+
+export interface DecodedText {
+  readonly text: string;
+  readonly encoding: TextEncoding;
+  /** True when a byte order mark was removed, at the start or from the start of a later line. */
+  readonly hadMark: boolean;
+}
+
+interface Detected {
+  readonly encoding: Exclude<TextEncoding, 'Latin-1'>;
+  readonly markBytes: number;
+}
+
+const SAMPLE_BYTES = 512;
+const LINE_FEED = 0x0a;
+const NOTHING: Buffer = Buffer.alloc(0);
+// `cat a b` leaves the mark of b at the start of a line.
+const MARKS_AT_LINE_STARTS = /(?<=^|[\r\n])\uFEFF+/g;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+const startsWith = (bytes: Buffer, ...start: number[]): boolean => start.every((byte, at) => bytes[at] === byte);
+const isAsciiText = (code: number): boolean =>
+  (code >= 0x20 && code < 0x7f) || code === 9 || code === 10 || code === 13;
+
+/** True when the sample, read in units of `width` bytes, has no NUL and is ASCII text for at least `share` of its units. */
+function looksWide(sample: Buffer, width: 2 | 4, order: 'LE' | 'BE', share: number): boolean {
+  const units = Math.floor(sample.length / width);
+  let ascii = 0;
+  for (let unit = 0; unit < units; unit++) {
+    const code = sample[`readUInt${order}`](unit * width, width);
+    if (code === 0) return false;
+    if (isAsciiText(code)) ascii++;
+  }
+  return ascii >= 2 && ascii >= units * share;
+}
+
+function detect(bytes: Buffer, name: string): Detected {
+  if (startsWith(bytes, 0xef, 0xbb, 0xbf)) return { encoding: 'UTF-8', markBytes: 3 };
+  const sample = bytes.subarray(0, SAMPLE_BYTES);
+  const hasNul = sample.includes(0);
+  if (
+    startsWith(bytes, 0xff, 0xfe, 0, 0) ||
+    startsWith(bytes, 0, 0, 0xfe, 0xff) ||
+    (hasNul && (looksWide(sample, 4, 'LE', 0.9) || looksWide(sample, 4, 'BE', 0.9)))
+  )
+    throw new TextError(name, 'not text', 'is in UTF-32; save it as UTF-8');
+  if (startsWith(bytes, 0xff, 0xfe)) return { encoding: 'UTF-16LE', markBytes: 2 };
+  if (startsWith(bytes, 0xfe, 0xff)) return { encoding: 'UTF-16BE', markBytes: 2 };
+  if (hasNul && looksWide(sample, 2, 'LE', 0.5)) return { encoding: 'UTF-16LE', markBytes: 0 };
+  if (hasNul && looksWide(sample, 2, 'BE', 0.5)) return { encoding: 'UTF-16BE', markBytes: 0 };
+  return { encoding: 'UTF-8', markBytes: 0 };
+}
+
+function countLineFeeds(text: string, end = text.length): number {
+  let count = 0;
+  for (let at = text.indexOf('\n'); at >= 0 && at < end; at = text.indexOf('\n', at + 1)) count++;
+  return count;
+}
+
+function firstLineThatIsNotUtf8(bytes: Buffer): number {
+  for (let line = 1, start = 0; ; line++) {
+    const end = bytes.indexOf(LINE_FEED, start);
+    if (end < 0 || !isUtf8(bytes.subarray(start, end))) return line;
+    start = end + 1;
+  }
+}
+
+/** Decodes whole characters of UTF-16. `firstLine` is the number of the line that the bytes begin in. */
+function decodeUtf16(bytes: Buffer, encoding: TextEncoding, name: string, firstLine: number): string {
+  const even = bytes.subarray(0, bytes.length & ~1);
+  const text = (encoding === 'UTF-16BE' ? Buffer.from(even).swap16() : even).toString('utf16le');
+  const brokenAt = LONE_SURROGATE.exec(text)?.index ?? (even.length < bytes.length ? text.length : undefined);
+  if (brokenAt === undefined) return text;
+  const line = firstLine + countLineFeeds(text, brokenAt);
+  throw new TextError(name, 'not text', `begins as UTF-16, but line ${line} is not UTF-16; save it as UTF-8`);
+}
+
+/** Does the same as {@link decodeText}, and also tells how the text was stored. */
+export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions = {}): DecodedText {
+  const { name = 'The input', invalidUtf8 = 'refuse' } = options;
+  const detected = detect(asBuffer(bytes), name);
+  const body = asBuffer(bytes).subarray(detected.markBytes);
+  const encoding = detected.encoding === 'UTF-8' && !isUtf8(body) ? 'Latin-1' : detected.encoding;
+  const raw =
+    detected.encoding === 'UTF-8'
+      ? body.toString(encoding === 'UTF-8' ? 'utf8' : 'latin1')
+      : decodeUtf16(body, encoding, name, 1);
+  const nul = raw.indexOf('\0');
+  if (nul >= 0) {
+    const line = 1 + countLineFeeds(raw, nul);
+    throw new TextError(name, 'not text', `is not text, or mixes encodings: line ${line} has a NUL byte`);
+  }
+  // A mark promises UTF-8, so Latin-1 would be a guess.
+  if (encoding === 'Latin-1' && (invalidUtf8 === 'refuse' || detected.markBytes > 0))
+    throw new TextError(name, 'not text', `is not UTF-8 in line ${firstLineThatIsNotUtf8(body)}; save it as UTF-8`);
+  const text =
+    encoding === 'Latin-1' ? raw.replace(/(?<=[\r\n])\xEF\xBB\xBF/g, '') : raw.replace(MARKS_AT_LINE_STARTS, '');
+  return { text, encoding, hadMark: detected.markBytes > 0 || text.length < raw.length };
+}
+
+/**
+ * Decodes UTF-8, or UTF-16 with or without a byte order mark. Marks are removed; line ends stay as they are.
+ * Throws TextError for UTF-32, for NUL bytes and for invalid bytes.
+ */
+export function decodeText(bytes: Uint8Array, options: DecodeOptions = {}): string {
+  return decodeTextWithEncoding(bytes, options).text;
+}
+
+function unreadable(name: string, error: unknown): TextError {
+  const code = systemErrorOf(error)?.code;
+  if (code === 'ENOENT' || code === 'ENOTDIR') return new TextError(name, 'missing', 'does not exist', error);
+  const cause = code === 'EACCES' || code === 'EPERM' ? 'permission denied' : (error as Error).message;
+  return new TextError(name, 'unreadable', `cannot be read: ${cause}`, error);
+}
+
+/** Reads the bytes of a user's file, pipe or device, and never more than the limit. Throws TextError. */
+export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
+  const { name = path, maxBytes = MAX_TEXT_FILE_BYTES, cwd, fileSystem = nodeFileSystem } = options;
+  const place = cwd === undefined || path === '/dev/stdin' ? path : resolve(cwd, path);
+  let isFolder: boolean;
+  let bytes: Buffer | undefined;
+  try {
+    isFolder = fileSystem.isDirectory(place);
+    if (!isFolder && !(fileSystem.exists(place) && fileSystem.fileSizeBytes(place) > maxBytes))
+      bytes = fileSystem.readFile(place, maxBytes + 1);
+  } catch (error) {
+    throw unreadable(name, error);
+  }
+  if (isFolder) throw new TextError(name, 'unreadable', 'is a folder, not a file');
+  if (bytes !== undefined && bytes.length <= maxBytes) return bytes;
+  const limit = maxBytes % MIB === 0 ? `${maxBytes / MIB} MiB` : `${maxBytes} bytes`;
+  throw new TextError(name, 'too large', `is larger than the limit of ${limit}`);
+}
+
+/** Reads a user's file as text: {@link readUserFile}, then {@link decodeText}. Throws TextError. */
+export function readTextFile(path: string, options: ReadOptions = {}): string {
+  return decodeText(readUserFile(path, options), { ...options, name: options.name ?? path });
+}
+
+/** Removes the byte order mark that `cat a b` leaves at the start of a line of UTF-8. It copies nothing. */
+export function withoutMark(line: Buffer): Buffer {
+  return line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? line.subarray(3) : line;
+}
+
+/**
+ * Turns the chunks of a stream into chunks of UTF-8 without the first byte order mark. UTF-16 is converted. All other
+ * bytes pass without a copy and without a check, so a caller that needs text checks each line with `isUtf8`.
+ */
+export class TextStreamDecoder {
+  readonly #name: string;
+  #encoding: Detected['encoding'] | undefined;
+  /** The first bytes, until they tell the encoding; later, the start of a character of UTF-16. */
+  #held = NOTHING;
+  #line = 1;
+
+  constructor(options: Pick<DecodeOptions, 'name'> = {}) {
+    this.#name = options.name ?? 'The input';
+  }
+
+  /** Undefined until enough bytes have come. */
+  get encoding(): TextEncoding | undefined {
+    return this.#encoding;
+  }
+
+  /** Returns the next bytes of UTF-8, which may be none. Throws TextError for UTF-32 and for broken UTF-16. */
+  push(chunk: Buffer): Buffer {
+    return this.#encoding === 'UTF-8' ? chunk : this.#convert(chunk, false);
+  }
+
+  /** Returns the bytes that were held back. Call it once, when the stream has ended. */
+  end(): Buffer {
+    return this.#encoding === 'UTF-8' ? NOTHING : this.#convert(NOTHING, true);
+  }
+
+  #convert(chunk: Buffer, isLast: boolean): Buffer {
+    let bytes = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
+    this.#held = NOTHING;
+    if (this.#encoding === undefined) {
+      // A short first line must not wait for the second.
+      const isPlainLine = bytes.includes(LINE_FEED) && !bytes.includes(0) && (bytes[0] as number) < 0xfe;
+      if (bytes.length < 8 && !isPlainLine && !isLast) {
+        this.#held = bytes;
+        return NOTHING;
+      }
+      const { encoding, markBytes } = detect(bytes, this.#name);
+      this.#encoding = encoding;
+      if (markBytes > 0) bytes = bytes.subarray(markBytes);
+      if (encoding === 'UTF-8') return bytes;
+    }
+    let end = isLast ? bytes.length : bytes.length & ~1;
+    const highByte = bytes[this.#encoding === 'UTF-16LE' ? end - 1 : end - 2] ?? 0;
+    if (!isLast && (highByte & 0xfc) === 0xd8) end -= 2;
+    this.#held = bytes.subarray(end);
+    const text = decodeUtf16(bytes.subarray(0, end), this.#encoding, this.#name, this.#line);
+    this.#line += countLineFeeds(text);
+    return Buffer.from(text);
+  }
+}
