@@ -18,6 +18,8 @@ export interface FilterRules {
    * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
    */
   readonly endOffset: number;
+  /** True when the pass has met damage. Tombstones then stay, because a repair may bring back the records that they delete. */
+  hasDamage: boolean;
 }
 
 const cursor = new RecordCursor();
@@ -67,7 +69,7 @@ function selectRecords(
   isControl: boolean,
   horizonMs: number | undefined,
 ): Selection {
-  const keepsTombstones = horizonMs === undefined || rules.nowMs < horizonMs;
+  const keepsTombstones = horizonMs === undefined || rules.nowMs < horizonMs || rules.hasDamage;
   const deltas = new Set<number>();
   let isWhole = true;
   let hasTombstones = false;

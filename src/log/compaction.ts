@@ -130,10 +130,18 @@ export function* compact(
   // An earlier pass left no records here. The range counts as clean; otherwise it would be compacted again and again.
   if (endOffset <= range.firstDirtyOffset) return range.endOffset;
   const segments = log.segments.filter((segment) => segment.baseOffset < endOffset && segment !== log.segments.at(-1));
-  // A transaction can begin in one group and end in another.
-  const transactions = transactionsOf(log);
+  const rules: FilterRules = {
+    offsets,
+    // A transaction can begin in one group and end in another.
+    transactions: transactionsOf(log),
+    lastRecords: log.lastRecords,
+    nowMs: log.environment.clock.nowMs(),
+    deleteRetentionMs: log.config.deleteRetentionMs,
+    endOffset,
+    hasDamage: log.doubtfulRanges.length > 0,
+  };
   for (const group of groupSegments(segments, log)) {
-    const isDone = yield* cleanGroup(log, group, { offsets, transactions, endOffset }, waitsForDisk);
+    const isDone = yield* cleanGroup(log, group, rules, waitsForDisk);
     if (!isDone) return undefined;
   }
   return endOffset;
@@ -221,19 +229,11 @@ function nextBaseOffset(segment: LogSegment, log: CleanableLog): number {
 function* cleanGroup(
   log: CleanableLog,
   group: readonly LogSegment[],
-  { offsets, transactions, endOffset }: Pick<FilterRules, 'offsets' | 'transactions' | 'endOffset'>,
+  rules: FilterRules,
   waitsForDisk: boolean,
 ): Generator<CompactionPause, boolean, undefined> {
   const cleaned = createCleanedSegment(log.environment, log.directory, group[0]?.baseOffset ?? 0);
   try {
-    const rules = {
-      offsets,
-      transactions,
-      lastRecords: log.lastRecords,
-      nowMs: log.environment.clock.nowMs(),
-      deleteRetentionMs: log.config.deleteRetentionMs,
-      endOffset,
-    };
     const writer = new CleanedWriter(cleaned, log.config.indexIntervalBytes);
     let bytes = 0;
     for (const segment of group) {
@@ -242,6 +242,7 @@ function* cleanGroup(
         const hasBatch = scanner.next();
         // Damaged bytes are kept: they may be repaired later, and nobody can tell which keys they hold.
         for (const damage of scanner.skipped) writer.addDamage(segment, damage, nextBaseOffset(segment, log));
+        rules.hasDamage ||= scanner.skipped.length > 0;
         if (!hasBatch) break;
         const kept = filterBatch(scanner.buffer, scanner.at, rules);
         if (kept !== undefined) writer.add(kept);
@@ -253,7 +254,7 @@ function* cleanGroup(
       }
     }
     writer.flush();
-    cleaned.transactionIndex.replace(abortedIn(group).filter((entry) => transactions.isNeeded(entry)));
+    cleaned.transactionIndex.replace(abortedIn(group).filter((entry) => rules.transactions.isNeeded(entry)));
     cleaned.seal();
     if (waitsForDisk) yield* background((done) => cleaned.syncInBackground(true, done));
     else cleaned.sync(true);

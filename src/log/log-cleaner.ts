@@ -78,6 +78,15 @@ export class LogCleaner {
     return offset === undefined ? undefined : { topic: log.topic, partition: log.partition, offset };
   }
 
+  /** Makes a log dirty again from `offset` on; false when it is already. */
+  rewind(topicPartition: string, offset: number): boolean {
+    // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
+    const checkpoint = Math.max(1, offset);
+    if ((this.#checkpoints.get(topicPartition) ?? 0) <= checkpoint) return false;
+    this.#checkpoints.set(topicPartition, checkpoint);
+    return true;
+  }
+
   forget(topicPartition: string): void {
     this.#checkpoints.delete(topicPartition);
     this.#skippedUntilMs.delete(topicPartition);

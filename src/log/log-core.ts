@@ -46,6 +46,7 @@ export class LogCore {
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
   readonly onRecoveryPointLowered: (() => void) | undefined;
+  readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
 
@@ -60,6 +61,7 @@ export class LogCore {
     this.config = options.config;
     this.metadata = metadata;
     this.onRecoveryPointLowered = options.onRecoveryPointLowered;
+    this.onRecordsReplaced = options.onRecordsReplaced;
     const active = loaded.segments.at(-1);
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);
     this.segments = new SegmentList(environment, options.directory, loaded.segments, active);

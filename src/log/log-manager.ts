@@ -177,6 +177,10 @@ export class LogManager {
       highWatermark: directory.found.highWatermarks.get(name) ?? 0,
       cleanedOffset: directory.found.cleanerOffsets.get(name) ?? 0,
       onRecoveryPointLowered: () => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory),
+      onRecordsReplaced: (offset) => {
+        const home = this.#logs.get(name)?.home;
+        if (this.cleaner.rewind(name, offset)) home?.checkpointAll((log) => this.cleaner.checkpointOf(log));
+      },
       environment: this.#environment,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,
       verifyTransactions: this.#options.verifyTransactions,

@@ -66,17 +66,23 @@ export class LogRepairer {
   }
 
   /** Replaces damage with batches of another replica, see {@link PartitionLog.replaceDamaged}. */
-  replace(damage: LogDamage, batches: readonly Buffer[], endOffset: number): void {
-    const segment = this.#core.segments.all.find(({ path }) => path === damage.path);
+  replace(found: LogDamage, batches: readonly Buffer[], endOffset: number): boolean {
+    // A compaction may have moved the damage since it was found, or joined it with the next one.
+    const sameOffset = this.damage.filter(({ firstOffset }) => firstOffset === found.firstOffset);
+    const damage =
+      sameOffset.find(({ path, position }) => path === found.path && position === found.position) ?? sameOffset[0];
+    const segment = this.#core.segments.all.find(({ path }) => path === damage?.path);
     const stretch = segment?.health.stretches.find(({ position, firstOffset }) => {
-      return position === damage.position && firstOffset === damage.firstOffset;
+      return position === damage?.position && firstOffset === damage.firstOffset;
     });
-    if (segment === undefined || stretch === undefined) return;
+    if (damage === undefined || segment === undefined || stretch === undefined) return false;
     checkBatches(batches, damage.firstOffset, Math.min(endOffset, damage.nextOffset));
     this.#core.guarded('repairing the log', () => {
       // A running compaction must stop: it may have copied the damage already, and would bring it back.
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
+      // The batches may also decide transactions that began before them.
+      this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : damage.firstOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
       const rest = endOffset < damage.nextOffset ? endOffset : undefined;
@@ -90,6 +96,7 @@ export class LogRepairer {
     });
     this.#core.reader.reset();
     this.#core.isChanged = true;
+    return true;
   }
 
   // Writes a new file that replaces the old one, like a compaction.

@@ -53,6 +53,7 @@ export class LogTrimmer {
     this.#core.onRewrite?.(offset);
     const hadNone = this.#core.producers.isEmpty;
     this.#core.guarded('truncating', () => {
+      this.#core.onRecordsReplaced?.(offset);
       const { endOffset, removed } = this.#core.segments.truncateTo(offset, this.#core.config.fileDeleteDelayMs);
       this.#core.retireSnapshots(removed);
       this.#core.logEndOffset = endOffset;
@@ -69,6 +70,7 @@ export class LogTrimmer {
   /** Removes all records. The log starts again at `offset`. */
   truncateFullyAndStartAt(offset: number, logStartOffset = offset): void {
     this.#core.guarded('truncating', () => {
+      this.#core.onRecordsReplaced?.(offset);
       this.#core.metadata.sync();
       this.#core.segments.replaceAll(offset, this.#core.config, this.#core.config.fileDeleteDelayMs);
       this.#core.epochs.clear();

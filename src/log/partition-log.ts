@@ -150,10 +150,10 @@ export class PartitionLog {
 
   /**
    * Replaces damage with the batches that another replica has in [damage.firstOffset, endOffset): whole batches, or none.
-   * Does nothing when the damage no longer exists. Throws CORRUPT_MESSAGE when the batches are invalid or do not fit.
+   * Returns false when the damage does not exist any more. Throws CORRUPT_MESSAGE when the batches are invalid or do not fit.
    */
-  replaceDamaged(damage: LogDamage, batches: readonly Buffer[], endOffset = damage.nextOffset): void {
-    this.#repairer.replace(damage, batches, endOffset);
+  replaceDamaged(damage: LogDamage, batches: readonly Buffer[], endOffset = damage.nextOffset): boolean {
+    return this.#repairer.replace(damage, batches, endOffset);
   }
 
   /** Sets a listener for new damage. It is called in the middle of a read, so it must not use the log. */

@@ -46,13 +46,13 @@ describe('faults of network, disks, clocks and processes', () => {
     for (const [name, sum] of Object.entries(coverage)) expect(sum, name).toBeGreaterThan(0);
   });
 
-  test.each([[7071, 'a kill while compacted segments replace others']])(
-    'seed %d, which has found a fault: %s',
-    async (seed) => {
-      const { code, output } = await simulate('--from', String(seed), '--seeds', '1');
-      expect(code, output).toBe(0);
-    },
-  );
+  test.each([
+    [7071, 'a kill while compacted segments replace others'],
+    [5240257, 'a repair in the compacted part of a log'],
+  ])('seed %d, which has found a fault: %s', async (seed) => {
+    const { code, output } = await simulate('--from', String(seed), '--seeds', '1');
+    expect(code, output).toBe(0);
+  });
 
   test('two runs from the same seed are equal', { timeout: LIMIT_MS }, async () => {
     const runs: string[][] = [];

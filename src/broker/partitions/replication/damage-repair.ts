@@ -227,7 +227,7 @@ export class DamageRepair {
   #replaceDamage(partition: Partition, damage: LogDamage, found: FoundBatches, source: number): boolean {
     const { logger } = this.#options;
     try {
-      partition.log.replaceDamaged(damage, found.batches, found.nextOffset);
+      if (!partition.log.replaceDamaged(damage, found.batches, found.nextOffset)) return true;
     } catch (error) {
       logger.error(`${partition}: the records from broker ${source} cannot be written`, error);
       return false;
