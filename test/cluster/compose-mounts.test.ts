@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { mountOf, pathHere } from '../../src/cluster/compose/document/mounts.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
-import { mountOf, pathHere } from '../../src/cluster/compose/mounts.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { PROJECT_FOLDERS, writeMountCases } from './mount-cases.ts';
 

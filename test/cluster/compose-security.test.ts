@@ -6,7 +6,7 @@ import { seededRandom, systemRandom } from '../../src/base/random.ts';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { planCompose } from '../../src/cluster/compose/plan.ts';
-import { splitWords } from '../../src/cluster/compose/shell.ts';
+import { splitWords } from '../../src/cluster/compose/shell/shell.ts';
 import { nodeProperties } from '../../src/cluster/server-properties.ts';
 import { makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
 import { localExportLine, localSettings } from '../../src/tools/shared/refusals/local-settings.ts';

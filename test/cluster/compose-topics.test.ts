@@ -3,7 +3,7 @@
 
 import { expect, test } from 'vitest';
 import type { ComposeService } from '../../src/cluster/compose/file.ts';
-import { splitWords } from '../../src/cluster/compose/shell.ts';
+import { splitWords } from '../../src/cluster/compose/shell/shell.ts';
 import { resultsOfCommand } from '../../src/cluster/compose/topics.ts';
 
 function results(

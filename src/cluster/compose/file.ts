@@ -1,12 +1,12 @@
 import { dirname, join, resolve } from 'node:path';
 import type { FileSystem } from '../../base/system/file-system.ts';
 import { ClusterError } from '../layout.ts';
-import { readDocument } from './document.ts';
-import { readEnvFile } from './env-file.ts';
-import type { Environment } from './interpolation.ts';
-import { type Mount, mountOf } from './mounts.ts';
-import { splitWords } from './shell.ts';
-import { isMap, itemsOf, variablesOf } from './yaml-values.ts';
+import { readDocument } from './document/document.ts';
+import { readEnvFile } from './document/env-file.ts';
+import type { Environment } from './document/interpolation.ts';
+import { type Mount, mountOf } from './document/mounts.ts';
+import { isMap, itemsOf, variablesOf } from './document/yaml-values.ts';
+import { splitWords } from './shell/shell.ts';
 
 /** A port that a service publishes on this machine. */
 export interface PublishedPort {

@@ -1,5 +1,5 @@
+import { kindOf, propertiesOf } from './container/images.ts';
 import type { ComposeService } from './file.ts';
-import { kindOf, propertiesOf } from './images.ts';
 
 /** Disjoint sets. A key that belongs to two sets joins them. */
 class Union {

@@ -4,17 +4,17 @@ import { isUuid } from '../../base/uuid.ts';
 import { makeNodePassword } from '../../security/setup/choice.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../layout.ts';
 import { makeNode } from '../plan.ts';
-import { Container } from './container.ts';
+import { Container } from './container/container.ts';
+import { keepsData, nodeIdOf } from './container/images.ts';
+import { scramUsersOfImage } from './container/logins.ts';
+import { authorizerOf, isProtected, SECURITY_PROPERTY } from './container/security.ts';
+import { pathHere } from './document/mounts.ts';
 import type { ComposeFile, ComposeService } from './file.ts';
 import { clustersOf, quorumOf } from './groups.ts';
-import { keepsData, nodeIdOf } from './images.ts';
 import { portsOf, type ServicePorts } from './listeners.ts';
-import { scramUsersOfImage } from './logins.ts';
-import { pathHere } from './mounts.ts';
 import { PortChoice } from './port-choice.ts';
 import { sortServices } from './remarks.ts';
 import { placeRegistries, remarksOnRegistries } from './schema-registry.ts';
-import { authorizerOf, isProtected, SECURITY_PROPERTY } from './security.ts';
 import { type ServedListener, serveListeners } from './served-listeners.ts';
 import {
   resultsOfCommand,

@@ -1,5 +1,5 @@
+import { kindOf } from './container/images.ts';
 import type { ComposeFile, ComposeService } from './file.ts';
-import { kindOf } from './images.ts';
 import type { CommandResults } from './topics.ts';
 
 /** The services of a file by kind, and a remark for each kind that is not run. */

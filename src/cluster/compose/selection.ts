@@ -1,7 +1,7 @@
 import { ClusterError } from '../layout.ts';
+import { kindOf } from './container/images.ts';
 import type { ComposeFile, ComposeService } from './file.ts';
 import { clustersOf } from './groups.ts';
-import { kindOf } from './images.ts';
 import { clusterOfRegistry } from './schema-registry.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { ClusterError, type NamedListener } from '../layout.ts';
 import { DEFAULT_PORT } from '../plan.ts';
-import { CannotHonour } from './container.ts';
+import { CannotHonour } from './container/container.ts';
+import { isProtected, protectionOf } from './container/security.ts';
 import type { ClientListener } from './listeners.ts';
 import type { Member } from './plan.ts';
-import { isProtected, protectionOf } from './security.ts';
 
 /** A listener of one broker. */
 export interface ServedListener extends NamedListener {

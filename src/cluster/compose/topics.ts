@@ -1,8 +1,8 @@
 import type { ScramUser } from '../../security/setup/scram-users.ts';
 import { ClusterError } from '../layout.ts';
 import type { ComposeService } from './file.ts';
-import { commandsOf, type ReadScript } from './shell.ts';
-import { UNKNOWN } from './shell-words.ts';
+import { commandsOf, type ReadScript } from './shell/shell.ts';
+import { UNKNOWN } from './shell/shell-words.ts';
 
 /** A topic that the compose file creates. */
 export interface WantedTopic {

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { OWNER_ONLY } from '../../base/system/own-files.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { pathHere } from '../../cluster/compose/mounts.ts';
+import { pathHere } from '../../cluster/compose/document/mounts.ts';
 import { propertiesText, readPropertiesFile } from '../../configs/properties.ts';
 import { clientFilesIn } from '../../security/setup/client-settings.ts';
 import type { ComposeContext } from './context.ts';

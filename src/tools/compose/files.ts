@@ -1,6 +1,6 @@
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
-import { readEnvFile } from '../../cluster/compose/env-file.ts';
+import { readEnvFile } from '../../cluster/compose/document/env-file.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 
 /** The file names that Docker looks for, in its order. */

@@ -3,8 +3,8 @@
  * but without its folder. So only the services show whether such data belongs to a file.
  */
 import { basename } from 'node:path';
+import { imageName } from '../../cluster/compose/container/images.ts';
 import type { ComposeFile, ComposeService } from '../../cluster/compose/file.ts';
-import { imageName } from '../../cluster/compose/images.ts';
 
 type NotedService = Pick<ComposeService, 'name' | 'image' | 'environment' | 'ports'>;
 

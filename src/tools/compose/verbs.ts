@@ -1,7 +1,7 @@
 /** The verbs of `ottla compose` except up, logs and exec. Each returns its exit code. */
 import { leftAlone } from '../../base/system/own-files.ts';
-import { documentText } from '../../cluster/compose/document.ts';
-import { kindOf } from '../../cluster/compose/images.ts';
+import { kindOf } from '../../cluster/compose/container/images.ts';
+import { documentText } from '../../cluster/compose/document/document.ts';
 import { PortChoice } from '../../cluster/compose/port-choice.ts';
 import { registryPort } from '../../cluster/compose/schema-registry.ts';
 import { ClusterError, portsOf } from '../../cluster/layout.ts';

@@ -2,12 +2,12 @@
  * The security of a compose file. The listeners for clients get the file's own settings. Nodes and the launcher use a listener
  * of their own, with ottla's certificate and password, because the file's certificates name containers and not localhost.
  */
-import { NODE_USER } from '../../security/setup/choice.ts';
-import { STANDARD_AUTHORIZER, withSuperUsers } from '../../security/setup/node-properties.ts';
-import { ClusterError } from '../layout.ts';
+import { NODE_USER } from '../../../security/setup/choice.ts';
+import { STANDARD_AUTHORIZER, withSuperUsers } from '../../../security/setup/node-properties.ts';
+import { ClusterError } from '../../layout.ts';
+import type { ClientListener } from '../listeners.ts';
 import { CannotHonour, type Container } from './container.ts';
 import { tlsSettings } from './key-stores.ts';
-import type { ClientListener } from './listeners.ts';
 import { loginSettings } from './logins.ts';
 
 /** Kafka's authorizers for ZooKeeper have the same rules as the one for KRaft. */

@@ -1,7 +1,7 @@
-import { parseProperties } from '../../configs/properties.ts';
-import type { ComposeService } from './file.ts';
+import { parseProperties } from '../../../configs/properties.ts';
+import { pathHere } from '../document/mounts.ts';
+import type { ComposeService } from '../file.ts';
 import { propertiesOf } from './images.ts';
-import { pathHere } from './mounts.ts';
 
 /** Reads a file of this machine; undefined when it does not exist. */
 export type ReadFile = (path: string) => string | undefined;

@@ -1,4 +1,4 @@
-import type { ComposeService } from './file.ts';
+import type { ComposeService } from '../file.ts';
 
 /** The roles of services for ottla. */
 export type ServiceKind = 'broker' | 'zookeeper' | 'registry' | 'command' | 'other';

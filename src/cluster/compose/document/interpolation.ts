@@ -1,4 +1,4 @@
-import { ClusterError } from '../layout.ts';
+import { ClusterError } from '../../layout.ts';
 import { isMap } from './yaml-values.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

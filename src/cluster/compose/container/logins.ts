@@ -1,12 +1,12 @@
 /** The SASL settings of a listener, from the properties of a service, its JAAS file and the variables of bitnami's image. */
-import { KafkaError } from '../../base/kafka-error.ts';
-import { jaasConfigText, type LoginModule, parseJaasFile } from '../../security/sasl/jaas.ts';
-import { jaasConfig, type User } from '../../security/setup/choice.ts';
-import { listOf, SCRAM_MECHANISMS } from '../../security/setup/node-properties.ts';
-import type { ScramUser } from '../../security/setup/scram-users.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { jaasConfigText, type LoginModule, parseJaasFile } from '../../../security/sasl/jaas.ts';
+import { jaasConfig, type User } from '../../../security/setup/choice.ts';
+import { listOf, SCRAM_MECHANISMS } from '../../../security/setup/node-properties.ts';
+import type { ScramUser } from '../../../security/setup/scram-users.ts';
+import type { ClientListener } from '../listeners.ts';
 import { CannotHonour, type Container } from './container.ts';
 import { placesOf } from './key-stores.ts';
-import type { ClientListener } from './listeners.ts';
 
 const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
 const BITNAMI_JAAS_FILES = ['/opt/bitnami/kafka/config/kafka_jaas.conf', '/opt/bitnami/kafka/conf/kafka_jaas.conf'];

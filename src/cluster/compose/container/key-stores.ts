@@ -1,7 +1,7 @@
 /** The TLS settings of a listener, from the properties of a service and from the variables of the usual images. */
 import { posix } from 'node:path';
+import type { ClientListener } from '../listeners.ts';
 import { CannotHonour, type Container } from './container.ts';
-import type { ClientListener } from './listeners.ts';
 
 const SECRETS = '/etc/kafka/secrets';
 const BITNAMI_CERTS = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config', '/opt/bitnami/kafka/conf'].map(

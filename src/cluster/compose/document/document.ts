@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { type Document, isScalar, parseDocument, stringify, visit } from 'yaml';
-import type { FileSystem } from '../../base/system/file-system.ts';
-import { homeFolder } from '../../base/system/user-folders.ts';
-import { ClusterError } from '../layout.ts';
+import type { FileSystem } from '../../../base/system/file-system.ts';
+import { homeFolder } from '../../../base/system/user-folders.ts';
+import { ClusterError } from '../../layout.ts';
 import { readEnvFile } from './env-file.ts';
 import { type Environment, interpolate } from './interpolation.ts';
 import { mountOf, withAbsoluteSource } from './mounts.ts';

@@ -1,4 +1,4 @@
-import type { FileSystem } from '../../base/system/file-system.ts';
+import type { FileSystem } from '../../../base/system/file-system.ts';
 import { type Environment, interpolate } from './interpolation.ts';
 
 /** `NAME=`, `NAME:` or only `NAME`, with the prefixes that Docker allows. */
