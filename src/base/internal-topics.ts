@@ -3,6 +3,8 @@ export const METADATA_TOPIC = '__cluster_metadata';
 export const OFFSETS_TOPIC = '__consumer_offsets';
 export const TRANSACTIONS_TOPIC = '__transaction_state';
 export const SHARE_STATE_TOPIC = '__share_group_state';
+/** The topic of the schema registry. Kafka treats it as an ordinary topic. */
+export const SCHEMAS_TOPIC = '_schemas';
 
 /** The topics in which a cluster's coordinators keep their state. Only brokers write to them. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../configs/topic-configs.ts';
 import { FilePool } from '../log/file-pool.ts';
 import { LogManager } from '../log/log-manager.ts';
@@ -66,6 +67,8 @@ function topicLogConfig(topic: string, image: MetadataImage, config: BrokerConfi
     const { value } = effectiveTopicConfig(name, own, config);
     if (value !== null) options.set(name, value);
   }
+  // Retention must not run in an old folder before the controller has corrected the policy.
+  if (topic === SCHEMAS_TOPIC) options.set('cleanup.policy', 'compact');
   const internalSegmentBytes = options.get('internal.segment.bytes');
   if (internalSegmentBytes !== undefined) options.set('segment.bytes', internalSegmentBytes);
   return logConfigFrom(options, DEFAULT_LOG_CONFIG);

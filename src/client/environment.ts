@@ -3,6 +3,7 @@ import { type Clock, systemClock } from '../base/clock.ts';
 import type { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
+import type { Connector } from '../network/connector.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import type { KafkaClient } from './client.ts';
 
@@ -47,6 +48,8 @@ export interface ClientEnvironment {
   readonly javaOptions?: string | undefined;
   /** Returns another address for a node, when this process knows a better one than the node advertises. */
   readonly addressOf?: (node: NodeAddress) => NodeAddress;
+  /** Replaces TCP and the lookup of host names, for a simulated network. */
+  readonly connector?: Connector;
   /** True when the client's connections must not keep the process running. */
   readonly isInBackground?: boolean | undefined;
   /** Set when the client is a part of a broker. It then needs no security settings of its own. */

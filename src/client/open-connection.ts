@@ -107,6 +107,7 @@ async function connectToAny(
   { signal, setupTimeoutMs }: Attempt,
 ): Promise<OpenedSocket> {
   const { host: name, port } = environment.addressOf?.(node) ?? node;
+  if (environment.connector !== undefined) return { socket: environment.connector(name, port), address: name };
   const addresses = await resolve(name);
   let last: KafkaError = disconnectError(`${name} has no address`);
   for (const host of addresses) {

@@ -20,8 +20,6 @@ export interface RegistryRequest {
 export interface Decision {
   readonly records: readonly SchemasRecord[];
   readonly body: unknown;
-  /** False when another registry wrote at the same time, and its record won. Then the request is decided again. */
-  readonly isApplied?: () => boolean;
 }
 
 /** A body that is sent as it is, not as JSON. */

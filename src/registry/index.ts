@@ -7,6 +7,7 @@ import * as errors from './errors.ts';
 import { ParsedSchemas } from './parsed-schemas.ts';
 import { RecordDecoder } from './record-decoder.ts';
 import { findRoute, type ReadingRoute, type WritingRoute } from './routes.ts';
+import { safeBatch } from './safe-batch.ts';
 import { SchemasTopic } from './schemas-topic.ts';
 
 export type { RegistryRequest } from './call.ts';
@@ -35,7 +36,8 @@ const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json';
 /** The time for a request that changes something, while the leader of the topic moves. */
 const WRITE_TIMEOUT_MS = 15_000;
 const RETRY_MS = 100;
-const MAX_TRIES = 20;
+/** The time that a lookup by id waits for newer records, before it gets the schema that the node knows. */
+const FINAL_WAIT_MS = 500;
 /** A turn of the event loop that is longer than this lets others work first. */
 const MAX_TURN_MS = 10;
 const INCOMPATIBLE = 409;
@@ -51,10 +53,10 @@ export class SchemaRegistry {
   readonly #clock: Clock;
   readonly #topic: SchemasTopic;
   readonly #schemas: ParsedSchemas;
-  /** The last change that was asked for. Changes happen one after another, so that no id is given twice. */
+  /** The last change that was asked for. Changes happen one after another, because each one rests on those before it. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #turnStartMs = 0;
-  #isPolicyChecked = false;
+  #isLossReported = false;
 
   constructor(options: RegistryOptions) {
     const { clientProperties: properties, clientEnvironment: environment } = options;
@@ -88,6 +90,7 @@ export class SchemaRegistry {
   #refusalOf(error: unknown, { method, path }: RegistryRequest): errors.RegistryError {
     if (error instanceof errors.RegistryError) return error;
     if (error instanceof KafkaError) {
+      if (error.errorName === 'MESSAGE_TOO_LARGE') return errors.schemaTooLarge(error.message);
       const text = `Error from the backend Kafka store: ${error.message}`;
       return error.errorName === 'REQUEST_TIMED_OUT' ? errors.timedOut(text) : errors.storeError(text);
     }
@@ -116,21 +119,42 @@ export class SchemaRegistry {
   }
 
   async #read(request: RegistryRequest, parameters: string[], route: ReadingRoute): Promise<RegistryResponse> {
-    if (route.isFinal === true) {
+    const reading = this.#catchUp();
+    if (route.isFinal === true && !(await this.#succeedsSoon(reading))) {
       try {
         return respond(await route.read(this.#call(request, parameters)));
       } catch (error) {
         if (!(error instanceof errors.RegistryError)) throw error;
       }
     }
-    await this.#catchUp();
+    await reading;
     return respond(await route.read(this.#call(request, parameters)));
+  }
+
+  #succeedsSoon(work: Promise<unknown>): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = this.#clock.schedule(FINAL_WAIT_MS, () => resolve(false));
+      void work
+        .then(
+          () => true,
+          () => false,
+        )
+        .then((hasSucceeded) => {
+          timer.cancel();
+          resolve(hasSucceeded);
+        });
+    });
   }
 
   /** Reads the topic to its end. Returns false when it does not exist; then the state is empty. */
   async #catchUp(): Promise<boolean> {
     const exists = await this.#topic.catchUp();
-    if (exists && !this.#isPolicyChecked) await this.#checkPolicy();
+    const { lostRecordCount } = this.#topic.state;
+    if (lostRecordCount > 0 && !this.#isLossReported) {
+      this.#isLossReported = true;
+      const loss = `the first ${lostRecordCount} records of the topic _schemas were deleted while it was not compacted`;
+      this.#options.logger.warn(`${loss}; their schemas are lost, and new schemas get higher ids`);
+    }
     return exists;
   }
 
@@ -140,22 +164,16 @@ export class SchemaRegistry {
     await this.#catchUp();
   }
 
-  async #checkPolicy(): Promise<void> {
-    this.#isPolicyChecked = true;
-    const policy = (await this.#topic.cleanupPolicy()) ?? 'compact';
-    if (policy === 'compact') return;
-    const remedy = 'kafka-configs --alter --topic _schemas --add-config cleanup.policy=compact';
-    this.#options.logger.warn(
-      `the topic _schemas has cleanup.policy=${policy}, so schemas will be lost; run ${remedy}`,
-    );
-  }
-
   /** Decides about a change here, or lets the node decide that leads the topic. */
-  async #write(request: RegistryRequest, parameters: string[], route: WritingRoute): Promise<RegistryResponse> {
+  async #write(sent: RegistryRequest, sentParameters: string[], route: WritingRoute): Promise<RegistryResponse> {
     const { nodeId, passOn } = this.#options;
     const deadlineMs = this.#clock.monotonicMs() + WRITE_TIMEOUT_MS;
     // Another node believes that this one is the leader, so it may know more.
-    if (this.#topic.leaderId === undefined || request.isForwarded) await this.#catchUpOrCreate();
+    if (this.#topic.leaderId === undefined || sent.isForwarded || route.pin !== undefined)
+      await this.#catchUpOrCreate();
+    const pinned = route.pin?.(this.#call(sent, sentParameters));
+    const request = pinned === undefined ? sent : { ...sent, path: sent.path.replace(/[^/]+\/?$/, pinned) };
+    const parameters = pinned === undefined ? sentParameters : sentParameters.with(-1, pinned);
     for (;;) {
       const { leaderId } = this.#topic;
       const isDecidedHere = passOn === undefined || leaderId === nodeId;
@@ -163,7 +181,9 @@ export class SchemaRegistry {
         ? await this.#inOrder(() => this.#change(request, parameters, route))
         : await this.#askLeader(leaderId, request);
       if (response !== undefined) return response;
-      if (request.isForwarded || this.#clock.monotonicMs() >= deadlineMs) throw errors.unknownLeader();
+      if (request.isForwarded) throw errors.unknownLeader();
+      if (this.#clock.monotonicMs() >= deadlineMs)
+        throw isDecidedHere ? errors.writeTimedOut() : errors.unknownLeader();
       await this.#wait(RETRY_MS);
       await this.#topic.refreshLeader();
     }
@@ -175,24 +195,23 @@ export class SchemaRegistry {
     return result;
   }
 
-  /** Returns undefined when this node does not lead the topic any more. */
+  /** Returns undefined when the request must be decided again: the topic has another leader, or records that were not read yet. */
   async #change(
     request: RegistryRequest,
     parameters: string[],
     route: WritingRoute,
   ): Promise<RegistryResponse | undefined> {
-    const leaderId = this.#options.passOn === undefined ? undefined : this.#options.nodeId;
-    for (let tries = 0; tries < MAX_TRIES; tries++) {
-      await this.#catchUpOrCreate();
-      const decision: Decision = await route.decide(this.#call(request, parameters));
-      if (decision.records.length === 0) return respond(decision.body);
-      if (!(await this.#topic.append(decision.records, leaderId))) return undefined;
-      await this.#topic.catchUp();
-      if (decision.isApplied?.() !== false) return respond(decision.body);
-      // A random delay, because the other registry may try again as well.
-      await this.#wait(this.#options.clientEnvironment.random.int(RETRY_MS));
-    }
-    throw errors.storeError(`Another registry writes to the topic at the same time; tried ${MAX_TRIES} times`);
+    await this.#catchUpOrCreate();
+    const { nextOffset } = this.#topic;
+    const call = this.#call(request, parameters);
+    const decision: Decision = await route.decide(call);
+    if (decision.records.length === 0) return respond(decision.body);
+    const { records, warnings } = safeBatch(call.state, decision.records);
+    if ((await this.#topic.append(records, nextOffset)) === 'refused') return undefined;
+    for (const warning of warnings) this.#options.logger.warn(lineOf(warning));
+    // The node should know its own schemas when the cluster fails next.
+    this.#topic.catchUp().catch(() => {});
+    return respond(decision.body);
   }
 
   /** Returns undefined when there is no leader, or the node that was asked is not the leader. */

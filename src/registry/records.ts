@@ -5,6 +5,8 @@ import type { StoredSchema } from './state.ts';
 export interface SchemasRecord {
   readonly key: string;
   readonly value: string | null;
+  /** The version that the record removes for good. */
+  readonly removes?: Pick<StoredSchema, 'subject' | 'version'>;
 }
 
 /**
@@ -58,8 +60,19 @@ export function schemaRecord(schema: Omit<StoredSchema, 'guid'>): SchemasRecord 
 }
 
 /** Removes a version for good. */
-export const schemaTombstone = ({ subject, version }: StoredSchema): SchemasRecord =>
-  record('SCHEMA', subject, null, version);
+export const schemaTombstone = (schema: Pick<StoredSchema, 'subject' | 'version'>): SchemasRecord => ({
+  ...record('SCHEMA', schema.subject, null, schema.version),
+  removes: schema,
+});
+
+/**
+ * Keeps the highest id of each context when its schema is gone. Other registries skip the key type NOOP. The fields of the key have
+ * another order than in their own NOOP records, so that compaction does not replace this one by those.
+ */
+export const highestIdsRecord = (highestIds: Readonly<Record<string, number>>): SchemasRecord => ({
+  key: JSON.stringify({ magic: 0, keytype: 'NOOP' }),
+  value: JSON.stringify({ highestIds }),
+});
 
 export const configRecord = (subject: string | undefined, config: JsonObject | null): SchemasRecord =>
   record('CONFIG', subject, config);

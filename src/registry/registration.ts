@@ -34,7 +34,6 @@ export async function register(call: Call): Promise<Decision> {
   return {
     records: [...recordsBefore(call, schema, all), schemaRecord(schema)],
     body: registered(schema),
-    isApplied: () => state.version(subject, version)?.guid === schema.guid,
   };
 }
 
@@ -73,12 +72,12 @@ export async function problemsWith(
 }
 
 /** The id of a schema that the context knows already, the one that the client chose, or the next one. */
-function idFor({ state }: Call, { subject, guid, id, text }: Candidate): number {
+function idFor({ state }: Call, { subject, guid, id }: Candidate): number {
   const context = contextOf(subject);
   const known = state.idOf(guid, context);
   if (id < 0) return known ?? state.nextId(context);
   const [owner] = state.withId(id, context);
-  if (owner !== undefined && owner.text !== text) {
+  if (owner !== undefined && owner.guid !== guid) {
     throw notPermitted(`Overwrite new schema with id ${id} is not permitted.`);
   }
   return id;
@@ -92,6 +91,8 @@ function recordsBefore({ state }: Call, schema: StoredSchema, versions: readonly
   });
   return [
     ...(state.contexts.includes(context) ? [] : [contextRecord(context)]),
+    // An import may take the place of a version.
+    ...versions.filter(({ version }) => version === schema.version).map(schemaTombstone),
     ...replaced.filter((old) => state.usersOf(old, true).length === 0).map(schemaTombstone),
   ];
 }

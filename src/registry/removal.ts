@@ -10,15 +10,19 @@ import {
 } from './records.ts';
 import type { StoredSchema } from './state.ts';
 
+/** The version that the path names. */
+export function versionToDelete({ state, subject, version }: Call): StoredSchema {
+  const schema = version === -1 ? state.versions(subject, false).at(-1) : state.version(subject, version);
+  if (schema !== undefined) return schema;
+  throw state.versions(subject, true).length === 0 ? errors.subjectNotFound(subject) : errors.versionNotFound(version);
+}
+
 /** Deletes one version. It stays readable by its id until it is deleted with `permanent=true`, too. */
 export function deleteVersion(call: Call): Decision {
   const { state, subject } = call;
   const isPermanent = call.isSet('permanent');
   const all = state.versions(subject, true);
-  const schema = call.version === -1 ? state.versions(subject, false).at(-1) : state.version(subject, call.version);
-  if (schema === undefined) {
-    throw all.length === 0 ? errors.subjectNotFound(subject) : errors.versionNotFound(call.version);
-  }
+  const schema = versionToDelete(call);
   const { version, isDeleted } = schema;
   if (isDeleted && !isPermanent) throw errors.versionDeleted(subject, version);
   checkWritable(call);
@@ -37,15 +41,15 @@ export function deleteSubject(call: Call): Decision {
   checkWritable(call);
   if (all.length === 0) throw errors.subjectNotFound(subject);
   if (isPermanent && present.length > 0) throw errors.subjectNotDeleted(subject);
-  const last = present.at(-1);
-  if (!isPermanent && last === undefined) throw errors.subjectDeleted(subject);
+  if (!isPermanent && present.length === 0) throw errors.subjectDeleted(subject);
   const deleted = isPermanent ? all : present;
   for (const schema of deleted) {
     // Versions of the subject itself may refer to one another.
     const isUsed = state.usersOf(schema, isPermanent).some((user) => user.subject !== subject);
     if (isUsed) throw errors.isReferenced(schema);
   }
-  const records = last === undefined ? removalOf(call, deleted) : [deleteSubjectRecord(subject, last.version)];
+  // The record replaces an earlier one at compaction, so it also covers the versions that are deleted already.
+  const records = isPermanent ? removalOf(call, deleted) : [deleteSubjectRecord(subject, all.at(-1)?.version ?? 0)];
   return { records, body: deleted.map(({ version }) => version) };
 }
 

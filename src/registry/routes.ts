@@ -3,19 +3,24 @@ import { badRequest, unknownRoute, wrongMethod } from './errors.ts';
 import * as lookups from './lookups.ts';
 import { FORMAT_TYPES } from './parsed-schemas.ts';
 import { checkCompatibility, register } from './registration.ts';
-import { deleteSubject, deleteVersion } from './removal.ts';
+import { deleteSubject, deleteVersion, versionToDelete } from './removal.ts';
 import * as settings from './settings.ts';
 
 /** A route that only reads. Its result is the body of the response. */
 export interface ReadingRoute {
   readonly read: (call: Call) => unknown;
-  /** True when the answer can never change, so that a node may give it without asking for newer records. */
+  /** True when an answer never becomes wrong, so that a node may give it while it cannot read newer records. */
   readonly isFinal?: boolean;
 }
 
 /** A route that changes something. Only one node of a cluster decides about it. */
 export interface WritingRoute {
   readonly decide: (call: Call) => Decision | Promise<Decision>;
+  /**
+   * The last part of the path in a form that keeps its meaning. A request is decided again when its outcome is not known, and
+   * `latest` would then name another version.
+   */
+  readonly pin?: (call: Call) => string;
 }
 
 export type Route = ReadingRoute | WritingRoute;
@@ -30,7 +35,10 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
   '/subjects/{subject}': { POST: { read: lookups.findSchema }, DELETE: { decide: deleteSubject } },
   '/subjects/{subject}/metadata': { GET: { read: lookups.findByMetadata } },
   '/subjects/{subject}/versions': { GET: { read: lookups.listVersions }, POST: { decide: register } },
-  '/subjects/{subject}/versions/{version}': { GET: { read: lookups.getVersion }, DELETE: { decide: deleteVersion } },
+  '/subjects/{subject}/versions/{version}': {
+    GET: { read: lookups.getVersion },
+    DELETE: { decide: deleteVersion, pin: (call) => String(versionToDelete(call).version) },
+  },
   '/subjects/{subject}/versions/{version}/schema': { GET: { read: lookups.getVersionText } },
   '/subjects/{subject}/versions/{version}/referencedby': { GET: { read: lookups.listUsers } },
   '/schemas': { GET: { read: lookups.listSchemas } },

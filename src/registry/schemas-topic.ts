@@ -1,14 +1,17 @@
+import { SCHEMAS_TOPIC as TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
-import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { createTopics } from '../client/admin/topics.ts';
 import { Fetcher, type RecordCursor } from '../client/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
+import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../client/metadata.ts';
 import type { Connection } from '../network/connection.ts';
 import { errorOf, isRetriable, isStaleMetadata, namedError } from '../network/errors.ts';
 import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts';
+import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import { BatchBuilder } from '../records/batch-builder.ts';
+import { conditionalBaseOffset } from '../records/conditional-batch.ts';
 import type { SchemasRecord } from './records.ts';
 import { SchemaState } from './state.ts';
 
@@ -18,12 +21,16 @@ export interface SchemasTopicOptions {
   readonly environment: Partial<ClientEnvironment>;
 }
 
-const TOPIC = '_schemas';
-const MAX_REPLICATION_FACTOR = 3;
+/** The outcome of a write. It was `refused` when the log had other records than the writer knew, or there was no leader for it. */
+export type Outcome = 'written' | 'refused';
+
+/** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
+const MAX_PLAIN_BYTES = 500_000;
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 500;
 const POLL_MS = 1000;
 const LATEST = -1;
+const EARLIEST = -2;
 const ALL_REPLICAS = -1;
 const LAST_VERSION_WITH_NAMES = 12;
 
@@ -51,6 +58,10 @@ interface Clients {
 export class SchemasTopic {
   readonly #options: SchemasTopicOptions;
   #state = new SchemaState();
+  /** The offset after the last record in the state. */
+  #nextOffset = 0;
+  /** False when the topic must be read from its start. */
+  #canReadOn = false;
   /** The id of the topic that the state comes from; zero when it is not known. */
   #topicId = ZERO_UUID;
   #connecting: Promise<Clients> | undefined;
@@ -67,6 +78,11 @@ export class SchemasTopic {
   /** The state as far as the topic was read. */
   get state(): SchemaState {
     return this.#state;
+  }
+
+  /** The offset that the next record gets, if the state is complete. */
+  get nextOffset(): number {
+    return this.#nextOffset;
   }
 
   /** The id of the broker that leads the topic; undefined when it is not known. */
@@ -97,47 +113,90 @@ export class SchemasTopic {
   }
 
   async #readToEnd(): Promise<boolean> {
-    const { client, fetcher } = await this.#connect();
-    const end = await this.#endOffset(client);
-    if (end === undefined) {
-      this.#startOver(fetcher);
-      return false;
+    const clients = await this.#connect();
+    for (;;) {
+      const end = await this.#offsetAt(LATEST, clients.client);
+      if (end === undefined) {
+        this.#state = new SchemaState();
+        this.#nextOffset = 0;
+        this.#canReadOn = false;
+        return false;
+      }
+      if (await this.#readOn(clients, end)) return true;
+      this.#canReadOn = false;
+      if (await this.#readAll(clients, end)) return true;
     }
-    if (fetcher.assignment.length === 0) fetcher.assign([{ topic: TOPIC, partition: 0, offset: 'earliest' }]);
-    const isShorter = (fetcher.position(TOPIC, 0) ?? 0) > end;
-    this.#startOverIfReplaced(fetcher, isShorter);
-    for (let idleMs = 0; (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
-      const count = await fetcher.poll(POLL_MS, (cursor) => this.#state.apply(textsOf(cursor)));
-      this.#startOverIfReplaced(fetcher, false);
+  }
+
+  /**
+   * Adds the new records to the state. Returns false when the topic was replaced, or when offsets are missing: compaction has then
+   * removed records that this reader never saw, and one of them may have been a deletion.
+   */
+  async #readOn(clients: Clients, end: number): Promise<boolean> {
+    if (!this.#canReadOn || this.#nextOffset > end || topicIdOf(clients.client) !== this.#topicId) return false;
+    const isWhole = await this.#read(clients, end, (cursor) => {
+      if (cursor.offset !== this.#nextOffset) return false;
+      this.#state.apply(textsOf(cursor));
+      this.#nextOffset = cursor.offset + 1;
+      return true;
+    });
+    return isWhole && clients.fetcher.position(TOPIC, 0) === this.#nextOffset;
+  }
+
+  /** Reads the topic from its start. Others see the new state only when it is complete. False when the topic was replaced meanwhile. */
+  async #readAll(clients: Clients, end: number): Promise<boolean> {
+    const start = await this.#offsetAt(EARLIEST, clients.client);
+    if (start === undefined) return false;
+    const state = new SchemaState(start);
+    this.#topicId = topicIdOf(clients.client);
+    clients.fetcher.assign([{ topic: TOPIC, partition: 0, offset: start }]);
+    const isWhole = await this.#read(clients, end, (cursor) => {
+      state.apply(textsOf(cursor));
+      return true;
+    });
+    if (!isWhole) return false;
+    this.#state = state;
+    this.#nextOffset = clients.fetcher.position(TOPIC, 0) ?? start;
+    this.#canReadOn = true;
+    return true;
+  }
+
+  /** Visits the records up to `end`, and maybe more. Returns false when `visit` does, or when the topic was replaced. */
+  async #read({ client, fetcher }: Clients, end: number, visit: (cursor: RecordCursor) => boolean): Promise<boolean> {
+    let isWhole = true;
+    for (let idleMs = 0; isWhole && (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
+      const count = await fetcher.poll(POLL_MS, (cursor) => {
+        isWhole = visit(cursor);
+        return isWhole;
+      });
+      if (await this.#isReplaced(client, fetcher)) return false;
       idleMs = count > 0 ? 0 : idleMs + POLL_MS;
       if (idleMs < TIMEOUT_MS) continue;
       throw new KafkaError('REQUEST_TIMED_OUT', `${TOPIC} has records up to offset ${end}, and no more arrive`);
     }
-    return true;
+    return isWhole && !(await this.#isReplaced(client, fetcher));
   }
 
-  /** Undefined when the topic does not exist. */
-  async #endOffset(client: KafkaClient): Promise<number | undefined> {
+  /** True when the topic was deleted and created again. The fetcher notices it first, because it asks for the topic by its id. */
+  async #isReplaced(client: KafkaClient, fetcher: Fetcher): Promise<boolean> {
+    const isOther = (topicId: string): boolean => topicId !== ZERO_UUID && topicId !== this.#topicId;
+    if (isOther(topicIdOf(fetcher.client))) await this.refreshLeader();
+    return isOther(topicIdOf(client));
+  }
+
+  /** The first offset, or the one after the last acknowledged record. Undefined when the topic does not exist. */
+  async #offsetAt(timestamp: number, client: KafkaClient): Promise<number | undefined> {
     if (!(await this.#exists(client))) return undefined;
     try {
-      return await this.#atLeader(client, latestOffset);
+      return await this.#atLeader(client, async (connection) => {
+        // The offset belongs to the topic with the id that the leader knows now.
+        const [offset] = await Promise.all([listOffset(connection, timestamp), describeTopic(connection, client)]);
+        return offset;
+      });
     } catch (error) {
       if (isMissingTopic(error)) return undefined;
       throw error;
     }
-  }
-
-  /** Forgets everything when the topic was deleted and created again, and reads the new one from its start. */
-  #startOverIfReplaced(fetcher: Fetcher, isShorter: boolean): void {
-    const topicId = fetcher.client.metadata.topics.get(TOPIC)?.topicId ?? ZERO_UUID;
-    const isOther = topicId !== ZERO_UUID && this.#topicId !== ZERO_UUID && topicId !== this.#topicId;
-    if (topicId !== ZERO_UUID) this.#topicId = topicId;
-    if (isOther || isShorter) this.#startOver(fetcher);
-  }
-
-  #startOver(fetcher: Fetcher): void {
-    this.#state = new SchemaState();
-    if (fetcher.assignment.length > 0) fetcher.seek(TOPIC, 0, 'earliest');
   }
 
   #connect(): Promise<Clients> {
@@ -172,48 +231,35 @@ export class SchemasTopic {
     await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + TIMEOUT_MS);
   }
 
-  /** The `cleanup.policy` of the topic. Schemas stay for ever only when it is `compact`. */
-  async cleanupPolicy(): Promise<string | null | undefined> {
-    const { client } = await this.#connect();
-    const resource = { type: ConfigResourceType.TOPIC, name: TOPIC };
-    const [described] = await describeConfigs(client, [resource], { names: ['cleanup.policy'] });
-    return described?.entries[0]?.value;
-  }
-
-  /** Creates the topic as Confluent's registry needs it: with one partition, and compacted. */
+  /** Creates the topic. The controller gives it one partition and up to three replicas, and has it compacted. */
   async create(): Promise<void> {
     const { client } = await this.#connect();
-    const configs = new Map([['cleanup.policy', 'compact']]);
-    const replicationFactor = Math.max(1, Math.min(MAX_REPLICATION_FACTOR, client.metadata.brokers.size));
-    const results = await createTopics(client, [{ name: TOPIC, numPartitions: 1, replicationFactor, configs }]);
-    const result = results.get(TOPIC);
+    const result = (await createTopics(client, [{ name: TOPIC }])).get(TOPIC);
     if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
     await this.refreshLeader();
   }
 
   /**
-   * Writes records in one batch, all or none. Without `onlyTo` the leader may be any broker. Returns false when it is another one
-   * than `onlyTo`; then nothing was written.
+   * Writes records in one batch, all or none, and only if the log ends at `offset`. So they never follow a record that their writer
+   * did not know, such as one whose write timed out and commits later. After a refusal that came from a change of the leader, and after
+   * an error, the records may be in the log nevertheless.
    */
-  async append(records: readonly SchemasRecord[], onlyTo: number | undefined): Promise<boolean> {
+  async append(records: readonly SchemasRecord[], offset: number): Promise<Outcome> {
     const { client } = await this.#connect();
     const batch = new BatchBuilder();
     for (const { key, value } of records) {
       batch.append(client.environment.clock.nowMs(), Buffer.from(key), value === null ? null : Buffer.from(value));
     }
-    const bytes = batch.finish();
-    if (onlyTo === undefined) {
-      await this.#atLeader(client, (connection) => produce(connection, bytes));
-      return true;
-    }
-    if (this.leaderId !== onlyTo) return false;
+    const codec = batch.sizeBytes > MAX_PLAIN_BYTES ? 'gzip' : 'none';
+    const bytes = batch.finish({ baseOffset: conditionalBaseOffset(offset), codec });
+    if (this.leaderId === undefined) return 'refused';
     try {
-      await produce(await this.#connectTo(onlyTo, client), bytes);
-      return true;
+      await produce(await this.#connectTo(this.leaderId, client), bytes);
+      return 'written';
     } catch (error) {
-      if (!isStaleMetadata(error)) throw error;
-      await this.refreshLeader();
-      return false;
+      if (isStaleMetadata(error) || (error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE'))
+        return 'refused';
+      throw error;
     }
   }
 
@@ -252,9 +298,21 @@ function textsOf({ buffer, keyStart, keyLength, valueStart, valueLength }: Recor
   };
 }
 
-/** The offset after the last record that was acknowledged. */
-async function latestOffset(connection: Connection): Promise<number> {
-  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp: LATEST }] }];
+function topicIdOf({ metadata }: KafkaClient): string {
+  return metadata.topics.get(TOPIC)?.topicId ?? ZERO_UUID;
+}
+
+async function describeTopic(connection: Connection, client: KafkaClient): Promise<void> {
+  const body = (version: number) => ({
+    topics: [{ name: TOPIC }],
+    ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
+  });
+  const response = await connection.send(metadataRequest, metadataResponse, body, { timeoutMs: TIMEOUT_MS });
+  if (response.brokers.length > 0) client.takeMetadata(response);
+}
+
+async function listOffset(connection: Connection, timestamp: number): Promise<number> {
+  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp }] }];
   const response = await connection.send(
     listOffsetsRequest,
     listOffsetsResponse,

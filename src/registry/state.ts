@@ -21,8 +21,13 @@ export interface StoredSchema extends SchemaContent {
 class Context {
   readonly byId = new Map<number, Set<StoredSchema>>();
   readonly idOfGuid = new Map<string, number>();
+  /** The highest id that was ever given, and the one that the record of the highest ids has. */
   highestId = 0;
+  savedId = 0;
 }
+
+/** A record that is ignored, because an earlier one has its id for another schema. */
+export type Conflict = Pick<StoredSchema, 'subject' | 'version' | 'id' | 'text'>;
 
 const GLOBAL = '';
 
@@ -39,6 +44,14 @@ export class SchemaState {
   readonly #users = new Map<string, Set<StoredSchema>>();
   /** The size of all schema texts, in characters. */
   textLength = 0;
+  /** The ignored records that compaction would keep, by `subject version`. */
+  readonly #conflicts = new Map<string, Conflict>();
+  /** The number of records that retention or a request has deleted from the topic. Each of them may have had an id. */
+  readonly lostRecordCount: number;
+
+  constructor(lostRecordCount = 0) {
+    this.lostRecordCount = lostRecordCount;
+  }
 
   /** Ignores records that it does not understand, for example those of plugins. */
   apply({ key: keyText, value: valueText }: SchemasRecord): void {
@@ -66,9 +79,20 @@ export class SchemaState {
           if (schema.isDeleted && (subject === undefined || schema.subject === subject)) this.#remove(schema);
         }
         break;
+      case 'NOOP':
+        this.#applyHighestIds(objectIn(value ?? {}, 'highestIds') ?? {});
+        break;
       case 'CONTEXT':
         if (value !== null) this.#context(stringIn(value, 'context') ?? DEFAULT_CONTEXT);
         break;
+    }
+  }
+
+  #applyHighestIds(ids: JsonObject): void {
+    for (const name of Object.keys(ids)) {
+      const context = this.#context(name);
+      context.savedId = integerIn(ids, name) ?? 0;
+      context.highestId = Math.max(context.highestId, context.savedId);
     }
   }
 
@@ -76,11 +100,15 @@ export class SchemaState {
     if (subject === undefined || version === undefined) return;
     const known = this.version(subject, version);
     const schema = value === null ? undefined : schemaOf(subject, version, value);
+    this.#conflicts.delete(versionKey(subject, version));
     if (schema !== undefined) {
       const context = this.#context(contextOf(subject));
       // Two registries that wrote at once gave the same id to two schemas. As in Confluent's registry, the first one has it.
       const [owner] = context.byId.get(schema.id) ?? [];
-      if (owner !== undefined && owner !== known && owner.text !== schema.text) return;
+      if (owner !== undefined && owner !== known && owner.text !== schema.text) {
+        this.#conflicts.set(versionKey(subject, version), schema);
+        return;
+      }
     }
     if (known !== undefined) this.#remove(known);
     if (schema !== undefined) this.#add(schema);
@@ -157,7 +185,20 @@ export class SchemaState {
   }
 
   nextId(context: string): number {
-    return (this.#contexts.get(context)?.highestId ?? 0) + 1;
+    return Math.max(this.lostRecordCount, this.#contexts.get(context)?.highestId ?? 0) + 1;
+  }
+
+  /** The highest id of each context, when a reader could not find one of them after compaction has removed these versions. */
+  endangeredIds(removed: ReadonlySet<unknown>): Record<string, number> | undefined {
+    const contexts = [...this.#contexts].filter(([, { highestId }]) => highestId > 0);
+    const isEndangered = contexts.some(([name, { highestId, savedId }]) => {
+      return highestId > savedId && this.withId(highestId, name).every((schema) => removed.has(schema));
+    });
+    return isEndangered ? Object.fromEntries(contexts.map(([name, { highestId }]) => [name, highestId])) : undefined;
+  }
+
+  get conflicts(): readonly Conflict[] {
+    return [...this.#conflicts.values()];
   }
 
   get contexts(): readonly string[] {

@@ -1,3 +1,4 @@
+import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../client/admin/configs.ts';
 import { deleteGroups, listGroups } from '../client/admin/groups.ts';
@@ -10,12 +11,13 @@ import type { ClearOptions } from './options.ts';
 import { transactionalIds } from './transactions.ts';
 
 const UP_TO_THE_END = -1;
-/** The topic of schema registries. By default it stays, because serializers remember the ids of their schemas. */
-const SCHEMAS_TOPIC = '_schemas';
 /** Errors that mean that there is nothing left to remove. */
 const GONE = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'NON_EMPTY_GROUP']);
 
-/** Removes the records of all topics except Kafka's internal ones and the schemas, and all groups without members. */
+/**
+ * Removes the records of all topics except Kafka's internal ones, and all groups without members. By default the schemas stay,
+ * because serializers remember their ids.
+ */
 export async function clearRecords(client: KafkaClient, { schemas = false }: ClearOptions): Promise<void> {
   await abortTransactions(client);
   await Promise.all([clearTopics(client), clearGroups(client), schemas ? clearSchemas(client) : undefined]);

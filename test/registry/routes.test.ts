@@ -90,7 +90,8 @@ describe('a recorded session', () => {
     const schemaOf = (subject: string, version: number, id: number, schema: string | undefined, deleted = false) => {
       return JSON.stringify({ subject, version, id, schema, deleted });
     };
-    const records = await broker.records('_schemas');
+    // Confluent's registry has no record for the highest id, and skips this one.
+    const records = (await broker.records('_schemas')).filter(({ key }) => key !== '{"magic":0,"keytype":"NOOP"}');
     expect(records.map(({ key, value }) => [key, value])).toEqual([
       ['{"keytype":"CONFIG","subject":"t","magic":0}', '{"subject":"t","compatibilityLevel":"NONE"}'],
       ['{"keytype":"SCHEMA","subject":"t","version":1,"magic":1}', schemaOf('t', 1, 1, A)],

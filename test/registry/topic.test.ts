@@ -3,7 +3,6 @@
  * write at once never give an id twice.
  */
 import { afterEach, describe, expect, test } from 'vitest';
-import { silentLogger } from '../../src/base/logger.ts';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { deleteTopics, describeTopics, listTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
@@ -119,14 +118,6 @@ test('schemas stay when a test suite clears its topics', async () => {
   await broker.clear();
   const reader = closedLater(registryAt(broker.bootstrapServers));
   expect(await ask(reader, 'GET /subjects')).toEqual({ status: 200, body: ['a'] });
-});
-
-test('warns when the topic is not compacted, because the schemas would be lost', async () => {
-  const broker = closedLater(await startBroker({ topics: ['_schemas'] }));
-  const warnings: string[] = [];
-  const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
-  await ask(closedLater(registryAt(broker.bootstrapServers, { logger })), 'GET /subjects');
-  expect(warnings).toEqual([expect.stringContaining('the topic _schemas has cleanup.policy=delete')]);
 });
 
 test('the topic can be deleted while the registry runs', async () => {

@@ -1,3 +1,4 @@
+import { NO_REGISTRY_COUNTS } from './registry/ledger.ts';
 import { NO_SHARE_COUNTS } from './share/load.ts';
 import { NO_TRANSACTION_COUNTS } from './transactions/ledger.ts';
 
@@ -5,7 +6,8 @@ import { NO_TRANSACTION_COUNTS } from './transactions/ledger.ts';
  * Counts of everything that happened in one run or in several runs. They show people and tests that no part of the
  * simulation was idle.
  */
-export interface Coverage extends Readonly<typeof NO_TRANSACTION_COUNTS & typeof NO_SHARE_COUNTS> {
+export interface Coverage
+  extends Readonly<typeof NO_TRANSACTION_COUNTS & typeof NO_SHARE_COUNTS & typeof NO_REGISTRY_COUNTS> {
   readonly events: number;
   readonly simulatedMs: number;
   readonly faults: number;
@@ -92,6 +94,7 @@ export const NO_COVERAGE: Coverage = {
   changedPolicies: 0,
   ...NO_TRANSACTION_COUNTS,
   ...NO_SHARE_COUNTS,
+  ...NO_REGISTRY_COUNTS,
 };
 
 export function sumOf(one: Coverage, other: Coverage): Coverage {

@@ -3,18 +3,21 @@
  * [--json]`: runs scenarios in several processes. Prints the failed seeds, the command that repeats each of them, and how
  * often each thing happened. Ends with exit code 1 when a seed failed. --seconds and --stop-after end the run after that
  * time or that many failures; seeds that have begun are finished. `--load transactions` and `--load share` skip the seeds
- * without such clients.
+ * without such clients. Some seeds also run a scenario with schema registries; `--load registry` runs only that, for every seed.
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { describeCoverage } from './coverage.ts';
+import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
-import { type Load, loadsOf, runScenario } from './scenario.ts';
+import { runRegistryScenario } from './registry/scenario.ts';
+import { type Load, loadsOf, runScenario, type ScenarioOptions } from './scenario.ts';
 
 const DEFAULT_SEEDS = 100;
 const PROGRESS_MS = 10_000;
 const MAX_SHOWN = 10;
+/** One in this many seeds also runs the scenario of the schema registry. */
+const SEEDS_A_REGISTRY = 13;
 
 function option(name: string): string | undefined {
   const at = process.argv.indexOf(`--${name}`);
@@ -30,13 +33,14 @@ function numberOption(name: string, otherwise: number): number {
   return value;
 }
 
-function loadOption(): Load | undefined {
+function loadOption(): Load | 'registry' | undefined {
   const text = option('load');
-  if (text === undefined || text === 'transactions' || text === 'share') return text;
-  throw new Error(`--load must be transactions or share, received ${JSON.stringify(text)}`);
+  if (text === undefined || text === 'transactions' || text === 'share' || text === 'registry') return text;
+  throw new Error(`--load must be transactions, share or registry, received ${JSON.stringify(text)}`);
 }
 
 const load = loadOption();
+const loadArgs = load === 'registry' ? ['--load', load] : [];
 const nodeCount = option('nodes') === undefined ? {} : { nodeCount: numberOption('nodes', 3) };
 const isTraced = process.argv.includes('--trace') || process.env.OTTLA_SIM_TRACE === '1';
 
@@ -53,6 +57,12 @@ process.on('unhandledRejection', noteEscaped);
 
 let watchSeed: ((seed: number) => void) | undefined;
 
+async function runScenarios(options: ScenarioOptions): Promise<Coverage> {
+  if (load === 'registry') return runRegistryScenario(options);
+  const coverage = await runScenario(options);
+  return options.seed % SEEDS_A_REGISTRY === 0 ? sumOf(coverage, await runRegistryScenario(options)) : coverage;
+}
+
 async function runSeed(seed: number): Promise<SeedReport> {
   watchSeed ??= limitRuns(new URL(import.meta.url));
   watchSeed(seed);
@@ -60,7 +70,7 @@ async function runSeed(seed: number): Promise<SeedReport> {
   const { user, system } = process.cpuUsage();
   escaped = [];
   const failures: string[] = [];
-  const coverage = await runScenario({ seed, trace, ...nodeCount }).catch((error: unknown) => {
+  const coverage = await runScenarios({ seed, trace, ...nodeCount }).catch((error: unknown) => {
     failures.push(error instanceof Error ? error.message : String(error));
     return undefined;
   });
@@ -71,7 +81,7 @@ async function runSeed(seed: number): Promise<SeedReport> {
 
 function* numbers(from: number, count: number, isOver: () => boolean = () => false): Generator<number> {
   for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
-    if (load !== undefined && !loadsOf(seed).includes(load)) continue;
+    if (load !== undefined && load !== 'registry' && !loadsOf(seed).includes(load)) continue;
     left--;
     yield seed;
   }
@@ -79,7 +89,9 @@ function* numbers(from: number, count: number, isOver: () => boolean = () => fal
 
 async function runAll(from: number, count: number): Promise<PoolResult> {
   const workers = Math.min(count, numberOption('workers', Math.min(availableParallelism(), count)));
-  const args = Object.entries(nodeCount).flatMap(([, nodes]) => ['--nodes', String(nodes)]);
+  const args = Object.entries(nodeCount)
+    .flatMap(([, nodes]) => ['--nodes', String(nodes)])
+    .concat(loadArgs);
   let shownAtMs = performance.now();
   const untilMs = shownAtMs + 1000 * numberOption('seconds', Number.MAX_SAFE_INTEGER);
   let failedCount = 0;
@@ -120,7 +132,7 @@ async function main(): Promise<void> {
   );
   const failedSeeds = failed.map(({ seed }) => seed).sort((a, b) => a - b);
   for (const seed of failedSeeds) {
-    process.stdout.write(`FAILED: npm run simulate -- --from ${seed} --seeds 1 --trace\n`);
+    process.stdout.write(`FAILED: npm run simulate -- ${[...loadArgs, '--from', seed].join(' ')} --seeds 1 --trace\n`);
   }
   process.stdout.write(
     `${seeds} seeds from ${from}: ${failed.length} failed, ${seconds.toFixed(0)} s, ${(seeds / seconds).toFixed(1)} seeds/s, ${(cpuMs / seeds).toFixed(0)} ms of processor time per seed\n`,

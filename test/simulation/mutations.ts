@@ -1,3 +1,4 @@
+import { REGISTRY_MUTATIONS } from './registry/mutations.ts';
 import type { Load } from './scenario.ts';
 import { SHARE_MUTATIONS } from './share/mutations.ts';
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts';
@@ -10,7 +11,7 @@ export interface Mutation {
   readonly from: string;
   readonly to: string;
   /** Only seeds with these clients can find the mistake. */
-  readonly load?: Load;
+  readonly load?: Load | 'registry';
 }
 
 /** Mistakes that break a promise of the cluster, but only under faults. */
@@ -341,4 +342,5 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   ...TRANSACTION_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'transactions' })),
   ...SHARE_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'share' })),
+  ...REGISTRY_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'registry' })),
 ];

@@ -5,8 +5,10 @@ import { Administrator } from './clients/administrator.ts';
 import { Workload } from './clients/workload.ts';
 import type { Coverage } from './coverage.ts';
 import { Faults, newestPartitions } from './faults.ts';
+import { NO_REGISTRY_COUNTS } from './registry/ledger.ts';
 import { NO_SHARE_COUNTS, shareProperties } from './share/load.ts';
-import { SimulatedCluster } from './simulated-cluster.ts';
+import { SimulatedCluster, type SimulatedNode } from './simulated-cluster.ts';
+import { Timeline, turn } from './timeline.ts';
 import { checkCoordinator } from './transactions/coordinator-check.ts';
 import { transactionProperties } from './transactions/load.ts';
 
@@ -14,10 +16,6 @@ const TOPIC = 'events';
 const START_LIMIT_MS = 60_000;
 const SETTLE_LIMIT_MS = 60_000;
 const IMAGE_CHECK_INTERVAL_MS = 500;
-/** The time between two checks of a condition that the scenario waits for. */
-const LOOK_INTERVAL_MS = 20;
-/** More events never happen at one moment, unless something schedules itself endlessly. */
-const MAX_EVENTS_AT_ONCE = 10_000;
 const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
 
@@ -34,16 +32,13 @@ export interface ScenarioOptions {
 export class SimulationFailure extends Error {
   readonly seed: number;
 
-  constructor(seed: number, cause: unknown) {
+  constructor(seed: number, cause: unknown, options = '') {
     const message = cause instanceof Error ? cause.message : String(cause);
-    super(`seed ${seed}: ${message}\n(to repeat: npm run simulate -- --from ${seed} --seeds 1 --trace)`, { cause });
+    super(`seed ${seed}: ${message}\n(to repeat: npm run simulate -- ${options}--from ${seed} --seeds 1 --trace)`, {
+      cause,
+    });
     this.seed = seed;
   }
-}
-
-/** Lets all waiting promises and microtasks run, before the time moves on. */
-function turn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 /** Runs a cluster with its clients under faults, and checks all invariants. Throws {@link SimulationFailure}. */
@@ -89,8 +84,7 @@ class Scenario {
   readonly #administrator: Administrator;
   readonly #partitionCount: number;
   #nextImageCheckMs = 0;
-  #events = 0;
-  #eventsAtOnce = 0;
+  readonly #time: Timeline;
 
   constructor(options: ScenarioOptions) {
     this.#options = options;
@@ -111,6 +105,11 @@ class Scenario {
       },
       trace: options.trace,
     });
+    this.#time = new Timeline(
+      this.#cluster,
+      (touched) => this.#check(touched),
+      () => this.#describe(),
+    );
     this.#partitions = new PartitionOracle(this.#cluster);
     this.#cluster.observer = this.#partitions;
     this.#metadata = new MetadataOracle(this.#cluster);
@@ -141,7 +140,7 @@ class Scenario {
     const { nodes } = this.#cluster;
     for (const node of nodes) this.#cluster.start(node);
     await turn();
-    await this.#until(() => nodes.every(({ isReady }) => isReady), START_LIMIT_MS, 'the cluster does not start');
+    await this.#time.until(() => nodes.every(({ isReady }) => isReady), START_LIMIT_MS, 'the cluster does not start');
     await this.#startClients();
     await this.#chaos();
     await this.#settle();
@@ -153,7 +152,7 @@ class Scenario {
     this.#administrator.create(TOPIC, this.#partitionCount, (id) => {
       topicId = id;
     });
-    await this.#until(() => topicId !== '', START_LIMIT_MS, 'no topic can be created');
+    await this.#time.until(() => topicId !== '', START_LIMIT_MS, 'no topic can be created');
     const context = {
       cluster: this.#cluster,
       oracle: this.#partitions,
@@ -162,7 +161,7 @@ class Scenario {
       partitionCount: this.#partitionCount,
     };
     if (this.#loads.includes('share')) this.#workload.startShareGroup(context);
-    await this.#until(
+    await this.#time.until(
       () => this.#workload.share?.hasStarted ?? true,
       START_LIMIT_MS,
       'the share group gets no configs',
@@ -172,13 +171,14 @@ class Scenario {
     this.#workload.startMembers();
     if (this.#options.seed % 6 === 2) this.#administrator.createAnother();
     // Coordinators need a while to create their topics. Most faults should meet them at work.
-    if (this.#loads.length > 0) await this.#runFor(this.#cluster.random.int(2500));
+    if (this.#loads.length > 0) await this.#time.runFor(this.#cluster.random.int(2500));
   }
 
   #coverage(): Coverage {
     const administrator = this.#administrator;
     return {
-      events: this.#events,
+      events: this.#time.events,
+      ...NO_REGISTRY_COUNTS,
       simulatedMs: this.#cluster.clock.monotonicMs(),
       faults: this.#faults.count,
       losses: this.#faults.lossCount,
@@ -204,45 +204,17 @@ class Scenario {
     };
   }
 
-  // ---- time ----
+  // ---- checks ----
 
-  async #step(untilMs: number): Promise<boolean> {
-    const { clock, failures, nodes } = this.#cluster;
-    const beforeMs = clock.monotonicMs();
-    if (!clock.step(untilMs)) return false;
-    await turn();
-    this.#events++;
-    this.#eventsAtOnce = clock.monotonicMs() === beforeMs ? this.#eventsAtOnce + 1 : 0;
-    if (this.#eventsAtOnce > MAX_EVENTS_AT_ONCE) throw new Error(`endless events at ${beforeMs} ms`);
-    if (failures.length > 0) throw failures[0];
+  #check(touched: readonly SimulatedNode[]): void {
+    const { clock } = this.#cluster;
     this.#faults.check();
-    // Only nodes on which something happened can have a new violation.
-    const touched = nodes.filter((node) => node.clock.hasRun);
-    for (const node of touched) node.clock.hasRun = false;
     this.#partitions.check(touched);
     this.#metadata.check(touched);
     if (this.#loads.includes('transactions')) for (const node of touched) checkCoordinator(node, this.#partitions);
     if (clock.monotonicMs() >= this.#nextImageCheckMs) {
       this.#nextImageCheckMs = clock.monotonicMs() + IMAGE_CHECK_INTERVAL_MS;
       this.#metadata.checkImages();
-    }
-    return true;
-  }
-
-  async #runFor(durationMs: number): Promise<void> {
-    const { clock } = this.#cluster;
-    const untilMs = clock.monotonicMs() + durationMs;
-    while (await this.#step(untilMs));
-    clock.runFor(Math.max(0, untilMs - clock.monotonicMs()));
-    await turn();
-  }
-
-  async #until(isDone: () => boolean, limitMs: number, failure: string): Promise<void> {
-    const { clock } = this.#cluster;
-    const untilMs = clock.monotonicMs() + limitMs;
-    while (!isDone()) {
-      if (clock.monotonicMs() >= untilMs) throw new Error(`${failure} within ${limitMs} ms: ${this.#describe()}`);
-      await this.#runFor(LOOK_INTERVAL_MS);
     }
   }
 
@@ -273,13 +245,13 @@ class Scenario {
     const { random } = this.#cluster;
     const actionCount = this.#options.actionCount ?? MIN_ACTIONS + random.int(MAX_ACTIONS - MIN_ACTIONS);
     const pauseMs = [100, 400, 1400][random.int(3)] ?? 400;
-    await this.#runFor(random.int(800));
+    await this.#time.runFor(random.int(800));
     if (this.#loads.length > 0 && random.int(3) === 0) this.#faults.damageLeader();
     for (let i = 0; i < actionCount; i++) {
       if (random.int(3) === 0) this.#administrator.act();
       else this.#faults.happen();
       await turn();
-      await this.#runFor(50 + random.int(pauseMs));
+      await this.#time.runFor(50 + random.int(pauseMs));
     }
   }
 
@@ -305,16 +277,16 @@ class Scenario {
         this.#administrator.unsettled === undefined
       );
     };
-    await this.#until(isSettled, SETTLE_LIMIT_MS, 'the cluster does not settle');
+    await this.#time.until(isSettled, SETTLE_LIMIT_MS, 'the cluster does not settle');
     let isChecked = false;
     this.#workload.stopMembers(() => {
       isChecked = true;
     });
-    await this.#until(() => isChecked, SETTLE_LIMIT_MS, 'committed offsets cannot be fetched');
+    await this.#time.until(() => isChecked, SETTLE_LIMIT_MS, 'committed offsets cannot be fetched');
     // Followers learn the last high watermark with their next fetch, and groups may still write a little. Requests from
     // before the end of the faults may be done only now.
     const isEven = (): boolean => this.#partitions.isEven && this.#administrator.unsettled === undefined;
-    await this.#until(isEven, SETTLE_LIMIT_MS, 'the replicas do not become equal');
+    await this.#time.until(isEven, SETTLE_LIMIT_MS, 'the replicas do not become equal');
     this.#partitions.checkSettled();
     this.#metadata.checkImages();
     this.#administrator.checkSettled();

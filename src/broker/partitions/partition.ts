@@ -1,3 +1,4 @@
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
@@ -12,6 +13,7 @@ import {
   type TimestampAndOffset,
 } from '../../log/partition-log-types.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
+import { checkCondition } from '../../records/conditional-batch.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
 import type { ReplicaState } from './replication/replica-state.ts';
@@ -181,6 +183,7 @@ export class Partition {
       }
     }
     const singleBatch = batches.length === 1 ? batches[0] : undefined;
+    if (singleBatch !== undefined && this.topic === SCHEMAS_TOPIC) checkCondition(singleBatch, this.log.logEndOffset);
     const result =
       singleBatch === undefined
         ? this.log.appendBatchesAsLeader(batches, this.leaderEpoch, options)

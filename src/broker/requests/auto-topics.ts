@@ -1,6 +1,6 @@
 import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
-import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
@@ -167,6 +167,8 @@ export class AutoTopics {
 
   #definition(name: string): CreatableTopic {
     const { config } = this.#options;
+    // The controller has its own defaults for this topic.
+    if (name === SCHEMAS_TOPIC) return { name };
     const internal = INTERNAL_TOPIC_CONFIGS[name];
     if (internal === undefined) {
       // -1 takes the default of the controller (KIP-1211).

@@ -14,6 +14,7 @@ import { type MetadataRecord, type MetadataRecordOf, metadataRecord } from '../m
 import { supportsCordonedLogDirs } from '../record-versions.ts';
 import { checkTopicName } from '../topic-name.ts';
 import { addRecords, type ControllerState, type Decision, isElrEnabled } from './controller-state.ts';
+import { checkSchemasPolicy } from './schemas-topic.ts';
 import { apiError } from './topics.ts';
 
 /** Operations of IncrementalAlterConfigs (KIP-339). */
@@ -75,6 +76,7 @@ export function decideConfigChange(
   }
   checkResource(state, resourceType, resourceName, after, existing);
   if (!request.isNew) checkExists(state, resourceType, resourceName);
+  if (resourceType === RESOURCE_TOPIC) checkSchemasPolicy(resourceName, after);
   const records: MetadataRecord[] = written.map(({ name, value }) =>
     metadataRecord('ConfigRecord', { resourceType, resourceName, name, value }),
   );

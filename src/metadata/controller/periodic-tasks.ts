@@ -6,6 +6,7 @@ import type { ControllerState } from './controller-state.ts';
 import { removeExpiredTokens, tokenSecretKey } from './delegation-tokens.ts';
 import { balanceLeaders, electUncleanLeaders } from './elections.ts';
 import { fenceBroker } from './partition-updates.ts';
+import { compactSchemasTopic } from './schemas-topic.ts';
 
 type RunTask = (name: string, decide: (state: ControllerState) => readonly MetadataRecord[]) => void;
 
@@ -32,6 +33,7 @@ export class PeriodicTasks {
 
   start(): void {
     this.#fenceExpired();
+    this.#run('compact the topic of the schemas', compactSchemasTopic);
     const idleMs = this.#config.number('metadata.max.idle.interval.ms');
     if (idleMs > 0) this.#schedule('write a no-op record', idleMs, (state) => this.#noOp(state));
     if (this.#config.boolean('auto.leader.rebalance.enable')) {

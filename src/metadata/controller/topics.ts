@@ -23,6 +23,7 @@ import {
 } from './controller-state.ts';
 import { checkManualAssignment, newPartition } from './partitions.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
+import { withSchemasDefaults } from './schemas-topic.ts';
 import { TopicFolders } from './topic-folders.ts';
 
 const FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED = 3;
@@ -72,7 +73,9 @@ export function decideCreateTopics(
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const isCreatable = ({ name }: CreatableTopic): boolean => counts.get(name) === 1 && name !== METADATA_TOPIC;
   const { mayCreate, maySeeConfigs } = request.permissions ?? ALL_ALLOWED;
-  const newTopics = request.topics.filter((topic) => isCreatable(topic) && mayCreate(topic.name));
+  const newTopics = request.topics
+    .filter((topic) => isCreatable(topic) && mayCreate(topic.name))
+    .map((topic) => withSchemasDefaults(state, topic));
   checkPartitionCount(state, newTopics);
   const collisions = collidingNames(state, newTopics);
   const folders = new TopicFolders(state.disks, state.image);

@@ -1,5 +1,6 @@
 /** The one place that says who may use which address of the broker's HTTP side when the broker has an authorizer. */
 
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import type { Denied } from '../../broker/listeners/client-troubles.ts';
 import { SCHEMA_LOOKUP, SERIALIZER_ADVICE } from '../../doctor/rules/permissions.ts';
 import { commandLine, type Terminal } from '../../doctor/words.ts';
@@ -11,7 +12,6 @@ import type { RequestHead } from '../http/security.ts';
 /** The parts of the HTTP side. Every address that is not named here belongs to the page, which has the strictest rule. */
 export type Area = 'health' | 'metrics' | 'registry' | 'page';
 
-const SCHEMAS_TOPIC = '_schemas';
 /** The first parts of the registry's addresses. */
 const REGISTRY_PATH =
   /^\/(?:subjects|schemas|config|mode|compatibility|contexts|associations|exporters|v1\/metadata)(?:\/|$)/;

@@ -13,6 +13,8 @@ import { type RequestHead, refusalOf, SECURITY_HEADERS, schemeOf } from './secur
 const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const MAX_HEADER_BYTES = 32 * 1024;
+const TOO_LONG_TEXT = `the address and the headers of a request have at most ${MAX_HEADER_BYTES} bytes together\n`;
+const TOO_LONG = `HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain\r\nContent-Length: ${TOO_LONG_TEXT.length}\r\nConnection: close\r\n\r\n${TOO_LONG_TEXT}`;
 const MAX_CONNECTIONS = 256;
 const MAX_EVENT_STREAMS = 64;
 /** Node.js starts all requests that a connection sends ahead, and each of them takes kilobytes. */
@@ -65,8 +67,9 @@ export class HttpServer {
       if (this.#countRequests(socket, 1) > MAX_OPEN_REQUESTS) socket.pause().destroy();
       else this.#serve(request, response).catch((error: unknown) => this.#fail(request, response, error));
     });
-    this.#server.on('clientError', (_error, socket) => {
-      if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
+    this.#server.on('clientError', (error, socket) => {
+      const isTooLong = 'code' in error && error.code === 'HPE_HEADER_OVERFLOW';
+      if (socket.writable) socket.end(isTooLong ? TOO_LONG : 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
       else socket.destroy();
     });
   }
