@@ -38,10 +38,25 @@ export interface ParsedSchema {
    */
   toJson(payload: Buffer): string;
   /**
-   * Encodes JSON text in the form of `toJson`. The text does not say everything: the example, the payload of another record, decides
+   * Encodes JSON text in the form of `toJson`. The text does not say everything: the example, the payload before an edit, decides
    * the rest. Throws Error, with the path of the value, when the text does not fit.
    */
-  fromJson(text: string, example?: Buffer): Buffer;
+  fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer;
+  /** The shapes that the schema states for a whole value. */
+  readonly shapes: ReadonlySet<ValueShape>;
+  /** Protobuf only: the message type of a payload, and the number of bytes that name it. Throws Error when there is no such type. */
+  messageOf?(payload: Buffer): { readonly name: string; readonly length: number };
+}
+
+/** `bytes` is a string with one character for each byte. `other` is a number, true or false. */
+export type ValueShape = 'object' | 'array' | 'string' | 'bytes' | 'other';
+
+/** The user's answers to questions that JSON text leaves open. */
+export interface EncodingChoices {
+  /** The name of a Protobuf message; the package may be left out. */
+  readonly message?: string | undefined;
+  /** True when the text is known to be in the JSON encoding of Avro's specification. */
+  readonly isAvroJson?: boolean | undefined;
 }
 
 export interface SchemaFormat {

@@ -1,4 +1,5 @@
-import { compareNumbers, jsonAt } from './json-text.ts';
+import { compareNumbers, jsonAt } from '../../base/json-members.ts';
+import { parseMoment } from '../../base/moments.ts';
 import type { Condition, QueriedRecord } from './query-conditions.ts';
 import { allOf, anyOf, anyText, none, not, onPlace, onRecord, wildcard } from './query-conditions.ts';
 
@@ -28,7 +29,6 @@ const MAX_DEPTH = 50;
  * not searched.
  */
 const MAX_REGEX_WORK = 2_000_000;
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const FIELDS = /(topic|partition|offset|key|value|header|after|before):/y;
 const COMPARISON = /(value|key|offset|size)((?:\.[\p{L}\p{N}_$-]+|\[\d{1,9}\])*)\s*(<=|>=|!=|=|<|>)\s*/uy;
 const REGEX = /\/((?:[^/\\]|\\.)+)\/(i?)(?=[\s)]|$)/y;
@@ -215,11 +215,8 @@ class Parser {
   }
 
   #time(field: string, text: string, at: number): number {
-    const [, amount, unit = ''] = /^(\d{1,9})([smhd])$/.exec(text) ?? [];
-    if (amount !== undefined) return this.#nowMs - Number(amount) * (UNITS_MS[unit] ?? 0);
-    // Without a time, JavaScript would take midnight in UTC instead of midnight here.
-    const timeMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text.length === 10 ? `${text}T00:00` : text) : Number.NaN;
-    if (!Number.isNaN(timeMs)) return timeMs;
+    const timeMs = parseMoment(text, this.#nowMs);
+    if (timeMs !== undefined) return timeMs;
     throw new QueryError(
       `"${field}:" needs a time such as 10m, 2h, 3d, 2026-12-24 or 2026-12-24T18:30, received "${text}"`,
       at,

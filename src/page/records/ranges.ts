@@ -22,7 +22,8 @@ export async function rangesOf(
       end: Math.min(endOf(log), offset === undefined ? Number.POSITIVE_INFINITY : offset + 1),
     }))
     .filter(({ from, end }) => from < end);
-  if (afterMs === Number.NEGATIVE_INFINITY) return ranges;
+  // Negative times have other meanings in a request for offsets.
+  if (afterMs <= 0) return ranges;
   return Promise.all(
     ranges.map(async ({ log, from, end }) => ({
       log,

@@ -47,3 +47,19 @@ export function canonicalNumber(text: string): string {
   const decimal = decimalOf(text);
   return decimal === undefined ? text : `${decimal.sign}${decimal.digits}e${decimal.exponent}`;
 }
+
+/** True when the number has no fraction, whatever its size. */
+export function isWhole(text: string): boolean {
+  return (decimalOf(text)?.exponent ?? -1) >= 0;
+}
+
+/** True when a number is a whole multiple of a positive one. Undefined when they have too many digits to tell. */
+export function isMultiple(text: string, factorText: string): boolean | undefined {
+  const [number, factor] = [decimalOf(text), decimalOf(factorText)];
+  if (!number || !factor || number.digits.length + factor.digits.length > MAX_DIGITS) return undefined;
+  if (number.digits === '') return true;
+  if (factor.digits === '' || number.exponent < factor.exponent) return false;
+  // Zeros add only twos and fives, and a factor has fewer than four of these for each of its digits.
+  const zeros = Math.min(number.exponent - factor.exponent, 4 * factor.digits.length);
+  return BigInt(number.digits + '0'.repeat(zeros)) % BigInt(factor.digits) === 0n;
+}

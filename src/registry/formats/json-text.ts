@@ -34,15 +34,28 @@ export function parseJson(text: string, options: { comments?: boolean } = {}): J
   }
 }
 
-/** Reads the text of a record. Throws Error. */
+/** Reads the text of a record. Throws Error, also for a name that an object has twice: readers differ in the one that they take. */
 export function parseRecordJson(text: string): Json {
   if (text.length > MAX_RECORD_LENGTH) {
     throw new Error(`The text has ${text.length} characters, and ${MAX_RECORD_LENGTH} are allowed`);
   }
+  const parser = new JsonParser(text, false);
+  let value: Json;
   try {
-    return new JsonParser(text, false).parseAll();
+    value = parser.parseAll();
   } catch (error) {
     throw new Error(`The text is not valid JSON: ${error instanceof Error ? error.message : error}`);
+  }
+  if (parser.repeatedName === undefined) return value;
+  throw new Error(`An object has the member ${printString(parser.repeatedName.slice(0, 100))} twice`);
+}
+
+/** Reads JSON of any length; undefined when the text is not JSON, or is nested too deeply. */
+export function tryParseJson(text: string): Json | undefined {
+  try {
+    return new JsonParser(text, false).parseAll();
+  } catch {
+    return undefined;
   }
 }
 
@@ -50,6 +63,7 @@ class JsonParser {
   readonly #text: string;
   readonly #withComments: boolean;
   #position = 0;
+  repeatedName: string | undefined;
 
   constructor(text: string, withComments: boolean) {
     this.#text = text;
@@ -92,6 +106,7 @@ class JsonParser {
       if (this.#text[this.#position] !== '"') throw this.#unexpected('a name in double quotes');
       const name = this.#string();
       if (!this.#skips(':')) throw this.#unexpected('":"');
+      if (entries.has(name)) this.repeatedName ??= name;
       entries.set(name, this.#value(depth + 1));
     } while (this.#skips(','));
     if (!this.#skips('}')) throw this.#unexpected('"," or "}"');
@@ -171,6 +186,8 @@ export interface JsonStyle {
   /** Sorts the keys of objects like Java's String.compareTo. */
   readonly sorted?: boolean;
 }
+
+export const AS_WRITTEN: JsonStyle = { number: (text) => text };
 
 /** Writes JSON without spaces. */
 export function printJson(value: Json, style: JsonStyle): string {

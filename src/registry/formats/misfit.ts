@@ -1,6 +1,7 @@
 /** Errors for JSON that does not fit a schema. */
 
-import { type Json, printJson } from './json-text.ts';
+import { isUtf8 } from 'node:buffer';
+import { AS_WRITTEN, type Json, printJson } from './json-text.ts';
 
 const MAX_SHOWN_LENGTH = 100;
 
@@ -14,12 +15,27 @@ export interface Place {
 /** An error like `items[2].total: a number is needed, received "x"`. */
 export function misfit(place: Place | undefined, needed: string, received: Json | undefined): Error {
   const path = pathOf(place);
-  const text = received === undefined ? 'nothing' : printJson(received, { number: (number) => number });
+  const text = received === undefined ? 'nothing' : printJson(received, AS_WRITTEN);
   const shown = text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}...` : text;
   return new Error(`${path === '' ? '' : `${path}: `}${needed} is needed, received ${shown}`);
 }
 
-function pathOf(place: Place | undefined): string {
+const LONE_SURROGATE = /\p{Surrogate}/u;
+export const WHOLE_CHARACTERS = 'a string without half a surrogate pair';
+
+/** False for a string that UTF-8 cannot hold. Node would write U+FFFD. */
+export function isWellFormed(text: string): boolean {
+  return !LONE_SURROGATE.test(text);
+}
+
+/** The text of a string in a payload. Throws Error when it is not UTF-8. */
+export function strictText(bytes: Buffer): string {
+  const text = bytes.toString('utf8');
+  if (text.includes('\ufffd') && !isUtf8(bytes)) throw new Error('The payload has a string that is not UTF-8');
+  return text;
+}
+
+export function pathOf(place: Place | undefined): string {
   const parts: string[] = [];
   for (let at = place; at !== undefined; at = at.parent) {
     const { name, parent } = at;

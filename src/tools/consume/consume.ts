@@ -30,7 +30,7 @@ import { otherKindText } from './other-kind.ts';
 import { jsonPrinter, type RecordPrinter, TerminalPrinter, valuePrinter } from './printers.ts';
 import { cutRanges, type OffsetRange, wholeRanges } from './ranges.ts';
 import { Reading } from './reading.ts';
-import { GroupSource, RangeSource, type ShownRecord, type Source } from './sources.ts';
+import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
 
 const COMMAND = 'ottla consume';
 /** Clients log this when a topic that they read does not exist. */
@@ -211,7 +211,10 @@ class Consumption {
     } else if (io.terminal.stderr) void watchOpenTransactions(client.apart, () => whole, io);
   }
 
-  #decoded(source: Source): Source {
+  /** The records within the times of the options, decoded. */
+  #decoded(all: Source): Source {
+    const { since, until } = this.#options;
+    const source = since === undefined && until === undefined ? all : withinTimes(all, since, until);
     return this.#decoding?.of(source) ?? source;
   }
 
@@ -219,7 +222,7 @@ class Consumption {
     const options = this.#options;
     const reading = this.#reading;
     const isEnding = options.exit === true || options.until !== undefined;
-    const ranges = await cutRanges(fetcher.client, whole, startOf(options), options.until);
+    const ranges = await cutRanges(fetcher.client, whole, startOf(options));
     let next: readonly OffsetRange[] = ranges;
     if (options.tail !== undefined) {
       const count = Math.min(options.tail, options.max ?? options.tail);

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import { MOMENT_FORMS, parseMoment } from '../shared/options/moments.ts';
+import { MOMENT_FORMS, parseMoment } from '../../base/moments.ts';
 import type { ClusterOptions } from '../shared/records/topic-client.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { Start } from './ranges.ts';
@@ -29,7 +29,7 @@ export function moment(io: ToolIo): (text: string) => number {
   return (text) => {
     const nowMs = io.clock.nowMs();
     const momentMs = parseMoment(text, nowMs);
-    if (momentMs === undefined) throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}.`);
+    if (momentMs === undefined) throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}, and a time that exists.`);
     if (momentMs > nowMs) throw new InvalidArgumentError('It must be in the past.');
     return momentMs;
   };
@@ -66,7 +66,9 @@ const START_OPTIONS = [
 
 /** Describes the contradiction between options; undefined when there is none. */
 export function contradiction(options: ConsumeOptions): string | undefined {
-  const { fromBeginning, group, partition, tail, until } = options;
+  const { fromBeginning, group, partition, tail, since, until } = options;
+  if (since !== undefined && until !== undefined && since > until)
+    return '--since is after --until, so no record can match';
   if (fromBeginning === true && tail !== undefined)
     return '--from-beginning shows all records and --tail the newest; use only one';
   const starts = START_OPTIONS.filter(([, name]) => options[name] !== undefined).map(([option]) => option);
@@ -82,6 +84,6 @@ export function contradiction(options: ConsumeOptions): string | undefined {
 
 /** The place to start from; the beginning by default. */
 export function startOf(options: ConsumeOptions): Start {
-  if (options.since !== undefined) return { kind: 'time', timestampMs: options.since };
+  if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since) };
   return options.offset ?? { kind: 'beginning' };
 }

@@ -48,27 +48,22 @@ export async function wholeRanges(
   });
 }
 
-/** Removes the records before `start` from the ranges, and also those from `untilMs` on if it is given. */
+/** Removes the records before `start` from the ranges. Times need not be in order, so older records can follow a start by time. */
 export async function cutRanges(
   client: KafkaClient,
   whole: readonly OffsetRange[],
   start: Start,
-  untilMs: number | undefined,
 ): Promise<OffsetRange[]> {
-  const atTime = async (timestampMs: number) => {
-    const offsetOf = await offsetsAt(client, whole, timestampMs, false);
-    return (range: OffsetRange) => (offsetOf(range) < 0 ? range.to : Math.min(offsetOf(range), range.to));
-  };
-  const endOf = untilMs === undefined ? (range: OffsetRange) => range.to : await atTime(untilMs);
-  const timeStartOf = start.kind === 'time' ? await atTime(start.timestampMs) : undefined;
+  const offsetOf = start.kind === 'time' ? await offsetsAt(client, whole, start.timestampMs, false) : undefined;
   const startOf = (range: OffsetRange): number => {
     if (start.kind === 'beginning') return range.from;
     if (start.kind === 'end') return range.to;
     if (start.kind === 'offset') return start.offset < 0 ? range.to + start.offset : start.offset;
-    return timeStartOf?.(range) ?? range.from;
+    const offset = offsetOf?.(range) ?? range.from;
+    return offset < 0 ? range.to : Math.min(offset, range.to);
   };
   return whole.map((range) => {
     const from = Math.max(range.from, startOf(range));
-    return { ...range, from, to: Math.max(from, endOf(range)) };
+    return { ...range, from, to: Math.max(from, range.to) };
   });
 }

@@ -98,3 +98,17 @@ export class GroupSource implements Source {
     });
   }
 }
+
+/** The records of a source whose time is `sinceMs` or later, and before `untilMs`. A record without a time is not among them. */
+export function withinTimes(
+  source: Source,
+  sinceMs = Number.NEGATIVE_INFINITY,
+  untilMs = Number.POSITIVE_INFINITY,
+): Source {
+  const isWithin = ({ timestampMs }: ShownRecord): boolean =>
+    timestampMs !== undefined && timestampMs >= sinceMs && timestampMs < untilMs;
+  return {
+    isAtEnd: () => source.isAtEnd(),
+    poll: (timeoutMs, visit) => source.poll(timeoutMs, (record) => !isWithin(record) || visit(record)),
+  };
+}

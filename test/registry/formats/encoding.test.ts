@@ -116,7 +116,7 @@ describe('text that was made to do harm', () => {
     expect(encode).toThrow(/is needed|nested more|levels/);
   });
 
-  test('a schema that refers to itself ends', () => {
-    expect(endless.fromJson('5').toString()).toBe('5');
+  test('a schema that refers to itself without end gets an error', () => {
+    expect(() => endless.fromJson('5')).toThrow('the schema refers to itself without end');
   });
 });

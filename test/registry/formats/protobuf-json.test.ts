@@ -70,7 +70,7 @@ test.each(PAYLOADS)('$name', ({ bytes, json }) => {
 });
 
 /** These payloads have parts that JSON does not show. */
-const NOT_THE_SAME = ['the first message, by its index', 'an unknown field'];
+const NOT_THE_SAME = ['an Any of an unknown type', 'the first message, by its index', 'an unknown field'];
 
 test.each(PAYLOADS)('$name can be encoded again', ({ name, bytes, json }) => {
   const payload = Buffer.from(bytes, 'hex');

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { type JsonMember, jsonMembers, unquoted } from '../../../base/json-members.ts';
 import type { Content } from '../../api.ts';
-import { type JsonMember, jsonMembers, unquoted } from '../../records/json-text.ts';
 import { bytes, count } from '../format.ts';
 import { query, setQuery, to } from '../route.ts';
 

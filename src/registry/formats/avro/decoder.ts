@@ -1,9 +1,11 @@
 import { printString } from '../json-text.ts';
+import { strictText } from '../misfit.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { printLogical } from './logical-values.ts';
 import type { AvroType } from './types.ts';
 
 const MAX_DEPTH = 500;
+const BOOLEANS = ['false', 'true'];
 /** Names of fields are repeated for each record, so the text can be much larger than the payload. */
 const MAX_TEXT_LENGTH = 16 * 1024 * 1024;
 
@@ -87,7 +89,7 @@ class Decoder {
       case 'null':
         return 'null';
       case 'boolean':
-        return this.#byte() === 0 ? 'false' : 'true';
+        return this.#choice(BOOLEANS, 'booleans', this.#byte());
       case 'int':
       case 'long': {
         const value = type.kind === 'int' ? BigInt(this.#int()) : this.#long();
@@ -124,8 +126,7 @@ class Decoder {
     this.#text += close;
   }
 
-  #choice<T>(choices: readonly T[], name: string): T {
-    const index = this.#int();
+  #choice<T>(choices: readonly T[], name: string, index = this.#int()): T {
     const choice = choices[index];
     if (choice === undefined)
       throw new Error(`The payload has index ${index}, but there are ${choices.length} ${name}`);
@@ -133,7 +134,7 @@ class Decoder {
   }
 
   #string(): string {
-    return this.#take(this.#length()).toString('utf8');
+    return strictText(this.#take(this.#length()));
   }
 
   #length(): number {
@@ -194,7 +195,7 @@ function printDouble(value: number): string {
 
 /** Writes the fewest digits that still identify the 32-bit number. */
 export function printFloat(value: number): string {
-  for (let precision = 1; precision < 9; precision++) {
+  for (let precision = 1; precision < 9 && value !== 0; precision++) {
     const rounded = Number(value.toPrecision(precision));
     if (Math.fround(rounded) === value) return printDouble(rounded);
   }

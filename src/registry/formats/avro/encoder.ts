@@ -1,27 +1,29 @@
-import { type Json, JsonNumber, parseRecordJson } from '../json-text.ts';
-import { misfit, type Place } from '../misfit.ts';
+import { pairItems } from '../item-pairs.ts';
+import { AS_WRITTEN, type Json, JsonNumber, parseRecordJson, printJson, tryParseJson } from '../json-text.ts';
+import { isWellFormed, misfit, type Place, WHOLE_CHARACTERS } from '../misfit.ts';
 import { decodeWithBranches } from './decoder.ts';
 import { ByteOutput } from './output.ts';
-import { EXACT, NONE, ROUGH, type ScalarType, writeScalar } from './scalars.ts';
-import type { AvroType, RecordType, UnionType } from './types.ts';
+import { EXACT, type Form, NONE, ROUGH, type ScalarType, writeScalar } from './scalars.ts';
+import { type AvroType, isNamed, type RecordType, type UnionType } from './types.ts';
 
 const MAX_DEPTH = 500;
 /** Defaults can hold the defaults of other records, and a value of a union is compared with each of its types. */
 const MAX_STEPS = 5_000_000;
 
 /**
- * Encodes the text that `decodeToJson` returns, or a changed one. A missing field gets its default. A value of a union gets the type
- * that fits best. When several do, it is that of the example, otherwise the first. Throws Error when the text does not fit.
+ * Encodes the text that `decodeToJson` returns, a changed one, or the JSON encoding of Avro's specification. A missing field gets its
+ * default. A value of a union gets the type that it names, as in `{"int":1}`, or else the type that fits best. When several do, it is
+ * that of the example, otherwise the first; but two records are never chosen between. Throws Error when the text does not fit.
  */
-export function encodeJson(type: AvroType, text: string, example?: Buffer): Buffer {
+export function encodeJson(type: AvroType, text: string, example?: Buffer, isAvroJson = false): Buffer {
   const value = parseRecordJson(text);
-  return new Encoder().encode(type, value, example && branchesOf(type, example));
+  return new Encoder(isAvroJson ? 'avro' : 'any').encode(type, value, example && branchesOf(type, example));
 }
 
 /** The value of the example, where those of unions are arrays with the index of their type. */
 function branchesOf(type: AvroType, example: Buffer): Json | undefined {
   try {
-    return parseRecordJson(decodeWithBranches(type, example));
+    return tryParseJson(decodeWithBranches(type, example));
   } catch {
     // A person may replace a payload that does not fit the schema.
     return undefined;
@@ -33,8 +35,11 @@ class Encoder {
   /** The results for objects and arrays, which would otherwise be looked at again for each union around them. */
   readonly #fits = new Map<Json, Map<AvroType, number>>();
   #stepsLeft = MAX_STEPS;
-  /** Defaults are written in Avro's own form, without logical types. */
-  #isInDefault = false;
+  #form: Form;
+
+  constructor(form: Form) {
+    this.#form = form;
+  }
 
   encode(type: AvroType, value: Json, example: Json | undefined): Buffer {
     this.#write(type, value, example, undefined, 0);
@@ -52,15 +57,16 @@ class Encoder {
     switch (type.kind) {
       case 'array': {
         if (!Array.isArray(value)) throw misfit(place, 'an array', value);
-        const examples = Array.isArray(example) ? example : [];
+        const examples = Array.isArray(example) ? this.#examplesOfItems(type.items, value, example) : [];
         this.#writeBlock(value, (item, name) => {
-          this.#write(type.items, item, examples[name] ?? examples.at(-1), { parent: place, name }, depth + 1);
+          this.#write(type.items, item, examples[name], { parent: place, name }, depth + 1);
         });
         return;
       }
       case 'map': {
         if (!(value instanceof Map)) throw misfit(place, 'an object', value);
         this.#writeBlock([...value], ([name, item]) => {
+          if (!isWellFormed(name)) throw misfit(place, WHOLE_CHARACTERS, name);
           this.#output.text(name);
           this.#write(type.values, item, memberOf(example, name), { parent: place, name }, depth + 1);
         });
@@ -69,20 +75,49 @@ class Encoder {
       case 'record':
         this.#writeRecord(type, value, example, place, depth);
         return;
-      case 'union': {
-        const [exampleIndex, exampleValue] = Array.isArray(example) ? example : [];
-        const preferred = exampleIndex instanceof JsonNumber ? Number(exampleIndex.text) : -1;
-        const index = this.#chooseBranch(type, value, preferred, place);
-        this.#output.long(BigInt(index));
-        const branch = type.branches[index];
-        if (branch) this.#write(branch, value, index === preferred ? exampleValue : undefined, place, depth + 1);
+      case 'union':
+        this.#writeUnion(type, value, example, place, depth);
         return;
-      }
       default: {
-        const fit = writeScalar(this.#output, type, value, !this.#isInDefault);
+        const fit = writeScalar(this.#output, type, value, this.#form);
         if (typeof fit === 'string') throw misfit(place, fit, value);
       }
     }
+  }
+
+  /** An edit may move, add or remove items. A new scalar follows its neighbour; a new record must tell its type itself. */
+  #examplesOfItems(type: AvroType, items: readonly Json[], examples: readonly Json[]): (Json | undefined)[] {
+    const print = (item: Json): string => {
+      const text = printJson(item, AS_WRITTEN);
+      this.#step(text.length >> 4);
+      return text;
+    };
+    const earlier = examples.map((item) => ({ shown: print(withoutBranches(type, item)), whole: print(item) }));
+    return pairItems(items.map(print), earlier).map((paired, index) => {
+      if (paired !== undefined) return examples[paired];
+      const item = items[index];
+      return item instanceof Map || Array.isArray(item) ? undefined : (examples[index] ?? examples.at(-1));
+    });
+  }
+
+  #writeUnion(type: UnionType, value: Json, example: Json | undefined, place: Place | undefined, depth: number): void {
+    const [exampleIndex, exampleValue] = Array.isArray(example) ? example : [];
+    const preferred = exampleIndex instanceof JsonNumber ? Number(exampleIndex.text) : -1;
+    const form = this.#form;
+    let named = form === 'default' ? undefined : namedBranch(type, value);
+    if (named !== undefined && form === 'any') {
+      // The object can also be a map or record with one member of that name.
+      const plain = type.branches.map((branch) => this.#fit(branch, value) > NONE);
+      if (plain[preferred] || (plain.includes(true) && this.#fit(named.branch, named.value) === NONE))
+        named = undefined;
+    }
+    const index = named ? type.branches.indexOf(named.branch) : this.#chooseBranch(type, value, preferred, place);
+    const branch = type.branches[index];
+    this.#output.long(BigInt(index));
+    if (named?.branch.kind === 'bytes' || named?.branch.kind === 'fixed') this.#form = 'avro';
+    const content = named ? named.value : value;
+    if (branch) this.#write(branch, content, index === preferred ? exampleValue : undefined, place, depth + 1);
+    this.#form = form;
   }
 
   #writeBlock<T>(items: readonly T[], write: (item: T, index: number) => void): void {
@@ -113,10 +148,10 @@ class Encoder {
         continue;
       }
       if (defaultValue === undefined) throw misfit(fieldPlace, 'a value', undefined);
-      const wasInDefault = this.#isInDefault;
-      this.#isInDefault = true;
+      const form = this.#form;
+      this.#form = 'default';
       this.#write(fieldType, defaultValue, undefined, fieldPlace, depth + 1);
-      this.#isInDefault = wasInDefault;
+      this.#form = form;
     }
   }
 
@@ -129,13 +164,25 @@ class Encoder {
       const fit = this.#fit(branch, value);
       if (fit > best) [best, found] = [fit, index];
     }
-    if (best > NONE) return found;
+    if (best > NONE) {
+      if (found !== preferred && this.#form !== 'default') this.#refuseGuess(branches, value, best, place);
+      return found;
+    }
     // When a single type is possible, its error tells more.
     const alike = branches.filter(({ kind }) => kind === shapeOf(value) || (kind === 'record' && value instanceof Map));
     const possible = alike.length > 0 ? alike : branches.filter(({ kind }) => kind !== 'null');
     const [only, second] = possible;
     if (only !== undefined && second === undefined) return branches.indexOf(only);
     throw misfit(place, `a value of one of the types ${namesOf(branches.map(describeType))}`, value);
+  }
+
+  /** Records with the same fields are different events, so the first one would be a guess. */
+  #refuseGuess(branches: readonly AvroType[], value: Json, best: number, place: Place | undefined): void {
+    if (!(value instanceof Map)) return;
+    const alike = branches.filter((branch) => branch.kind === 'record' && this.#fit(branch, value) === best);
+    if (alike.length < 2) return;
+    const forms = alike.map((branch) => `{"${describeType(branch).name}":{...}}`).join(' or ');
+    throw misfit(place, `several types of the union fit, so ${forms}`, value);
   }
 
   #fit(type: AvroType, value: Json): number {
@@ -145,8 +192,11 @@ class Encoder {
       case 'map':
       case 'record':
         return typeof value === 'object' && value !== null ? this.#fitContainer(type, value) : NONE;
-      case 'union':
-        return type.branches.reduce((best, branch) => Math.max(best, this.#fit(branch, value)), NONE);
+      case 'union': {
+        const named = namedBranch(type, value);
+        const first = named ? this.#fit(named.branch, named.value) : NONE;
+        return type.branches.reduce((best, branch) => Math.max(best, this.#fit(branch, value)), first);
+      }
       default:
         return this.#fitScalar(type, value);
     }
@@ -158,7 +208,7 @@ class Encoder {
       return typeof value === 'string' && type.symbols.includes(value) ? EXACT : NONE;
     }
     const { length } = this.#output;
-    const fit = writeScalar(this.#output, type, value, !this.#isInDefault);
+    const fit = writeScalar(this.#output, type, value, this.#form);
     this.#output.length = length;
     return typeof fit === 'string' ? NONE : fit;
   }
@@ -200,6 +250,34 @@ class Encoder {
     }
     return worst;
   }
+}
+
+/** Reads `{"int":1}`, the value of a union in Avro's JSON encoding. A name may lack its namespace when only one type has it. */
+function namedBranch({ branches }: UnionType, value: Json): { branch: AvroType; value: Json } | undefined {
+  if (!(value instanceof Map) || value.size !== 1) return undefined;
+  const [name, member = null] = [...value][0] ?? [];
+  const short = branches.filter((type) => isNamed(type) && type.name.name === name);
+  const branch =
+    branches.find((type) => describeType(type).name === name) ?? (short.length === 1 ? short[0] : undefined);
+  return branch && { branch, value: member };
+}
+
+/** A part of the example as people saw it. */
+function withoutBranches(type: AvroType, example: Json): Json {
+  if (Array.isArray(example)) {
+    if (type.kind === 'array') return example.map((item) => withoutBranches(type.items, item));
+    const [index, value = null] = example;
+    const branch = type.kind === 'union' && index instanceof JsonNumber ? type.branches[Number(index.text)] : undefined;
+    return branch ? withoutBranches(branch, value) : value;
+  }
+  if (!(example instanceof Map)) return example;
+  return new Map(
+    [...example].map(([name, member], index) => {
+      const memberType =
+        type.kind === 'map' ? type.values : type.kind === 'record' ? type.fields[index]?.type : undefined;
+      return [name, memberType ? withoutBranches(memberType, member) : member];
+    }),
+  );
 }
 
 function memberOf(example: Json | undefined, name: string): Json | undefined {

@@ -1,8 +1,7 @@
-import type { ParsedSchema, ReferencedSchema, SchemaFormat } from '../../types.ts';
+import type { EncodingChoices, ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
 import { type Problem, type ProblemType, problemsOfReading } from './compatibility.ts';
-import { decodeToJson } from './decoder.ts';
-import { encodeJson } from './encoder.ts';
 import { AvroParser } from './parser.ts';
+import { decodePayload, encodePayload, shapesOf } from './payload.ts';
 import { printNormalized, printType } from './printer.ts';
 import { type AvroType, isNamed } from './types.ts';
 
@@ -48,11 +47,15 @@ class AvroSchema implements ParsedSchema {
   }
 
   toJson(payload: Buffer): string {
-    return decodeToJson(this.#root, payload);
+    return decodePayload(this.#root, payload);
   }
 
-  fromJson(text: string, example?: Buffer): Buffer {
-    return encodeJson(this.#root, text, example);
+  fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
+    return encodePayload(this.#root, text, example, choices?.isAvroJson);
+  }
+
+  get shapes(): ReadonlySet<ValueShape> {
+    return shapesOf(this.#root);
   }
 }
 

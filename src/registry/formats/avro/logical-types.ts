@@ -5,6 +5,8 @@ export interface LogicalType {
   readonly name: string;
   /** The number of digits after the point; 0 for all types but decimal. */
   readonly scale: number;
+  /** The highest number of digits of a decimal. */
+  readonly precision?: number;
 }
 
 const UNDERLYING_TYPES: Readonly<Record<string, Primitive>> = {
@@ -43,7 +45,7 @@ function decimalOf(type: AvroType): LogicalType | undefined {
   if (precision === undefined || scale === undefined) return undefined;
   const maxPrecision = type.kind === 'fixed' ? Math.floor(Math.log10(2) * (8 * type.size - 1)) : MAX_INT;
   const isValid = precision > 0 && precision <= maxPrecision && scale >= 0 && scale <= precision;
-  return isValid ? { name: 'decimal', scale } : undefined;
+  return isValid ? { name: 'decimal', scale, precision } : undefined;
 }
 
 function integerOf(value: unknown): number | undefined {

@@ -6,7 +6,7 @@ import { type Json, JsonNumber } from '../json-text.ts';
 import type { LogicalType } from './logical-types.ts';
 
 /** Numbers with more bytes would take long to convert. */
-const MAX_DECIMAL_BYTES = 1_000;
+export const MAX_DECIMAL_BYTES = 1_000;
 /** Decimals with more digits after the point are written with an exponent. */
 const MAX_PLAIN_SCALE = 100;
 
@@ -58,7 +58,7 @@ function printDate(epochMs: bigint): string | undefined {
   return `"${new Date(Number(epochMs)).toISOString()}"`;
 }
 
-function signedInteger(bytes: Buffer): bigint {
+export function signedInteger(bytes: Buffer): bigint {
   return BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`));
 }
 
@@ -82,6 +82,15 @@ const FORMS: readonly [RegExp, string][] = [
 export function describeForm({ name, scale }: LogicalType): string {
   if (name === 'decimal') return scale === 0 ? 'a whole number' : `a number with up to ${scale} digits after the point`;
   return FORMS.find(([pattern]) => pattern.test(name))?.[1] ?? 'a text';
+}
+
+/** False for a time of day that is not within a day. */
+export function isInRange({ name }: LogicalType, value: bigint): boolean {
+  return !name.startsWith('time-') || (value >= 0n && value < (name === 'time-millis' ? DAY_MS : DAY_MS * 1_000n));
+}
+
+export function isUuid(text: string): boolean {
+  return /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text);
 }
 
 /** Reads a date or time; undefined when the value has another form. */
@@ -112,9 +121,9 @@ export function readLogicalBytes(
   }
   if (typeof value !== 'string') return undefined;
   if (name === 'uuid') {
-    const isUuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value);
-    return isUuid ? Buffer.from(value.replaceAll('-', ''), 'hex') : undefined;
+    return isUuid(value) ? Buffer.from(value.replaceAll('-', ''), 'hex') : undefined;
   }
+  if (name !== 'duration') return undefined;
   const [, months, days, seconds, fraction = ''] = /^P(\d+)M(\d+)DT(\d+)(?:\.(\d{1,3}))?S$/.exec(value) ?? [];
   if (seconds === undefined) return undefined;
   const numbers = [months, days, `${seconds}${fraction.padEnd(3, '0')}`].map(Number);

@@ -1,8 +1,17 @@
 import { canonicalNumber, scaledInteger } from '../decimal.ts';
 import { type Json, JsonNumber } from '../json-text.ts';
+import { isWellFormed, WHOLE_CHARACTERS } from '../misfit.ts';
 import { printFloat } from './decoder.ts';
 import { type LogicalType, logicalTypeOf } from './logical-types.ts';
-import { describeForm, readLogicalBytes, readTime } from './logical-values.ts';
+import {
+  describeForm,
+  isInRange,
+  isUuid,
+  MAX_DECIMAL_BYTES,
+  readLogicalBytes,
+  readTime,
+  signedInteger,
+} from './logical-values.ts';
 import type { ByteOutput } from './output.ts';
 import type { AvroType } from './types.ts';
 
@@ -14,13 +23,19 @@ export const NONE = 0;
 export const ROUGH = 1;
 export const EXACT = 2;
 
-/** Strings stand for decimals only when these have no bytes, or too many to be shown as a number. */
-const isRawDecimal = (bytes: Buffer): boolean => bytes.length === 0 || bytes.length > 1_000;
+/**
+ * The form of a value. `default` is the default of a field, which is not checked against logical types. `avro` is known to be in the
+ * JSON encoding of Avro's specification, where a string holds the bytes of a decimal. `any` can be in that form or in ottla's.
+ */
+export type Form = 'default' | 'avro' | 'any';
+
+/** A person may have typed such a string, so it is no proof of bytes: "12.34" is not meant as five bytes. */
+const TYPED_TEXT = /^[\x20-\x7e]*$|^[£¥][\d .,]+$|^[\d .,]+[£¥]$/;
 const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 
 /** Returns how well the value fits. When it does not fit, nothing is written, and the result is a text about what is needed. */
-export function writeScalar(output: ByteOutput, type: ScalarType, value: Json, isLogical: boolean): number | string {
-  const logicalType = isLogical && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
+export function writeScalar(output: ByteOutput, type: ScalarType, value: Json, form: Form): number | string {
+  const logicalType = form !== 'default' && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
   switch (type.kind) {
     case 'null':
       return value === null ? EXACT : 'null';
@@ -42,11 +57,13 @@ export function writeScalar(output: ByteOutput, type: ScalarType, value: Json, i
     }
     case 'string':
       if (typeof value !== 'string') return 'a string';
+      if (!isWellFormed(value)) return WHOLE_CHARACTERS;
+      if (logicalType && !isUuid(value)) return describeForm(logicalType);
       output.text(value);
       return EXACT;
     case 'bytes':
     case 'fixed':
-      return writeBytes(output, type.kind === 'fixed' ? type.size : undefined, logicalType, value);
+      return writeBytes(output, type.kind === 'fixed' ? type.size : undefined, logicalType, value, form);
   }
 }
 
@@ -63,6 +80,7 @@ function writeInteger(
     const limit = 2n ** BigInt(bits - 1);
     return `a whole number from ${-limit} to ${limit - 1n}`;
   }
+  if (logicalType && !isInRange(logicalType, number)) return describeForm(logicalType);
   output.long(number);
   // Dates and times are shown as numbers only when they are out of range.
   return logicalType && time === undefined ? ROUGH : EXACT;
@@ -84,20 +102,31 @@ function writeBytes(
   size: number | undefined,
   logicalType: LogicalType | undefined,
   value: Json,
+  form: Form,
 ): number | string {
-  const bytes = (logicalType && readLogicalBytes(logicalType, size, value)) ?? latin1(value);
-  const isDecimal = logicalType?.name === 'decimal' && typeof value === 'string';
-  if (bytes === undefined || (isDecimal && !isRawDecimal(bytes))) {
-    return logicalType && logicalType.name !== 'big-decimal'
-      ? describeForm(logicalType)
-      : 'a string with one character up to U+00FF for each byte';
+  const logical = logicalType?.name === 'big-decimal' ? undefined : logicalType;
+  const read = logical && readLogicalBytes(logical, size, value);
+  const bytes = read ?? latin1(value);
+  if (logical) {
+    if (bytes === undefined || bytes.length === 0 || bytes.length !== (size ?? bytes.length))
+      return describeForm(logical);
+    if (read === undefined && form === 'any' && TYPED_TEXT.test(String(value))) return describeForm(logical);
+    if (!isWithinPrecision(logical, bytes)) {
+      const { precision = 0, scale } = logical;
+      return `a number with up to ${precision - scale} digits before the point (precision ${precision}, scale ${scale})`;
+    }
   }
-  if (size !== undefined && bytes.length !== size) {
-    return logicalType ? describeForm(logicalType) : `a string with ${size} characters`;
-  }
+  if (bytes === undefined) return 'a string with one character up to U+00FF for each byte';
+  if (size !== undefined && bytes.length !== size) return `a string with ${size} characters`;
   if (size === undefined) output.sized(bytes);
   else output.raw(bytes);
-  return EXACT;
+  return logical && read === undefined ? ROUGH : EXACT;
+}
+
+function isWithinPrecision({ precision }: LogicalType, bytes: Buffer): boolean {
+  if (precision === undefined) return true;
+  if (bytes.length > MAX_DECIMAL_BYTES) return (bytes.length - 1) * 8 * Math.log10(2) < precision;
+  return String(signedInteger(bytes)).replace('-', '').length <= precision;
 }
 
 function latin1(value: Json): Buffer | undefined {

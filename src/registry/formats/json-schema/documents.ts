@@ -99,7 +99,7 @@ export function child(schema: Located, key: string): Located | undefined {
 }
 
 /** The address that the references in a schema are relative to: its own when it has one. */
-function baseOf({ json, base }: Located): string {
+export function baseOf({ json, base }: Located): string {
   const id = json instanceof Map ? json.get('$id') : undefined;
   return withoutFragment((typeof id === 'string' ? resolve(id, base) : undefined) ?? base);
 }

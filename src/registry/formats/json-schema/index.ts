@@ -1,11 +1,11 @@
-import type { ParsedSchema, ReferencedSchema, SchemaFormat } from '../../types.ts';
+import type { ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
 import { parseJson, parseRecordJson, printJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
 import { describe } from './descriptions.ts';
 import { Documents } from './documents.ts';
 import type { SchemaNode } from './nodes.ts';
 import { readSchema } from './reader.ts';
-import { checkValue } from './value-check.ts';
+import { ValueCheck } from './value-check.ts';
 
 export const jsonSchemaFormat: SchemaFormat = {
   type: 'JSON',
@@ -23,6 +23,7 @@ class JsonSchema implements ParsedSchema {
   readonly canonicalText: string;
   readonly #documents: Documents;
   readonly #root: SchemaNode;
+  #valueCheck: ValueCheck | undefined;
 
   constructor(documents: Documents, root: SchemaNode) {
     this.#documents = documents;
@@ -57,8 +58,17 @@ class JsonSchema implements ParsedSchema {
   }
 
   fromJson(text: string): Buffer {
-    checkValue(this.#documents, parseRecordJson(text));
+    this.#check().check(parseRecordJson(text));
     return Buffer.from(text);
+  }
+
+  get shapes(): ReadonlySet<ValueShape> {
+    return this.#check().shapes;
+  }
+
+  #check(): ValueCheck {
+    this.#valueCheck ??= new ValueCheck(this.#documents);
+    return this.#valueCheck;
   }
 }
 

@@ -34,10 +34,17 @@ const NEW_KEYWORDS: Readonly<Record<Restricted, readonly string[]>> = {
 const DRAFTS: readonly [number, RegExp][] = [
   [4, /^https?:\/\/json-schema\.org\/(?:draft-04\/)?schema#?$/],
   [6, /^https?:\/\/json-schema\.org\/draft-06\/schema#?$/],
+  [7, /^https?:\/\/json-schema\.org\/draft-07\/schema#?$/],
   [2019, /^https?:\/\/json-schema\.org\/draft\/2019-09\/schema#?$/],
   [2020, /^https?:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/],
 ];
 const DEFAULT_DRAFT = 7;
+
+/** The draft that a document names in `$schema`. */
+export function statedDraft(document: Json): number | undefined {
+  const url = document instanceof Map ? document.get('$schema') : undefined;
+  return DRAFTS.find(([, pattern]) => typeof url === 'string' && pattern.test(url))?.[0];
+}
 
 /** Reads JSON schemas of the drafts 4, 6, 7, 2019-09 and 2020-12. Throws {@link InvalidSchemaError}. */
 export function readSchema(documents: Documents): SchemaNode {
@@ -54,9 +61,7 @@ class SchemaReader {
 
   constructor(documents: Documents) {
     this.#documents = documents;
-    const { json } = documents.root;
-    const url = json instanceof Map ? json.get('$schema') : undefined;
-    this.#draft = DRAFTS.find(([, pattern]) => typeof url === 'string' && pattern.test(url))?.[0] ?? DEFAULT_DRAFT;
+    this.#draft = statedDraft(documents.root.json) ?? DEFAULT_DRAFT;
   }
 
   readRoot(): SchemaNode {

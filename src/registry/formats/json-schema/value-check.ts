@@ -1,199 +1,273 @@
-import { canonicalNumber, scaledInteger } from '../decimal.ts';
-import { type Json, JsonNumber, type JsonObject, printJson } from '../json-text.ts';
+/** Checks values against JSON schemas of the drafts 4 to 2020-12, with exact numbers. */
+
+import type { ValueShape } from '../../types.ts';
+import type { Json, JsonObject } from '../json-text.ts';
 import { misfit, type Place } from '../misfit.ts';
-import { child, type Documents, type Located } from './documents.ts';
+import type { Documents } from './documents.ts';
+import { Patterns } from './patterns.ts';
+import { canonicalText, type Rule, Rules } from './value-rules.ts';
 
 /** Schemas can refer to themselves, so that a check might never end. */
-const MAX_DEPTH = 500;
-const MAX_STEPS = 1_000_000;
+const MAX_STEPS = 3_000_000;
+const CHARACTERS_A_STEP = 8;
 
 interface Problem {
   readonly place: Place | undefined;
-  readonly depth: number;
   readonly needed: string;
   readonly received: Json | undefined;
 }
 
-const TYPE_TEXTS: Readonly<Record<string, string>> = {
-  object: 'an object',
-  array: 'an array',
-  string: 'a string',
-  number: 'a number',
-  integer: 'a whole number',
-  boolean: 'true or false',
-};
-
-/** The keywords that limit a number, the length of a string or the number of items. */
-const LIMITS: readonly [string, (value: Json) => number, (size: number, limit: number) => boolean, string][] = [
-  ['minimum', numberOf, (size, limit) => size >= limit, 'a number from'],
-  ['maximum', numberOf, (size, limit) => size <= limit, 'a number up to'],
-  ['exclusiveMinimum', numberOf, (size, limit) => size > limit, 'a number above'],
-  ['exclusiveMaximum', numberOf, (size, limit) => size < limit, 'a number below'],
-  ['minLength', lengthOf, (size, limit) => size >= limit, 'a string with a length from'],
-  ['maxLength', lengthOf, (size, limit) => size <= limit, 'a string with a length up to'],
-  ['minItems', countOf, (size, limit) => size >= limit, 'an array with a number of items from'],
-  ['maxItems', countOf, (size, limit) => size <= limit, 'an array with a number of items up to'],
-];
-
-/**
- * Throws Error when the value does not fit the schema. It finds the usual mistakes of a person: patterns, conditions and some other
- * keywords are not checked. Most consumers check nothing.
- */
-export function checkValue(documents: Documents, value: Json): void {
-  const problem = new Check(documents).find(documents.root, value, undefined, 0);
-  if (problem) throw misfit(problem.place, problem.needed, problem.received);
+/** A value under check. */
+interface Subject {
+  readonly value: Json;
+  readonly place: Place | undefined;
+  /** The members or items that some keyword has looked at; only kept for `unevaluatedProperties` and `unevaluatedItems`. */
+  readonly seen?: Set<string | number> | undefined;
 }
 
-class Check {
-  readonly #documents: Documents;
-  /** The parts of schemas that were looked up. The items of an array all need the same ones. */
-  readonly #children = new Map<Located, Map<string, Located | undefined>>();
-  #stepsLeft = MAX_STEPS;
+export class ValueCheck {
+  readonly #root: Rule;
+  readonly #patterns = new Patterns();
+  /** The resources that the check has entered, the outermost first. */
+  #scope: Rule[] = [];
+  #stepsLeft = 0;
 
   constructor(documents: Documents) {
-    this.#documents = documents;
+    this.#root = new Rules(documents).of(documents.root);
   }
 
-  find(schema: Located, value: Json, place: Place | undefined, depth: number): Problem | undefined {
-    this.#stepsLeft--;
-    const { json } = schema;
-    if (this.#stepsLeft < 0 || depth > MAX_DEPTH) return undefined;
-    if (json === false) return { place, depth, needed: 'no value', received: value };
-    if (!(json instanceof Map)) return undefined;
-    const reference = json.get('$ref');
-    if (typeof reference === 'string') {
-      const target = this.#part(schema, '$ref', () => this.#documents.find(reference, schema));
-      return target && this.find(target, value, place, depth + 1);
+  get shapes(): Set<ValueShape> {
+    const shapes = this.#root.shapes();
+    return new Set(shapes.length > 0 ? shapes : ['object', 'array', 'other']);
+  }
+
+  /** Throws Error when the value does not fit the schema, and when the check would take too long. */
+  check(value: Json): void {
+    this.#scope = [];
+    this.#stepsLeft = MAX_STEPS;
+    this.#patterns.restart();
+    let problem: Problem | undefined;
+    try {
+      problem = this.#find(this.#root, { value, place: undefined });
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      throw new Error(
+        'The value cannot be checked: it is nested too deeply, or the schema refers to itself without end',
+      );
     }
-    const needed = neededType(json, value) ?? neededValue(json, value) ?? neededSize(json, value);
-    if (needed !== undefined) return { place, depth, needed, received: value };
-    return (
-      this.#findInParts(schema, value, place, depth) ??
-      (value instanceof Map ? this.#findInObject(schema, value, place, depth) : undefined) ??
-      (Array.isArray(value) ? this.#findInArray(schema, value, place, depth) : undefined)
-    );
+    if (problem) throw misfit(problem.place, problem.needed, problem.received);
   }
 
-  #part(schema: Located, key: string, find = () => child(schema, key)): Located | undefined {
-    const parts = this.#children.get(schema) ?? new Map<string, Located | undefined>();
-    if (parts.has(key)) return parts.get(key);
-    const part = find();
-    this.#children.set(schema, parts.set(key, part));
-    return part;
+  readonly #spend = (characters: number): void => {
+    this.#stepsLeft -= characters / CHARACTERS_A_STEP;
+    if (this.#stepsLeft < 0) throw new Error(`The value cannot be checked: it takes more than ${MAX_STEPS} steps`);
+  };
+
+  #find(rule: Rule, outer: Subject): Problem | undefined {
+    this.#spend(CHARACTERS_A_STEP);
+    const { value, place } = outer;
+    const needed = rule.isNever ? 'no value' : rule.needed(value, this.#patterns, this.#spend);
+    if (needed !== undefined) return { place, needed, received: value };
+    const rest = rule.part(Array.isArray(value) ? 'unevaluatedItems' : 'unevaluatedProperties');
+    const subject = rest ? { value, place, seen: new Set<string | number>() } : outer;
+    const isEntered = this.#scope.at(-1)?.base !== rule.base;
+    if (isEntered) this.#scope.push(rule);
+    const problem =
+      this.#findInTargets(rule, subject) ??
+      this.#findInParts(rule, subject) ??
+      (value instanceof Map ? this.#findInObject(rule, value, subject) : undefined) ??
+      (Array.isArray(value) ? this.#findInArray(rule, value, subject) : undefined) ??
+      (rest && this.#findInRest(rest, subject, outer));
+    if (isEntered) this.#scope.pop();
+    return problem;
   }
 
-  #partsOf(schema: Located, keyword: string): Located[] {
-    const list = this.#part(schema, keyword);
-    return Array.isArray(list?.json) ? list.json.flatMap((_, index) => this.#part(list, String(index)) ?? []) : [];
+  /** Checks a schema that may fail without harm; it counts for `seen` only when it fits. */
+  #try(rule: Rule, { value, place, seen }: Subject): Problem | undefined {
+    const own = seen && new Set<string | number>();
+    const problem = this.#find(rule, { value, place, seen: own });
+    if (problem === undefined) for (const name of own ?? []) seen?.add(name);
+    return problem;
   }
 
-  #findInParts(schema: Located, value: Json, place: Place | undefined, depth: number): Problem | undefined {
-    for (const part of this.#partsOf(schema, 'allOf')) {
-      const problem = this.find(part, value, place, depth + 1);
+  #findInMember(rule: Rule, name: string | number, value: Json, { place, seen }: Subject): Problem | undefined {
+    seen?.add(name);
+    return this.#find(rule, { value, place: { parent: place, name } });
+  }
+
+  #findInTargets(rule: Rule, subject: Subject): Problem | undefined {
+    for (const keyword of REFERENCES) {
+      const reference = rule.keywords.get(keyword);
+      const target = typeof reference === 'string' ? this.#targetOf(rule, keyword, reference) : undefined;
+      const problem = target && this.#find(target, subject);
       if (problem) return problem;
-    }
-    for (const keyword of ['anyOf', 'oneOf']) {
-      const problems: Problem[] = [];
-      const parts = this.#partsOf(schema, keyword);
-      const fits = parts.some((part) => {
-        const problem = this.find(part, value, place, depth + 1);
-        if (problem) problems.push(problem);
-        return problem === undefined;
-      });
-      if (!fits && parts.length > 0) return closestOf(problems, place);
     }
     return undefined;
   }
 
-  #findInObject(schema: Located, value: JsonObject, parent: Place | undefined, depth: number): Problem | undefined {
-    const required = this.#part(schema, 'required')?.json;
-    for (const name of Array.isArray(required) ? required : []) {
-      if (typeof name !== 'string' || value.has(name)) continue;
-      return { place: { parent, name }, depth: depth + 1, needed: 'a value', received: undefined };
+  /** A dynamic reference leads to the outermost resource that has the same anchor as its target. */
+  #targetOf(rule: Rule, keyword: string, reference: string): Rule | undefined {
+    const target = rule.target(reference);
+    if (keyword === '$ref') return target;
+    const isRecursive = (root: Rule | undefined): boolean => root?.keywords.get('$recursiveAnchor') === true;
+    const name = reference.slice(reference.indexOf('#') + 1);
+    const isDynamic = keyword === '$dynamicRef';
+    if (isDynamic ? target?.keywords.get('$dynamicAnchor') !== name : !isRecursive(target)) return target;
+    for (const entered of this.#scope) {
+      const found = isDynamic ? entered.dynamicAnchor(name) : entered.target('#');
+      if (isDynamic ? found : isRecursive(found)) return found;
     }
-    const properties = this.#part(schema, 'properties');
-    // Names that fit a pattern are no additional ones.
-    const others = this.#part(schema, 'patternProperties') ? undefined : this.#part(schema, 'additionalProperties');
+    return target;
+  }
+
+  #findInParts(rule: Rule, subject: Subject): Problem | undefined {
+    const { value, place } = subject;
+    for (const part of rule.list('allOf')) {
+      const problem = this.#find(part, subject);
+      if (problem) return problem;
+    }
+    const problem = this.#findInChoice(rule, 'anyOf', subject) ?? this.#findInChoice(rule, 'oneOf', subject);
+    if (problem) return problem;
+    const forbidden = rule.part('not');
+    if (forbidden && !this.#find(forbidden, { value, place })) {
+      return { place, needed: 'a value that does not fit the schema of "not"', received: value };
+    }
+    const condition = rule.part('if');
+    const consequence = condition && rule.part(this.#try(condition, subject) ? 'else' : 'then');
+    return consequence && this.#find(consequence, subject);
+  }
+
+  #findInChoice(rule: Rule, keyword: 'anyOf' | 'oneOf', subject: Subject): Problem | undefined {
+    const parts = rule.list(keyword);
+    if (parts.length === 0) return undefined;
+    const problems: Problem[] = [];
+    for (const part of parts) {
+      const problem = this.#try(part, subject);
+      if (problem) problems.push(problem);
+      else if (keyword === 'anyOf' && subject.seen === undefined) return undefined;
+    }
+    const fitting = parts.length - problems.length;
+    if (fitting === 0) return closestOf(problems, subject.place);
+    if (fitting === 1 || keyword === 'anyOf') return undefined;
+    const needed = `a value that fits one schema of "oneOf", not ${fitting},`;
+    return { place: subject.place, needed, received: subject.value };
+  }
+
+  #findInObject(rule: Rule, value: JsonObject, subject: Subject): Problem | undefined {
+    const early =
+      this.#findMissing(rule.keywords.get('required'), value, subject) ??
+      this.#findInDependencies(rule, value, subject);
+    if (early) return early;
+    const [properties, patterned] = [rule.map('properties'), rule.map('patternProperties')];
+    const [others, names] = [rule.part('additionalProperties'), rule.part('propertyNames')];
+    if (!properties && !patterned && !others && !names) return undefined;
     for (const [name, member] of value) {
-      const rule = (properties && this.#part(properties, name)) ?? others;
-      const problem = rule && this.find(rule, member, { parent, name }, depth + 1);
-      if (problem) return problem;
+      this.#spend(CHARACTERS_A_STEP + (patterned?.size ?? 0) * (name.length + CHARACTERS_A_STEP));
+      const wrongName = names && this.#find(names, { value: name, place: { parent: subject.place, name } });
+      if (wrongName) return { ...wrongName, needed: `as the name, ${wrongName.needed}` };
+      const listed = properties?.get(name);
+      const parts = listed ? [listed] : [];
+      for (const [pattern, part] of patterned ?? []) if (this.#patterns.matches(pattern, name)) parts.push(part);
+      if (parts.length === 0 && others) parts.push(others);
+      for (const part of parts) {
+        const problem = this.#findInMember(part, name, member, subject);
+        if (problem) return problem;
+      }
     }
     return undefined;
   }
 
-  #findInArray(schema: Located, value: readonly Json[], parent: Place | undefined, depth: number): Problem | undefined {
-    const items = this.#part(schema, 'items');
-    const first = Array.isArray(items?.json) ? items : this.#part(schema, 'prefixItems');
-    const all = items === first ? undefined : items;
-    for (const [name, item] of value.entries()) {
-      const rule = (first && this.#part(first, String(name))) ?? all;
-      const problem = rule && this.find(rule, item, { parent, name }, depth + 1);
+  #findMissing(names: Json | undefined, value: JsonObject, { place }: Subject): Problem | undefined {
+    if (!Array.isArray(names)) return undefined;
+    this.#spend(names.length);
+    const name = names.find((one) => typeof one === 'string' && !value.has(one));
+    return typeof name === 'string'
+      ? { place: { parent: place, name }, needed: 'a value', received: undefined }
+      : undefined;
+  }
+
+  #findInDependencies(rule: Rule, value: JsonObject, subject: Subject): Problem | undefined {
+    for (const keyword of DEPENDENCIES) {
+      const dependencies = rule.keywords.get(keyword);
+      if (!(dependencies instanceof Map)) continue;
+      this.#spend(dependencies.size);
+      for (const [name, dependency] of dependencies) {
+        if (!value.has(name)) continue;
+        const part = Array.isArray(dependency) ? undefined : rule.map(keyword)?.get(name);
+        const problem = part ? this.#find(part, subject) : this.#findMissing(dependency, value, subject);
+        if (problem) return problem;
+      }
+    }
+    return undefined;
+  }
+
+  #findInArray(rule: Rule, items: readonly Json[], subject: Subject): Problem | undefined {
+    const isTuple = Array.isArray(rule.keywords.get('items'));
+    const [first, others] = [
+      rule.list(isTuple ? 'items' : 'prefixItems'),
+      rule.part(isTuple ? 'additionalItems' : 'items'),
+    ];
+    for (const [index, item] of items.entries()) {
+      const part = first[index] ?? others;
+      if (!part) break;
+      const problem = this.#findInMember(part, index, item, subject);
+      if (problem) return problem;
+    }
+    const repeated = rule.keywords.get('uniqueItems') === true ? this.#findRepeated(items, subject) : undefined;
+    return repeated ?? this.#findContained(rule, items, subject);
+  }
+
+  #findRepeated(items: readonly Json[], { place }: Subject): Problem | undefined {
+    const texts = new Set<string>();
+    for (const [name, item] of items.entries()) {
+      const text = canonicalText(item);
+      this.#spend(text.length);
+      if (texts.has(text))
+        return { place: { parent: place, name }, needed: 'an item that is not there yet', received: item };
+      texts.add(text);
+    }
+    return undefined;
+  }
+
+  #findContained(rule: Rule, items: readonly Json[], { place, seen, value }: Subject): Problem | undefined {
+    const part = rule.part('contains');
+    if (!part) return undefined;
+    let count = 0;
+    for (const [index, item] of items.entries()) {
+      if (this.#find(part, { value: item, place })) continue;
+      count++;
+      if (rule.containsEvaluates) seen?.add(index);
+    }
+    const [min = 1, max = Number.POSITIVE_INFINITY] = [rule.count('minContains'), rule.count('maxContains')];
+    if (count >= min && count <= max) return undefined;
+    const amount = count < min ? `at least ${min}` : `at most ${max}`;
+    return { place, needed: `an array in which ${amount} of the items fit the schema of "contains"`, received: value };
+  }
+
+  #findInRest(rest: Rule, { value, seen }: Subject, outer: Subject): Problem | undefined {
+    if (!(value instanceof Map) && !Array.isArray(value)) return undefined;
+    for (const [name, member] of value.entries()) {
+      outer.seen?.add(name);
+      const problem = seen?.has(name) ? undefined : this.#findInMember(rest, name, member, outer);
       if (problem) return problem;
     }
     return undefined;
   }
 }
+
+const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef'];
+const DEPENDENCIES = ['dependencies', 'dependentRequired', 'dependentSchemas'];
+const MAX_ALTERNATIVES = 10;
 
 /** The problem that is deepest inside the value belongs to the schema that the person most likely meant. */
 function closestOf(problems: readonly Problem[], place: Place | undefined): Problem | undefined {
-  const [first, ...others] = problems.toSorted((a, b) => b.depth - a.depth);
+  const depthOf = (problem: Problem): number => {
+    let depth = 0;
+    for (let at = problem.place; at !== undefined && at !== place; at = at.parent) depth++;
+    return depth;
+  };
+  const [first] = problems.toSorted((a, b) => depthOf(b) - depthOf(a));
   if (first === undefined || first.place !== place) return first;
-  const needed = new Set([first, ...others].map((problem) => problem.needed));
-  return { ...first, needed: [...needed].join(' or ') };
-}
-
-function neededType(json: JsonObject, value: Json): string | undefined {
-  const type = json.get('type');
-  const types = (Array.isArray(type) ? type : [type]).filter((name) => typeof name === 'string');
-  if (types.length === 0 || types.some((name) => hasType(name, value))) return undefined;
-  return types.map((name) => TYPE_TEXTS[name] ?? name).join(' or ');
-}
-
-function hasType(type: string, value: Json): boolean {
-  if (value instanceof JsonNumber) return type === 'number' || (type === 'integer' && isWhole(value.text));
-  if (value === null) return type === 'null';
-  return type === (Array.isArray(value) ? 'array' : value instanceof Map ? 'object' : typeof value);
-}
-
-function isWhole(text: string): boolean {
-  return /^-?\d+$/.test(text) || scaledInteger(text) !== undefined;
-}
-
-function neededValue(json: JsonObject, value: Json): string | undefined {
-  const constant = json.get('const');
-  const list = json.get('enum');
-  const values = constant !== undefined ? [constant] : Array.isArray(list) ? list : [];
-  if (values.length === 0) return undefined;
-  const text = canonicalText(value);
-  if (values.some((known) => canonicalText(known) === text)) return undefined;
-  const shown = values.map((known) => printJson(known, { number: (number) => number })).join(', ');
-  return values.length === 1 ? shown : `one of ${shown}`;
-}
-
-function canonicalText(value: Json): string {
-  return printJson(value, { number: canonicalNumber, sorted: true });
-}
-
-function neededSize(json: JsonObject, value: Json): string | undefined {
-  for (const [keyword, measure, isWithin, text] of LIMITS) {
-    const limit = json.get(keyword);
-    if (!(limit instanceof JsonNumber)) continue;
-    const size = measure(value);
-    if (!Number.isNaN(size) && !isWithin(size, Number(limit.text))) return `${text} ${limit.text}`;
-  }
-  return undefined;
-}
-
-/** Gives NaN for values that are no numbers; the limits of numbers say nothing about them. */
-function numberOf(value: Json): number {
-  return value instanceof JsonNumber ? Number(value.text) : Number.NaN;
-}
-
-function lengthOf(value: Json): number {
-  return typeof value === 'string' ? [...value].length : Number.NaN;
-}
-
-function countOf(value: Json): number {
-  return Array.isArray(value) ? value.length : Number.NaN;
+  const needed = new Set(problems.flatMap((problem) => problem.needed.split(' or ')));
+  return { ...first, needed: [...needed].slice(0, MAX_ALTERNATIVES).join(' or ') };
 }

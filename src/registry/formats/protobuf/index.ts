@@ -1,6 +1,13 @@
 /** Protobuf schemas, as Confluent's registry treats them. Clients register `.proto` text or a FileDescriptorProto in base64. */
 
-import { InvalidSchemaError, type ParsedSchema, type ReferencedSchema, type SchemaFormat } from '../../types.ts';
+import {
+  type EncodingChoices,
+  InvalidSchemaError,
+  type ParsedSchema,
+  type ReferencedSchema,
+  type SchemaFormat,
+  type ValueShape,
+} from '../../types.ts';
 import { checkFile } from './checks.ts';
 import { findIncompatibilities, type SchemaAge } from './compatibility.ts';
 import type { FileDescriptor, OptionsObject } from './descriptor.ts';
@@ -13,7 +20,7 @@ import { type FieldType, findValueName, MessageTypes } from './message-types.ts'
 import type { ProtoFile } from './model.ts';
 import { normalizeFile } from './normalizer.ts';
 import { parseProtoFile } from './parser.ts';
-import { decodePayload, encodePayload } from './payload.ts';
+import { decodePayload, encodePayload, messageOf } from './payload.ts';
 import { printProtoFile } from './printer.ts';
 
 /** A schema and all that it imports are parsed in one turn of the event loop. This is room for 10,000 fields and more. */
@@ -76,8 +83,16 @@ class ProtobufSchema implements ParsedSchema {
     return decodePayload(payload, this.#linked.file, this.#types());
   }
 
-  fromJson(text: string, example?: Buffer): Buffer {
-    return encodePayload(text, this.#linked.file, this.#types(), example);
+  fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
+    return encodePayload(text, this.#linked.file, this.#types(), example, choices?.message);
+  }
+
+  get shapes(): ReadonlySet<ValueShape> {
+    return new Set(['object']);
+  }
+
+  messageOf(payload: Buffer): { name: string; length: number } {
+    return messageOf(payload, this.#linked.file);
   }
 
   #types(): MessageTypes {

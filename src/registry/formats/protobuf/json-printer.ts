@@ -3,6 +3,7 @@
  * form of their own, e.g. `"2024-02-29T12:00:00Z"` for a Timestamp.
  */
 
+import { MAX_DURATION_SECONDS } from './json-times.ts';
 import { decodeMessage, type MessageValue } from './message-decoder.ts';
 import { type FieldType, findValueName, type MessageTypes } from './message-types.ts';
 
@@ -123,7 +124,7 @@ function printNumber(value: number): string {
 
 /** The shortest number that means the same float: 0.1, not 0.10000000149011612. */
 function shortenFloat(value: number): number {
-  for (let digits = 6; digits < 9; digits++) {
+  for (let digits = 6; digits < 9 && value !== 0; digits++) {
     const shorter = Number(value.toPrecision(digits));
     if (Math.fround(shorter) === value) return shorter;
   }
@@ -153,13 +154,15 @@ function printTimestamp(...parts: [unknown, unknown]): string | undefined {
 
 function printDuration(...parts: [unknown, unknown]): string | undefined {
   const { seconds, nanos } = partsOf(...parts);
+  if (seconds > MAX_DURATION_SECONDS || seconds < -MAX_DURATION_SECONDS) return undefined;
   if (Math.abs(nanos) > 999_999_999 || (seconds > 0n && nanos < 0) || (seconds < 0n && nanos > 0)) return undefined;
   const sign = seconds < 0n || nanos < 0 ? '-' : '';
   return `"${sign}${seconds < 0n ? -seconds : seconds}${printFraction(Math.abs(nanos))}s"`;
 }
 
-function printFieldMask(paths: unknown): string {
+function printFieldMask(paths: unknown): string | undefined {
   const texts = Array.isArray(paths) ? paths.map(String) : [];
+  if (texts.some((path) => path === '' || /[A-Z,]/.test(path))) return undefined;
   return JSON.stringify(
     texts.map((path) => path.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())).join(','),
   );

@@ -2,17 +2,17 @@
 
 import { isNumber, scaledInteger } from '../decimal.ts';
 import { type Json, JsonNumber, type JsonObject } from '../json-text.ts';
-import { misfit, type Place } from '../misfit.ts';
+import { isWellFormed, misfit, type Place, WHOLE_CHARACTERS } from '../misfit.ts';
 import { GOOGLE_PREFIX, WRAPPERS } from './json-printer.ts';
 import { readDuration, readFieldMask, readTimestamp } from './json-times.ts';
 import { encodeMessage, type MessageObject } from './message-encoder.ts';
-import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
+import { type FieldType, findValueName, type MessageType, type MessageTypes } from './message-types.ts';
 
 /** The limit of Protobuf's own libraries. */
 const MAX_DEPTH = 100;
 
 const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
-const BASE64 = /^[\w+/-]*={0,2}$/;
+const BASE64 = /^[\w+/-]*(={0,2})$/;
 
 interface MessageNames {
   /** The fields by all names that JSON can have for them. */
@@ -39,21 +39,32 @@ export class JsonReader {
 
   #readMembers(type: MessageType, value: JsonObject, place: Place | undefined, depth: number): MessageObject {
     const { fields, required } = this.#namesOf(type);
-    const members = new Map<string, unknown>();
+    const members = new Map<FieldType, unknown>();
+    const oneofs = new Map<string, string>();
     for (const [name, member] of value) {
       const field = fields.get(name);
       const memberPlace = { parent: place, name };
       if (!field) throw misfit(memberPlace, `a field of the message ${type.fullName}`, member);
       // Only these types have a value that is written as null.
       const isValue = field.type === 'google.protobuf.Value' || field.type === 'google.protobuf.NullValue';
-      if (member !== null || (isValue && !field.isRepeated)) {
-        members.set(field.name, this.#readField(field, member, memberPlace, depth));
+      if (member === null && (!isValue || field.isRepeated)) continue;
+      if (members.has(field)) throw misfit(memberPlace, `only one of ${field.name} and ${field.jsonName}`, member);
+      if (field.oneof !== undefined) {
+        const other = oneofs.get(field.oneof);
+        if (other !== undefined)
+          throw misfit(memberPlace, `only one of ${other} and ${name} (oneof ${field.oneof})`, member);
+        oneofs.set(field.oneof, name);
       }
+      members.set(field, this.#readField(field, member, memberPlace, depth));
     }
-    for (const { name, jsonName } of required) {
-      if (!members.has(name)) throw misfit({ parent: place, name: jsonName }, 'a value', undefined);
+    for (const field of required) {
+      if (!members.has(field)) throw misfit({ parent: place, name: field.jsonName }, 'a value', undefined);
     }
-    return Object.fromEntries(members);
+    // Serializers write fields in the order of their numbers.
+    const written = [...members].filter(([field, member]) => field.hasPresence || !isDefault(member));
+    return Object.fromEntries(
+      written.sort(([a], [b]) => a.number - b.number).map(([{ name }, member]) => [name, member]),
+    );
   }
 
   #readField(field: FieldType, value: Json, place: Place, depth: number): unknown {
@@ -68,13 +79,14 @@ export class JsonReader {
     const { fieldsByName } = this.#types.get(field.type);
     const [keyField, valueField] = [fieldsByName.get('key'), fieldsByName.get('value')];
     if (!keyField || !valueField) throw new Error('The entries of a map have no key or no value');
+    const keys = new Set<unknown>();
     return [...value].map(([name, member]) => {
       const memberPlace = { parent: place, name };
       const key = keyField.type === 'bool' && /^(?:true|false)$/.test(name) ? name === 'true' : name;
-      return {
-        key: readScalar(keyField, key, memberPlace),
-        value: this.#readValue(valueField, member, memberPlace, depth + 1),
-      };
+      const scalar = readScalar(keyField, key, memberPlace);
+      if (keys.has(scalar)) throw misfit(memberPlace, 'a key that the map does not have yet', name);
+      keys.add(scalar);
+      return { key: scalar, value: this.#readValue(valueField, member, memberPlace, depth + 1) };
     });
   }
 
@@ -110,7 +122,8 @@ export class JsonReader {
     const name = type.fullName.slice(GOOGLE_PREFIX.length);
     if (WRAPPERS.has(name)) {
       const field = type.fieldsByName.get('value');
-      return field && { value: readScalar(field, value, place) };
+      const scalar = field && readScalar(field, value, place);
+      return field && (isDefault(scalar) ? {} : { value: scalar });
     }
     switch (name) {
       case 'Timestamp':
@@ -118,7 +131,7 @@ export class JsonReader {
       case 'Duration':
         return value instanceof Map ? undefined : readDuration(value, place);
       case 'FieldMask':
-        return readFieldMask(value, place);
+        return value instanceof Map ? undefined : readFieldMask(value, place);
       case 'Any':
         return value instanceof Map && value.size > 0 ? this.#readAny(value, place, depth) : undefined;
       case 'Struct':
@@ -136,7 +149,7 @@ export class JsonReader {
   /** The type `Value` has one field for each type of JSON. */
   #readAnyValue(type: MessageType, value: Json, place: Place | undefined, depth: number): MessageObject {
     if (value === null) return { null_value: 0 };
-    if (typeof value === 'string') return { string_value: value };
+    if (typeof value === 'string') return { string_value: readString(value, place) };
     if (typeof value === 'boolean') return { bool_value: value };
     const name = value instanceof JsonNumber ? 'number_value' : Array.isArray(value) ? 'list_value' : 'struct_value';
     const field = type.fieldsByName.get(name);
@@ -152,28 +165,58 @@ export class JsonReader {
     const valuePlace = { parent: place, name: 'value' };
     const type = this.#types.find(typeUrl.slice(typeUrl.lastIndexOf('/') + 1));
     const own = members.get('value');
-    if (!type) return { type_url: typeUrl, value: readBase64(own ?? '', valuePlace) };
+    if (!type) {
+      if (members.size > (own === undefined ? 0 : 1)) {
+        throw misfit({ parent: place, name: '@type' }, 'a type that the schema declares or imports', typeUrl);
+      }
+      return anyOf(typeUrl, readBase64(own ?? '', valuePlace));
+    }
     const hasOwnForm = type.fullName.startsWith(GOOGLE_PREFIX) && own !== undefined && members.size === 1;
     const message = hasOwnForm
       ? this.readMessage(type, own, valuePlace, depth + 1)
       : this.#readMembers(type, members, place, depth + 1);
-    return { type_url: typeUrl, value: encodeMessage(this.#types, type, message) };
+    return anyOf(typeUrl, encodeMessage(this.#types, type, message));
   }
 }
 
+function anyOf(typeUrl: string, bytes: Buffer): MessageObject {
+  return { type_url: typeUrl, value: bytes.length === 0 ? undefined : bytes };
+}
+
+/** -0 is no default: its bytes are not zero. */
+function isDefault(value: unknown): boolean {
+  return (
+    Object.is(value, 0) ||
+    value === 0n ||
+    value === '' ||
+    value === false ||
+    (Buffer.isBuffer(value) && value.length === 0)
+  );
+}
+
+function readString(value: Json, place: Place | undefined): string {
+  if (typeof value !== 'string') throw misfit(place, 'a string', value);
+  if (!isWellFormed(value)) throw misfit(place, WHOLE_CHARACTERS, value);
+  return value;
+}
+
 /** Numbers can also be written as strings, as JavaScript would round large ones. */
-function readScalar({ type, enum: declaration }: FieldType, value: Json, place: Place | undefined): unknown {
+function readScalar(
+  { type, enum: declaration, isClosedEnum }: FieldType,
+  value: Json,
+  place: Place | undefined,
+): unknown {
   if (type === 'google.protobuf.NullValue' && value === null) return 0;
   const text = value instanceof JsonNumber ? value.text : value;
-  if (declaration && typeof value === 'string') {
-    const found = declaration.values.find(({ name }) => name === value);
-    if (!found) throw misfit(place, `one of ${declaration.values.map(({ name }) => name).join(', ')}`, value);
+  if (declaration && (typeof value === 'string' || isClosedEnum)) {
+    const name = value instanceof JsonNumber ? findValueName(declaration, Number(value.text)) : value;
+    const found = declaration.values.find((one) => one.name === name);
+    if (!found) throw misfit(place, `one of ${declaration.values.map((one) => one.name).join(', ')}`, value);
     return found.number;
   }
   switch (type) {
     case 'string':
-      if (typeof value !== 'string') throw misfit(place, 'a string', value);
-      return value;
+      return readString(value, place);
     case 'bytes':
       return readBase64(value, place);
     case 'bool':
@@ -207,6 +250,8 @@ function readInteger(type: string, text: string, value: Json, place: Place | und
 }
 
 function readBase64(value: Json, place: Place | undefined): Buffer {
-  if (typeof value !== 'string' || !BASE64.test(value)) throw misfit(place, 'a string in base64', value);
+  const padding = typeof value === 'string' ? BASE64.exec(value)?.[1] : undefined;
+  const isWhole = typeof value === 'string' && (padding === '' ? value.length % 4 !== 1 : value.length % 4 === 0);
+  if (padding === undefined || !isWhole) throw misfit(place, 'a string in base64', value);
   return Buffer.from(value, 'base64');
 }

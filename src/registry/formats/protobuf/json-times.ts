@@ -6,11 +6,14 @@ import { misfit, type Place } from '../misfit.ts';
 import type { MessageObject } from './message-encoder.ts';
 
 const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
+/** 10,000 years. */
+export const MAX_DURATION_SECONDS = 315_576_000_000n;
 
 export function readTimestamp(value: Json, place: Place | undefined): MessageObject {
   // The years 1 to 9999.
   const instant = typeof value === 'string' && /^(?!0000)\d{4}-/.test(value) ? parseInstant(value) : undefined;
-  if (instant === undefined) throw misfit(place, 'a time like "2024-02-29T12:30:00Z"', value);
+  if (instant === undefined || instant.seconds < -62_135_596_800n || instant.seconds > 253_402_300_799n)
+    throw misfit(place, 'a time like "2024-02-29T12:30:00Z"', value);
   return withoutZeros({ ...instant });
 }
 
@@ -18,6 +21,7 @@ export function readDuration(value: Json, place: Place | undefined): MessageObje
   const match = typeof value === 'string' ? DURATION.exec(value) : null;
   if (match === null) throw misfit(place, 'a duration like "1.500s"', value);
   const [, sign = '', seconds = '', fraction = ''] = match;
+  if (BigInt(seconds) > MAX_DURATION_SECONDS) throw misfit(place, 'a duration of up to 10,000 years', value);
   const nanos = Number(fraction.padEnd(9, '0'));
   return withoutZeros({ seconds: BigInt(`${sign}${seconds}`), nanos: sign === '' ? nanos : -nanos });
 }

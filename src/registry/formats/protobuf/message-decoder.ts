@@ -1,5 +1,7 @@
 /** Decodes messages. Nothing is allocated before its bytes were seen, and the depth is limited. */
 
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { strictText } from '../misfit.ts';
 import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
 
 /** The limit of Protobuf's own libraries. */
@@ -29,19 +31,29 @@ const SCALAR_WIRE_TYPES: Readonly<Record<string, number>> = {
  */
 export type MessageValue = Map<FieldType, unknown>;
 
-/** Unknown fields are skipped. Throws Error when the bytes do not fit the type. */
-export function decodeMessage(types: MessageTypes, type: MessageType, bytes: Buffer): MessageValue {
+/** The bytes of the fields that the schema does not have, for each message with such fields. */
+export type UnknownFields = Map<MessageValue, Buffer[]>;
+
+/** Unknown fields are skipped, or added to `unknown`. Throws Error when the bytes do not fit the type. */
+export function decodeMessage(
+  types: MessageTypes,
+  type: MessageType,
+  bytes: Buffer,
+  unknown?: UnknownFields,
+): MessageValue {
   const value: MessageValue = new Map();
-  new Decoder(types, bytes).readFields(type, value, bytes.length, 0, 0);
+  new Decoder(types, bytes, unknown).readFields(type, value, bytes.length, 0, 0);
   return value;
 }
 
 class Decoder {
   readonly #types: MessageTypes;
   readonly #bytes: Buffer;
+  readonly #unknown: UnknownFields | undefined;
   #position = 0;
 
-  constructor(types: MessageTypes, bytes: Buffer) {
+  constructor(types: MessageTypes, bytes: Buffer, unknown: UnknownFields | undefined) {
+    this.#unknown = unknown;
     this.#types = types;
     this.#bytes = bytes;
   }
@@ -50,6 +62,7 @@ class Decoder {
   readFields(type: MessageType, value: MessageValue, end: number, groupNumber: number, depth: number): void {
     if (depth > MAX_DEPTH) throw new Error(`The message has more than ${MAX_DEPTH} levels`);
     while (this.#position < end) {
+      const start = this.#position;
       const { number, wireType } = this.#readTag(end);
       if (wireType === END_GROUP) {
         if (number !== groupNumber || number === 0)
@@ -57,8 +70,16 @@ class Decoder {
         return;
       }
       const field = type.fieldsByNumber.get(number);
-      if (field) this.#readField(field, type, value, wireType, end, depth);
-      else this.#skip(number, wireType, end, depth);
+      if (field) {
+        // The last field of a oneof counts.
+        if (field.oneof !== undefined) {
+          for (const other of value.keys()) if (other !== field && other.oneof === field.oneof) value.delete(other);
+        }
+        this.#readField(field, type, value, wireType, end, depth);
+        continue;
+      }
+      this.#skip(number, wireType, end, depth);
+      if (this.#unknown) getOrInsert(this.#unknown, value, () => []).push(this.#bytes.subarray(start, this.#position));
     }
     if (groupNumber !== 0) throw new Error(`The group ${groupNumber} has no end`);
   }
@@ -169,7 +190,7 @@ class Decoder {
         const stop = this.#readLength(end);
         const content = bytes.subarray(this.#position, stop);
         this.#position = stop;
-        return field.type === 'string' ? content.toString('utf8') : content;
+        return field.type === 'string' ? strictText(content) : content;
       }
       default:
         return toInteger(field.type, this.#readVarint(end));

@@ -4,11 +4,15 @@ import type { FieldType, MessageType, MessageTypes } from './message-types.ts';
 
 export type MessageObject = Readonly<Record<string, unknown>>;
 
+/** The member with the bytes of fields that the schema does not have. No field can have this name. */
+export const UNKNOWN_FIELDS = 'unknown fields';
+
 /** Undefined values and names that the type does not have are left out. */
 export function encodeMessage(types: MessageTypes, type: MessageType, object: MessageObject): Buffer {
   const parts: Buffer[] = [];
   for (const [name, value] of Object.entries(object)) {
     const field = type.fieldsByName.get(name);
+    if (name === UNKNOWN_FIELDS && Buffer.isBuffer(value)) parts.push(value);
     if (!field || value === undefined) continue;
     const values: readonly unknown[] = Array.isArray(value) ? value : [value];
     if (field.isPacked && values.length > 0) {

@@ -1,7 +1,8 @@
 /** The message types of a schema, prepared for reading and writing messages. */
 
+import { type Features, featureOf, featuresIn } from './features.ts';
 import type { ExtensionDeclaration, LinkedFile } from './linker.ts';
-import { type Enum, type Field, findOption, isOptionTrue, type Message, textOfBytes } from './model.ts';
+import { type Enum, type Field, findOption, type Message, textOfBytes } from './model.ts';
 import { defaultJsonName } from './normalizer.ts';
 
 export interface FieldType {
@@ -20,6 +21,12 @@ export interface FieldType {
   readonly enum: Enum | undefined;
   /** True for a map; `type` names the message of its entries. */
   readonly isMap: boolean;
+  /** False for a scalar that is not written when it has the default of its type. */
+  readonly hasPresence: boolean;
+  /** The name of the oneof that the field belongs to. */
+  readonly oneof: string | undefined;
+  /** True for an enum that has no other numbers than those that it lists. */
+  readonly isClosedEnum: boolean;
 }
 
 export interface MessageType {
@@ -43,7 +50,7 @@ export class MessageTypes {
     if (known) return known;
     const declaration = this.#linked.findType(`.${fullName}`, '');
     if (!declaration?.message) return undefined;
-    return this.#create(fullName, declaration.message, declaration.file.syntax === 'proto3');
+    return this.#create(fullName, declaration.message, featuresIn(this.#linked, declaration.file, fullName));
   }
 
   get(fullName: string): MessageType {
@@ -52,13 +59,20 @@ export class MessageTypes {
     return type;
   }
 
-  #create(fullName: string, message: Message, isProto3: boolean): MessageType {
-    const declared = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
+  #create(fullName: string, message: Message, features: Features): MessageType {
     const fields = [
-      ...declared.map((field) => this.#createField(field, fullName, isProto3, field.name)),
-      ...this.#extensionsOf(fullName).map(({ field, scope, file, fullName: name }) =>
-        this.#createField(field, scope, file.syntax === 'proto3', `.${name}`),
+      ...message.fields.map((field) => this.#createField(field, fullName, features, field.name)),
+      ...message.oneofs.flatMap(({ name: oneof, fields: members, options }) =>
+        members.map((field) => ({
+          ...this.#createField(field, fullName, [options, ...features], field.name),
+          hasPresence: true,
+          oneof,
+        })),
       ),
+      ...this.#extensionsOf(fullName).map(({ field, scope, file, fullName: name }) => ({
+        ...this.#createField(field, scope, featuresIn(this.#linked, file, scope), `.${name}`),
+        hasPresence: true,
+      })),
     ];
     return this.#add(fullName, fields);
   }
@@ -86,45 +100,56 @@ export class MessageTypes {
     return this.#extensions.get(fullName) ?? [];
   }
 
-  #createField(field: Field, scope: string, isProto3: boolean, name: string): FieldType {
+  #createField(field: Field, scope: string, outer: Features, name: string): FieldType {
+    const features = [field.options, ...outer];
+    const presence = featureOf(features, 'field_presence');
     const jsonName = findOption(field.options, 'json_name');
     const shared = {
       name,
       jsonName: jsonName?.kind === 'string' ? textOfBytes(jsonName.bytes) : defaultJsonName(name),
       number: field.number,
       isGroup: field.group !== undefined,
-      isRequired: field.label === 'required',
+      isRequired: field.label === 'required' || presence === 'LEGACY_REQUIRED',
+      hasPresence: field.label !== undefined || presence !== 'IMPLICIT',
+      oneof: undefined,
+      isClosedEnum: false,
     };
     if (field.mapKey !== undefined) {
       const type = `${scope}.${field.name} entry`;
-      const part = (partName: string, number: number, partType: string) =>
-        this.#createField(
-          { ...field, options: [], label: undefined, mapKey: undefined, type: partType, number },
-          scope,
-          isProto3,
-          partName,
-        );
+      const part = (partName: string, number: number, partType: string) => {
+        const declared = { ...field, options: [], label: undefined, mapKey: undefined, type: partType, number };
+        return { ...this.#createField(declared, scope, outer, partName), isGroup: false };
+      };
       this.#add(type, [part('key', 1, field.mapKey), part('value', 2, field.type)]);
       return { ...shared, isMessage: true, type, isRepeated: true, isPacked: false, enum: undefined, isMap: true };
     }
     const declaration = this.#linked.findNamedType(field.type, scope);
     const isRepeated = field.label === 'repeated';
     const isPackable = isRepeated && !declaration?.message && field.type !== 'string' && field.type !== 'bytes';
+    const packed = findOption(field.options, 'packed');
+    const isPacked =
+      packed?.kind === 'word' ? packed.word === 'true' : featureOf(features, 'repeated_field_encoding') === 'PACKED';
+    const isMessage = declaration?.message !== undefined;
+    const isMap = this.#linked.findMapEntry(field.type, scope) !== undefined;
+    const isInMap = this.#linked.findMapEntry(`.${scope}`, '') !== undefined;
+    const enumFeatures = declaration?.enum && [
+      declaration.enum.options,
+      ...featuresIn(this.#linked, declaration.file, declaration.fullName),
+    ];
     return {
       ...shared,
-      isMessage: declaration?.message !== undefined,
+      isMessage,
+      isGroup:
+        shared.isGroup || (isMessage && !isMap && !isInMap && featureOf(features, 'message_encoding') === 'DELIMITED'),
+      hasPresence: shared.hasPresence || isMessage,
       type: declaration?.fullName ?? field.type,
       isRepeated,
-      isPacked: isPackable && (isProto3 ? !isOptionFalse(field) : isOptionTrue(field.options, 'packed')),
+      isPacked: isPackable && isPacked,
       enum: declaration?.enum,
-      isMap: this.#linked.findMapEntry(field.type, scope) !== undefined,
+      isClosedEnum: enumFeatures !== undefined && featureOf(enumFeatures, 'enum_type') === 'CLOSED',
+      isMap,
     };
   }
-}
-
-function isOptionFalse({ options }: Field): boolean {
-  const packed = findOption(options, 'packed');
-  return packed?.kind === 'word' && packed.word === 'false';
 }
 
 const valueNames = new WeakMap<Enum, Map<number, string>>();

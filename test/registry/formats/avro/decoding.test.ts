@@ -68,12 +68,12 @@ describe('a logical type', () => {
   const int = (logicalType: string): unknown => ({ type: 'int', logicalType });
 
   test.each<[string, unknown, string, string]>([
-    ['decimal', { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 }, '0404d2', '12.34'],
-    ['negative decimal', { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 3 }, '02ff', '-0.001'],
+    ['decimal', { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 }, '04d2', '12.34'],
+    ['negative decimal', { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 3 }, 'ff', '-0.001'],
     [
       'decimal with a huge scale',
       { type: 'bytes', logicalType: 'decimal', precision: 2e9, scale: 1e9 },
-      '0207',
+      '07',
       '7E-1000000000',
     ],
     ['date before 1970', int('date'), '01', '"1969-12-31"'],

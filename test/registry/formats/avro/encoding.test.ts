@@ -17,18 +17,18 @@ test.each<[unknown, string]>([
   ['double', '0000000000000080'],
   ['float', 'cdcccc3d'],
   ['string', '0ac3bc220a5c'],
-  ['bytes', '0600ff41'],
+  ['float', '00000080'],
+  ['bytes', '00ff41'],
+  [['bytes'], '000600ff41'],
   [{ type: 'array', items: 'int' }, '04020400'],
   [{ type: 'map', values: 'int' }, '0202610200'],
   [['null', 'string'], '00'],
-  [logical('bytes', 'decimal', decimal), '0404d2'],
-  [logical('bytes', 'decimal', decimal), '0400ff'],
-  [logical('bytes', 'decimal', decimal), '0280'],
-  [logical('bytes', 'decimal', decimal), '00'],
+  [logical('bytes', 'decimal', decimal), '04d2'],
+  [logical('bytes', 'decimal', decimal), '00ff'],
+  [logical('bytes', 'decimal', decimal), '80'],
   [logical('fixed', 'decimal', { ...fixed, ...decimal, size: 4 }), 'ffffffff'],
   [logical('int', 'date'), '01'],
   [logical('int', 'time-millis'), '02'],
-  [logical('int', 'time-millis'), '01'],
   [logical('long', 'time-micros'), '80b8a9f70b'],
   [logical('long', 'timestamp-millis'), '01'],
   [logical('long', 'timestamp-micros'), '01'],
@@ -111,7 +111,14 @@ test('payloads of random schemas', () => {
     const context = `seed ${seed}: ${text} ${JSON.stringify(schema)}`;
     expect(parsed.fromJson(text, payload).toString('hex'), context).toBe(payload.toString('hex'));
     // Without the example, another type of a union can be chosen, but the value is the same.
-    expect(parsed.toJson(parsed.fromJson(text)), context).toBe(text);
+    let again: Buffer;
+    try {
+      again = parsed.fromJson(text);
+    } catch (error) {
+      expect(String(error), context).toContain('several types of the union fit');
+      continue;
+    }
+    expect(parsed.toJson(again), context).toBe(text);
   }
   expect(count).toBeGreaterThan(500);
 });

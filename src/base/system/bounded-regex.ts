@@ -1,0 +1,42 @@
+import { createContext, Script } from 'node:vm';
+
+/** The least that an interrupted run costs, so that a starved process ends, too. */
+const INTERRUPTION_MS = 100;
+
+let sandbox: { readonly script: Script; readonly context: Record<string, unknown> } | undefined;
+
+/**
+ * Runs JavaScript's own regular expressions, which can take exponential time, until a budget of processor time is spent. The runtime
+ * interrupts a run by the clock, so on a busy machine a run is tried again with the time that is left.
+ */
+export class RegexBudget {
+  #leftMs: number;
+
+  constructor(limitMs: number) {
+    this.#leftMs = limitMs;
+  }
+
+  /** Undefined when the budget is spent. */
+  test(regex: RegExp, text: string): boolean | undefined {
+    while (this.#leftMs > 0) {
+      const before = process.cpuUsage();
+      const result = testWithin(regex, text, this.#leftMs);
+      this.#leftMs -= Math.max(process.cpuUsage(before).user / 1000, result === undefined ? INTERRUPTION_MS : 0);
+      if (result !== undefined) return result;
+    }
+    return undefined;
+  }
+}
+
+function testWithin(regex: RegExp, text: string, limitMs: number): boolean | undefined {
+  sandbox ??= { script: new Script('regex.test(text)'), context: createContext({}) };
+  const { script, context } = sandbox;
+  Object.assign(context, { regex, text });
+  try {
+    return script.runInContext(context, { timeout: Math.ceil(limitMs) }) === true;
+  } catch {
+    return undefined;
+  } finally {
+    Object.assign(context, { regex: undefined, text: undefined });
+  }
+}

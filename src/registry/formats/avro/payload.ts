@@ -1,0 +1,46 @@
+/** The payloads of Confluent's serializers. They are plain Avro, except that the schema "bytes" has no length before the bytes. */
+
+import type { ValueShape } from '../../types.ts';
+import { decodeToJson } from './decoder.ts';
+import { encodeJson } from './encoder.ts';
+import { logicalTypeOf } from './logical-types.ts';
+import { ByteOutput } from './output.ts';
+import type { AvroType } from './types.ts';
+
+export function decodePayload(type: AvroType, payload: Buffer): string {
+  if (type.kind !== 'bytes') return decodeToJson(type, payload);
+  const output = new ByteOutput();
+  output.sized(payload);
+  return decodeToJson(type, output.finish());
+}
+
+export function encodePayload(type: AvroType, text: string, example?: Buffer, isAvroJson?: boolean): Buffer {
+  if (type.kind !== 'bytes') return encodeJson(type, text, example, isAvroJson);
+  const sized = encodeJson(type, text, undefined, isAvroJson);
+  return sized.subarray(sized.findIndex((byte) => byte < 0x80) + 1);
+}
+
+export function shapesOf(type: AvroType): Set<ValueShape> {
+  return new Set((type.kind === 'union' ? type.branches : [type]).flatMap(shapesOfBranch));
+}
+
+function shapesOfBranch(type: AvroType): ValueShape[] {
+  const logicalName = logicalTypeOf(type)?.name;
+  switch (type.kind) {
+    case 'null':
+      return [];
+    case 'record':
+    case 'map':
+      return ['object'];
+    case 'array':
+      return ['array'];
+    case 'string':
+    case 'enum':
+      return ['string'];
+    case 'bytes':
+    case 'fixed':
+      return [logicalName === undefined ? 'bytes' : logicalName === 'decimal' ? 'other' : 'string'];
+    default:
+      return logicalName === undefined ? ['other'] : ['other', 'string'];
+  }
+}

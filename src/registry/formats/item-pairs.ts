@@ -1,0 +1,31 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+
+/** An item of a list before an edit. */
+export interface EarlierItem {
+  /** The part that its JSON shows. */
+  readonly shown: string;
+  /** All of it, also the types of unions and unknown fields. */
+  readonly whole: string;
+}
+
+/**
+ * Finds for each item of an edited list the index of the item that it was made from; undefined when that cannot be told. An unchanged
+ * item is found wherever it has moved. A changed item is found when the list has kept its length and no item has moved.
+ */
+export function pairItems(items: readonly string[], earlier: readonly EarlierItem[]): (number | undefined)[] {
+  const alike = new Map<string, { index: number; isCertain: boolean }>();
+  for (const [index, { shown, whole }] of earlier.entries()) {
+    const first = getOrInsert(alike, shown, () => ({ index, isCertain: true }));
+    if (earlier[first.index]?.whole !== whole) first.isCertain = false;
+  }
+  const hasMoved = (item: string, index: number): boolean => {
+    const from = alike.get(item)?.index;
+    return item !== earlier[index]?.shown && from !== undefined && items[from] !== item;
+  };
+  const isInPlace = items.length === earlier.length && !items.some(hasMoved);
+  return items.map((item, index) => {
+    if (isInPlace) return index;
+    const found = alike.get(item);
+    return found?.isCertain ? found.index : undefined;
+  });
+}

@@ -1,0 +1,282 @@
+/** One schema object, prepared for checking values: its parts, and the keywords that need no other schema. */
+
+import { compareNumbers } from '../../../base/json-members.ts';
+import type { ValueShape } from '../../types.ts';
+import { canonicalNumber, isMultiple, isWhole } from '../decimal.ts';
+import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../json-text.ts';
+import { baseOf, child, type Documents, type Located } from './documents.ts';
+import type { Patterns } from './patterns.ts';
+import { statedDraft } from './reader.ts';
+import { STRING_FORMATS } from './string-formats.ts';
+
+/** The first and the last draft of the keywords that not all drafts have. A schema that states no draft has all keywords. */
+const DRAFTS_OF: ReadonlyMap<string, readonly [number, number]> = new Map(
+  (
+    [
+      ['const contains propertyNames', 6, 2020],
+      ['if', 7, 2020],
+      ['dependentRequired dependentSchemas minContains maxContains', 2019, 2020],
+      ['unevaluatedItems unevaluatedProperties', 2019, 2020],
+      ['$recursiveRef', 2019, 2019],
+      ['prefixItems $dynamicRef', 2020, 2020],
+      // Later drafts make `format` a remark.
+      ['format', 4, 7],
+    ] as const
+  ).flatMap(([names, first, last]) => names.split(' ').map((name) => [name, [first, last]] as const)),
+);
+
+const TYPE_TEXTS: ReadonlyMap<string, string> = new Map([
+  ['object', 'an object'],
+  ['array', 'an array'],
+  ['string', 'a string'],
+  ['number', 'a number'],
+  ['integer', 'a whole number'],
+  ['boolean', 'true or false'],
+]);
+
+const NUMBER_LIMITS: readonly [string, string, number, string, string][] = [
+  ['minimum', 'exclusiveMinimum', 1, 'a number from', 'a number above'],
+  ['maximum', 'exclusiveMaximum', -1, 'a number up to', 'a number below'],
+];
+const MAX_SHOWN_LENGTH = 300;
+const NO_RULES: readonly Rule[] = [];
+
+/** The schemas of one registered text and its references. Each is prepared once. */
+export class Rules {
+  readonly documents: Documents;
+  readonly #rules = new Map<Json, Rule>();
+
+  constructor(documents: Documents) {
+    this.documents = documents;
+  }
+
+  of(schema: Located): Rule {
+    const rule = this.#rules.get(schema.json) ?? new Rule(this, schema);
+    this.#rules.set(schema.json, rule);
+    return rule;
+  }
+}
+
+export class Rule {
+  readonly isNever: boolean;
+  /** The address of the resource that the schema belongs to. */
+  readonly base: string;
+  /** The keywords that have a meaning in the schema's draft. */
+  readonly keywords: ReadonlyMap<string, Json>;
+  readonly #rules: Rules;
+  readonly #schema: Located;
+  readonly #draft: number | undefined;
+  readonly #parts = new Map<string, readonly Rule[]>();
+  readonly #maps = new Map<string, ReadonlyMap<string, Rule>>();
+  readonly #targets = new Map<string, Rule | undefined>();
+  #enumTexts: ReadonlySet<string> | undefined;
+
+  constructor(rules: Rules, schema: Located) {
+    const { json, document } = schema;
+    const draft = statedDraft(document) ?? statedDraft(rules.documents.root.json);
+    this.#rules = rules;
+    this.#schema = schema;
+    this.#draft = draft;
+    this.isNever = json === false;
+    this.base = baseOf(schema);
+    const all = json instanceof Map ? [...json] : [];
+    const hasOnlyReference = draft !== undefined && draft <= 7 && all.some(([name]) => name === '$ref');
+    this.keywords = new Map(
+      all.filter(([name]) => {
+        const [first, last] = DRAFTS_OF.get(name) ?? [4, 2020];
+        return hasOnlyReference ? name === '$ref' : draft === undefined || (draft >= first && draft <= last);
+      }),
+    );
+  }
+
+  /** Since 2020, `unevaluatedItems` passes over the items that fit `contains`. */
+  get containsEvaluates(): boolean {
+    return this.#draft !== 2019;
+  }
+
+  /** The schema of a keyword; undefined when it has none, or a list. */
+  part(keyword: string): Rule | undefined {
+    return Array.isArray(this.keywords.get(keyword)) ? undefined : this.#partsOf(keyword)[0];
+  }
+
+  list(keyword: string): readonly Rule[] {
+    return Array.isArray(this.keywords.get(keyword)) ? this.#partsOf(keyword) : NO_RULES;
+  }
+
+  #partsOf(keyword: string): readonly Rule[] {
+    if (!this.keywords.has(keyword)) return NO_RULES;
+    const known = this.#parts.get(keyword);
+    if (known) return known;
+    const own = child(this.#schema, keyword);
+    const schemas = Array.isArray(own?.json) ? own.json.map((_, index) => child(own, String(index))) : [own];
+    const parts = schemas.flatMap((schema) => (schema ? this.#rules.of(schema) : []));
+    this.#parts.set(keyword, parts);
+    return parts;
+  }
+
+  map(keyword: string): ReadonlyMap<string, Rule> | undefined {
+    const json = this.keywords.get(keyword);
+    if (!(json instanceof Map)) return undefined;
+    const known = this.#maps.get(keyword);
+    if (known) return known;
+    const own = child(this.#schema, keyword);
+    const parts = new Map<string, Rule>();
+    for (const name of json.keys()) {
+      const schema = own && child(own, name);
+      if (schema) parts.set(name, this.#rules.of(schema));
+    }
+    this.#maps.set(keyword, parts);
+    return parts;
+  }
+
+  /** The target of a reference; undefined for the schemas of JSON Schema itself. Throws Error when there is none. */
+  target(reference: string): Rule | undefined {
+    if (this.#targets.has(reference)) return this.#targets.get(reference);
+    const found = this.#rules.documents.find(reference, this.#schema);
+    const rule = found && this.#rules.of(found);
+    this.#targets.set(reference, rule);
+    return rule;
+  }
+
+  /** The schema with this `$dynamicAnchor` in the same resource. */
+  dynamicAnchor(name: string): Rule | undefined {
+    const reference = `#${name}`;
+    try {
+      const found = this.target(reference);
+      return found?.keywords.get('$dynamicAnchor') === name ? found : undefined;
+    } catch {
+      this.#targets.set(reference, undefined);
+      return undefined;
+    }
+  }
+
+  count(keyword: string): number | undefined {
+    const limit = this.keywords.get(keyword);
+    return limit instanceof JsonNumber ? Number(limit.text) : undefined;
+  }
+
+  /** Describes the value that is needed when one of the simple keywords is broken. `spend` is told about long work. */
+  needed(value: Json, patterns: Patterns, spend: (characters: number) => void): string | undefined {
+    const general = this.#neededType(value) ?? this.#neededValue(value, spend);
+    if (general !== undefined) return general;
+    if (value instanceof JsonNumber) return this.#neededNumber(value.text);
+    if (typeof value === 'string') return this.#neededString(value, patterns, spend);
+    if (value instanceof Map) return this.#neededSize('Properties', value.size, 'an object with a number of members');
+    return Array.isArray(value)
+      ? this.#neededSize('Items', value.length, 'an array with a number of items')
+      : undefined;
+  }
+
+  #types(): string[] {
+    const type = this.keywords.get('type');
+    return (Array.isArray(type) ? type : [type]).filter((name) => typeof name === 'string');
+  }
+
+  #neededType(value: Json): string | undefined {
+    const own = typeOf(value);
+    const type = this.keywords.get('type');
+    if (type === undefined || type === own) return undefined;
+    const types = this.#types();
+    const isInteger =
+      value instanceof JsonNumber && (this.#draft === 4 ? !/[.e]/i.test(value.text) : isWhole(value.text));
+    if (types.includes(own) || (isInteger && types.includes('integer'))) return undefined;
+    return types.map((name) => TYPE_TEXTS.get(name) ?? name).join(' or ');
+  }
+
+  #neededValue(value: Json, spend: (characters: number) => void): string | undefined {
+    const [constant, list] = [this.keywords.get('const'), this.keywords.get('enum')];
+    if (constant === undefined && list === undefined) return undefined;
+    const text = canonicalText(value);
+    spend(text.length);
+    if (constant !== undefined && canonicalText(constant) !== text) return shown([constant]);
+    if (!Array.isArray(list)) return undefined;
+    this.#enumTexts ??= new Set(list.map(canonicalText));
+    if (this.#enumTexts.has(text)) return undefined;
+    return list.length === 1 ? shown(list) : `one of ${shown(list)}`;
+  }
+
+  #neededNumber(text: string): string | undefined {
+    for (const [keyword, exclusiveKeyword, sign, from, above] of NUMBER_LIMITS) {
+      const [limit, exclusive] = [this.keywords.get(keyword), this.keywords.get(exclusiveKeyword)];
+      // In draft 4 the second keyword is a switch for the first.
+      const open = exclusive === true ? limit : exclusive;
+      if (open instanceof JsonNumber && !(sign * orderOf(text, open) > 0)) return `${above} ${open.text}`;
+      if (limit instanceof JsonNumber && !(sign * orderOf(text, limit) >= 0)) return `${from} ${limit.text}`;
+    }
+    const factor = this.keywords.get('multipleOf');
+    return factor instanceof JsonNumber && !isMultiple(text, factor.text) ? `a multiple of ${factor.text}` : undefined;
+  }
+
+  #neededString(text: string, patterns: Patterns, spend: (characters: number) => void): string | undefined {
+    const [pattern, format] = [this.keywords.get('pattern'), this.keywords.get('format')];
+    const hasLength = this.keywords.has('minLength') || this.keywords.has('maxLength');
+    if (hasLength || pattern !== undefined || format !== undefined) spend(text.length);
+    const needed = hasLength ? this.#neededSize('Length', [...text].length, 'a string with a length') : undefined;
+    if (needed !== undefined) return needed;
+    if (typeof pattern === 'string' && !patterns.matches(pattern, text)) return `a string with the pattern ${pattern}`;
+    const isRight = typeof format !== 'string' || (STRING_FORMATS.get(format)?.(text) ?? true);
+    return isRight ? undefined : `a string in the format ${format}`;
+  }
+
+  #neededSize(measure: keyof typeof SIZE_KEYWORDS, size: number, text: string): string | undefined {
+    const [minKeyword, maxKeyword] = SIZE_KEYWORDS[measure];
+    const [min, max] = [this.count(minKeyword), this.count(maxKeyword)];
+    if (min !== undefined && size < min) return `${text} from ${min}`;
+    return max !== undefined && size > max ? `${text} up to ${max}` : undefined;
+  }
+
+  /** The shapes that the schema speaks of. One with only `properties` allows strings, too, but does not mean them. */
+  shapes(seen = new Set<Rule>()): ValueShape[] {
+    if (seen.has(this)) return [];
+    seen.add(this);
+    const [constant, list, reference] = ['const', 'enum', '$ref'].map((keyword) => this.keywords.get(keyword));
+    const values = constant !== undefined ? [constant] : Array.isArray(list) ? list : [];
+    const types = values.length > 0 ? values.map(typeOf) : this.#types();
+    if (types.length > 0) {
+      return types.flatMap((type) => (type === 'null' ? [] : (SHAPES.find((shape) => shape === type) ?? 'other')));
+    }
+    const parts = ['allOf', 'anyOf', 'oneOf'].flatMap((keyword) => this.list(keyword));
+    const target = typeof reference === 'string' ? this.target(reference) : undefined;
+    return [
+      ...SHAPES.filter((shape) => SHAPE_KEYWORDS[shape].some((keyword) => this.keywords.has(keyword))),
+      ...[...parts, ...(target ? [target] : [])].flatMap((part) => part.shapes(seen)),
+    ];
+  }
+}
+
+const SIZE_KEYWORDS = {
+  Length: ['minLength', 'maxLength'],
+  Items: ['minItems', 'maxItems'],
+  Properties: ['minProperties', 'maxProperties'],
+} as const;
+
+const SHAPES = ['object', 'array', 'string'] as const;
+const SHAPE_KEYWORDS = {
+  object: ['properties', 'required', 'additionalProperties', 'patternProperties'],
+  array: ['items', 'prefixItems', 'contains', 'uniqueItems', ...SIZE_KEYWORDS.Items],
+  string: ['pattern', ...SIZE_KEYWORDS.Length],
+} as const;
+
+function typeOf(value: Json): string {
+  if (value === null) return 'null';
+  if (value instanceof JsonNumber) return 'number';
+  return Array.isArray(value) ? 'array' : value instanceof Map ? 'object' : typeof value;
+}
+
+/** NaN for a number with an exponent that is too long to compare. */
+function orderOf(text: string, limit: JsonNumber): number {
+  return compareNumbers(text, limit.text) ?? Number.NaN;
+}
+
+/** The same text for equal values. */
+export function canonicalText(value: Json): string {
+  return printJson(value, { number: canonicalNumber, sorted: true });
+}
+
+function shown(values: readonly Json[]): string {
+  const first = values.slice(0, MAX_SHOWN_LENGTH / 3);
+  const text = first.map((value) => printJson(value, AS_WRITTEN)).join(', ');
+  return text.length > MAX_SHOWN_LENGTH || first.length < values.length
+    ? `${text.slice(0, MAX_SHOWN_LENGTH)}...`
+    : text;
+}
