@@ -5,9 +5,10 @@ import type { Logger } from '../base/logger.ts';
 import { type Random, randomUuid } from '../base/random.ts';
 import { systemErrorOf } from '../base/system/disk-error.ts';
 import type { FileSystem } from '../base/system/file-system.ts';
+import { isTextError } from '../base/text/decode.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { BOOTSTRAP_FEATURE_LEVELS } from '../configs/features.ts';
-import { parseProperties } from '../configs/properties.ts';
+import { decodeProperties, type Properties } from '../configs/properties.ts';
 import { encodeMetadataRecord, metadataRecord } from '../metadata/metadata-record.ts';
 import { type BootstrapVoter, writeBootstrapCheckpoint } from '../raft/bootstrap-checkpoint.ts';
 import type { RaftEndpoint } from '../raft/raft-types.ts';
@@ -43,7 +44,7 @@ function escapeValue(value: string): string {
  * Reads a data dir's meta.properties; undefined when the file is missing. Throws KafkaError INVALID_CONFIG when it is
  * not valid.
  */
-function readMetaProperties(fileSystem: FileSystem, directory: string): MetaProperties | undefined {
+function readMetaProperties(fileSystem: FileSystem, directory: string, logger: Logger): MetaProperties | undefined {
   const path = join(directory, META_PROPERTIES);
   if (!fileSystem.exists(path)) return undefined;
   const corrupt = (what: string): KafkaError =>
@@ -52,7 +53,12 @@ function readMetaProperties(fileSystem: FileSystem, directory: string): MetaProp
       `${path} is corrupt: ${what}. Restore it from a copy, or move the folder away to start with an empty one`,
     );
   if (fileSystem.isDirectory(path)) throw corrupt('it is a folder');
-  const properties = parseProperties(fileSystem.readFile(path).toString('utf8'));
+  let properties: Properties;
+  try {
+    properties = decodeProperties(fileSystem.readFile(path), path, { warn: (text) => logger.warn(text) });
+  } catch (error) {
+    throw isTextError(error) ? corrupt(`it ${error.reason}`) : error;
+  }
   const version = properties.get('version');
   if (version !== '1') throw corrupt(`version must be 1, received ${version ?? 'none'}`);
   const clusterId = properties.get('cluster.id');
@@ -142,7 +148,7 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
   for (const directory of directories) {
     const properties = attempt(directory, () => {
       makeDirectory(fileSystem, directory);
-      return readMetaProperties(fileSystem, directory);
+      return readMetaProperties(fileSystem, directory, options.logger);
     });
     if (properties !== undefined) found.set(directory, properties);
     else if (!offline.has(directory)) checkIsNew(fileSystem, directory);

@@ -70,6 +70,7 @@ const BUCKETS: Readonly<Record<MechanismName, number>> = {
  */
 export async function openLogins(context: LoginContext): Promise<NodeLogins> {
   const { node } = context;
+  checkJaasFile(context);
   const ofListeners = new Map<string, ListenerLogins>();
   for (const { name, securityProtocol } of node.listeners) {
     if (securityProtocol.startsWith('SASL')) ofListeners.set(name, await listenerLogins(context, name));
@@ -92,6 +93,16 @@ export async function openLogins(context: LoginContext): Promise<NodeLogins> {
       ? ownLogin(node.controllerListenerName, 'sasl.mechanism.controller.protocol')
       : undefined,
   };
+}
+
+/** Warns of a JAAS file that Kafka would misread, or that cannot be read. With a SASL listener, the latter stops the start. */
+function checkJaasFile({ javaOptions, logger, node }: LoginContext): void {
+  try {
+    readJaasFile(javaOptions, (message) => logger.warn(message));
+  } catch (error) {
+    if (node.listeners.some(({ securityProtocol }) => securityProtocol.startsWith('SASL'))) throw error;
+    logger.warn(`${(error as Error).message}. No listener asks for a login`);
+  }
 }
 
 function invalid(message: string): KafkaError {

@@ -12,7 +12,7 @@ import { tlsContext } from '../network/tls-context.ts';
 import { principalMapping } from '../security/certificate-users/principal-mapping.ts';
 import { alternativeNames, whyDistrusted } from '../security/certificate-users/trust.ts';
 import { subjectName } from '../security/certificate-users/x500-name.ts';
-import { StoreReader, type Stores } from '../security/key-stores/stores.ts';
+import { StoreReader, type Stores, storeWarnings } from '../security/key-stores/stores.ts';
 import { listenerSettings } from './listeners/listener-settings.ts';
 import { TlsDoor } from './listeners/tls-door.ts';
 import type { NodeConfig } from './node-config.ts';
@@ -136,6 +136,7 @@ class ListenerTls {
     this.#clientAuth = isIgnored ? 'none' : clientAuth;
     this.#loaded = this.load(config);
     this.#checkBrokersAgree(this.#loaded, this.#loaded);
+    for (const warning of storeWarnings((config) => this.#settings.string(config))) logger.warn(warning);
   }
 
   get #prefix(): string {

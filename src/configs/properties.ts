@@ -1,11 +1,25 @@
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import type { FileSystem } from '../base/system/file-system.ts';
+import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../base/text/decode.ts';
+import { characterName, safeLine, unicodeEscape } from '../base/text/escape.ts';
 
 /** The entries of a Java .properties file. A later entry replaces an earlier one with the same name. */
 export type Properties = Map<string, string>;
 
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const NOT_ASCII = /\P{ASCII}/u;
 const BLANK = /[ \t\f]/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
+/** A line that looks empty or like a comment, although it begins with an invisible character. */
+const LOOKS_LIKE_NOTHING = /^[\s\p{Cf}\p{Cc}]*(?:[#!]|$)/u;
+/** Characters that turn a name into another one without being seen: other spaces, and the wide forms of `:` and `=`. */
+const HIDDEN_IN_A_NAME = /(?![ \t\f])[\p{Z}\p{Cf}\p{Cc}\uff1a\uff1d]/u;
+
+/** An entry as it is written, with its escapes. */
+interface Entry {
+  readonly name: string;
+  readonly value: string;
+  readonly line: number;
+}
 
 function endsWithOddBackslashes(line: string): boolean {
   let count = 0;
@@ -13,59 +27,131 @@ function endsWithOddBackslashes(line: string): boolean {
   return count % 2 === 1;
 }
 
+function entryOf(text: string, line: number): Entry {
+  let end = 0;
+  while (end < text.length && !BLANK.test(text[end] ?? '') && text[end] !== '=' && text[end] !== ':') {
+    end += text[end] === '\\' ? 2 : 1;
+  }
+  let start = end;
+  while (BLANK.test(text[start] ?? '')) start++;
+  if (text[start] === '=' || text[start] === ':') start++;
+  while (BLANK.test(text[start] ?? '')) start++;
+  return { name: text.slice(0, end), value: text.slice(start), line };
+}
+
 /** Joins the lines that end in an unescaped backslash with the next one, and removes comments and empty lines. */
-function logicalLines(text: string): string[] {
-  const lines: string[] = [];
-  let unfinished: string | undefined;
-  for (const rawLine of text.split(/\r\n|\n|\r/)) {
+function entriesOf(text: string): Entry[] {
+  const entries: Entry[] = [];
+  let joined = '';
+  let firstLine = 0;
+  for (const [index, rawLine] of text.split(/\r\n|\n|\r/).entries()) {
     const line = rawLine.replace(/^[ \t\f]+/, '');
-    if (unfinished === undefined && (line === '' || line.startsWith('#') || line.startsWith('!'))) continue;
-    const joined = (unfinished ?? '') + line;
-    if (endsWithOddBackslashes(line)) unfinished = joined.slice(0, -1);
-    else {
-      lines.push(joined);
-      unfinished = undefined;
+    if (joined === '') {
+      if (line === '' || line.startsWith('#') || line.startsWith('!')) continue;
+      firstLine = index + 1;
     }
+    const continues = endsWithOddBackslashes(line);
+    joined += continues ? line.slice(0, -1) : line;
+    if (continues) continue;
+    entries.push(entryOf(joined, firstLine));
+    joined = '';
   }
-  if (unfinished !== undefined) lines.push(unfinished);
-  return lines;
+  if (joined !== '') entries.push(entryOf(joined, firstLine));
+  return entries;
 }
 
-function unescaped(text: string): string {
-  return text.replace(/\\(?:u([0-9a-fA-F]{4})|([\s\S]))/g, (_, hex: string | undefined, char: string | undefined) => {
-    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));
-    return ESCAPES[char ?? ''] ?? char ?? '';
-  });
+function propertiesOf(entries: readonly Entry[], file: string): Properties {
+  const unescaped = (text: string, line: number): string =>
+    text.replace(/\\(?:u([0-9a-fA-F]{4})|([\s\S]))/g, (_, hex: string | undefined, char = '') => {
+      if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16));
+      if (char !== 'u') return ESCAPES[char] ?? char;
+      const remedy = 'write each backslash of a path or a password twice';
+      throw new TextError(file, 'malformed', `has a malformed \\uxxxx encoding in line ${line}; ${remedy}`);
+    });
+  return new Map(entries.map(({ name, value, line }) => [unescaped(name, line), unescaped(value, line)]));
 }
 
-/** Parses a Java .properties file: comments, escapes, continuation lines, and `=`, `:` or spaces after a name. */
-export function parseProperties(text: string): Properties {
-  const properties: Properties = new Map();
-  for (const line of logicalLines(text)) {
-    let end = 0;
-    while (end < line.length && !BLANK.test(line[end] ?? '') && line[end] !== '=' && line[end] !== ':') {
-      end += line[end] === '\\' ? 2 : 1;
-    }
-    let start = end;
-    while (BLANK.test(line[start] ?? '')) start++;
-    if (line[start] === '=' || line[start] === ':') start++;
-    while (BLANK.test(line[start] ?? '')) start++;
-    properties.set(unescaped(line.slice(0, end)), unescaped(line.slice(start)));
+/**
+ * Parses a text like java.util.Properties: comments, escapes, continuation lines, and `=`, `:` or spaces after a name.
+ * Throws TextError where Java throws.
+ */
+export function parseProperties(text: string, file = 'The properties file'): Properties {
+  return propertiesOf(entriesOf(text), file);
+}
+
+/** The entries that a person sees in a text. A setting that looks right and would have no effect is refused. */
+function visibleEntries(text: string, file: string): Entry[] {
+  const mark = text.indexOf('\ufeff');
+  if (mark >= 0) {
+    const line = text.slice(0, mark).split(/\r\n|\n|\r/).length;
+    const reason = `has a byte order mark inside line ${line}; two files were joined there without a line break`;
+    throw new TextError(file, 'malformed', reason);
   }
+  const entries = entriesOf(text).filter(({ name, value }) => !LOOKS_LIKE_NOTHING.test(name + value) || name === '');
+  for (const { name, line } of entries) {
+    const hidden = HIDDEN_IN_A_NAME.exec(name)?.[0];
+    if (hidden === undefined) continue;
+    throw new TextError(file, 'malformed', `has ${characterName(hidden)} in the name in line ${line}; type it again`);
+  }
+  return entries;
+}
+
+/** Says how Apache Kafka, which reads the bytes as ISO 8859-1, would misread a file; undefined when it would not. */
+function misreading(bytes: Buffer, decoded: DecodedText, properties: Properties): string | undefined {
+  if (decoded.encoding.startsWith('UTF-16')) return 'is in UTF-16, which Apache Kafka cannot read; save it as UTF-8';
+  const text = bytes.toString('latin1');
+  if (text === decoded.text) return undefined;
+  let inKafka: Properties;
+  try {
+    inKafka = parseProperties(text);
+  } catch {
+    return 'has a comment that Apache Kafka takes for a setting, because an invisible character comes first';
+  }
+  const misread = [...properties].filter(([name, value]) => inKafka.get(name) !== value);
+  const notAscii = misread.find(([name, value]) => NOT_ASCII.test(name + value));
+  const marked = misread.find(
+    ([name, value]) => decoded.hadMark && (!inKafka.has(name) || !NOT_ASCII.test(name + value)),
+  );
+  const texts: string[] = [];
+  if (marked !== undefined) {
+    texts.push(`has a byte order mark, so Apache Kafka would not find ${marked[0]}; save it without the mark`);
+  }
+  if (notAscii !== undefined) {
+    const [name, value] = notAscii;
+    const isSecret = isSecretProperty(name);
+    const character = isSecret ? 'ä' : (NOT_ASCII.exec(name + value)?.[0] ?? '');
+    const [read, written] = [Buffer.from(character).toString('latin1'), character.replace(/./gs, unicodeEscape)];
+    const example = `${isSecret ? 'for example ' : ''}${character} as ${read}; write ${written}`;
+    texts.push(`has UTF-8 in ${name}. Apache Kafka reads this file as ISO 8859-1, and so ${example}`);
+  }
+  return texts.length === 0 ? undefined : texts.join('. It also ');
+}
+
+export interface PropertiesOptions {
+  /** Receives a sentence when Apache Kafka would read the file differently. */
+  readonly warn?: ((message: string) => void) | undefined;
+  readonly fileSystem?: FileSystem | undefined;
+}
+
+/**
+ * Decodes a user's .properties file. It means what it means to Java, with the exceptions that `warn` is told: valid UTF-8
+ * and UTF-16 are read as such, and byte order marks are skipped. Throws TextError.
+ */
+export function decodeProperties(bytes: Buffer, file: string, { warn }: PropertiesOptions = {}): Properties {
+  const decoded = decodeTextWithEncoding(bytes, { name: file, invalidUtf8: 'latin1' });
+  const properties = propertiesOf(visibleEntries(decoded.text, file), file);
+  const warning = warn && misreading(bytes, decoded, properties);
+  if (warning !== undefined) warn?.(safeLine(`${file} ${warning}`));
   return properties;
 }
 
 /**
- * Reads a .properties file. Throws Node's system errors with the original `path`, because Kafka prints it.
+ * Reads a user's .properties file, see {@link decodeProperties}. Throws TextError.
  * @param cwd the folder for relative paths
  */
-export function readPropertiesFile(path: string, cwd: string): Properties {
-  try {
-    return parseProperties(readFileSync(resolve(cwd, path), 'utf8'));
-  } catch (error) {
-    if (error instanceof Error) Object.assign(error, { path });
-    throw error;
-  }
+export function readPropertiesFile(path: string, cwd: string, options: PropertiesOptions = {}): Properties {
+  const bytes = readUserFile(path, { cwd, maxBytes: MAX_FILE_BYTES, fileSystem: options.fileSystem });
+  return decodeProperties(bytes, path, options);
 }
 
 /**
@@ -83,13 +169,13 @@ export function parseKeyValues(texts: readonly string[]): Properties {
 
 /** Writes the text of a Java properties file. It is all ASCII, because Java does not read such a file as UTF-8. */
 export function propertiesText(properties: Readonly<Record<string, string>>): string {
-  const escaped = (value: string): string =>
-    value
-      .replaceAll(/\\|^ /g, '\\$&')
+  const escaped = (text: string, special: RegExp): string =>
+    text
+      .replaceAll(special, '\\$&')
       .replaceAll('\n', '\\n')
-      .replaceAll(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
+      .replaceAll(/[^ -~]/g, unicodeEscape);
   return Object.entries(properties)
-    .map(([name, value]) => `${name}=${escaped(value)}\n`)
+    .map(([name, value]) => `${escaped(name, /[\\ =:]|^[#!]/g)}=${escaped(value, /\\|^ /g)}\n`)
     .join('');
 }
 

@@ -3,7 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { FileLock } from '../base/system/file-lock.ts';
 import type { FolderLimits } from '../base/system/folder-limits.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
-import { parseProperties } from '../configs/properties.ts';
+import { decodeProperties } from '../configs/properties.ts';
 import {
   type CheckpointRow,
   CLEANER_OFFSET_CHECKPOINT,
@@ -96,8 +96,8 @@ export class DataDirectory {
   #readDirectoryId(): Uuid {
     const { fileSystem } = this.#environment;
     const path = `${this.path}/meta.properties`;
-    const text = fileSystem.exists(path) ? fileSystem.readFile(path).toString() : '';
-    const directoryId = parseProperties(text).get('directory.id');
+    const properties = fileSystem.exists(path) ? decodeProperties(fileSystem.readFile(path), path) : undefined;
+    const directoryId = properties?.get('directory.id');
     if (directoryId !== undefined && isUuid(directoryId)) return directoryId;
     throw new KafkaError(
       'KAFKA_STORAGE_ERROR',

@@ -1,9 +1,10 @@
 /** Requests to an identity provider, for its keys and for tokens. The address is an http, https or file URL. */
-import { readFile } from 'node:fs/promises';
+
 import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { readTextFile } from '../base/text/decode.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
 
@@ -31,7 +32,8 @@ export function providerUrl(name: string, text: string): URL {
 /** Returns the provider's answer. Rejects with an Error that names the address, without its password and its query. */
 export async function askProvider(request: ProviderRequest): Promise<string> {
   const { url, clock, signal, maxBackoffMs } = request;
-  if (url.protocol === 'file:') return readFile(fileURLToPath(url), 'utf8');
+  if (url.protocol === 'file:')
+    return readTextFile(fileURLToPath(url), { maxBytes: MAX_ANSWER_BYTES, refusesPipes: true });
   for (let pauseMs = Math.max(1, request.backoffMs), pausedMs = 0; ; pauseMs *= 2) {
     try {
       return await askOnce(request);

@@ -1,23 +1,38 @@
-import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { type JaasFile, parseJaasFile } from '../security/sasl/jaas.ts';
+import { type DecodedText, decodeTextWithEncoding, readUserFile } from '../base/text/decode.ts';
+import { type JaasFile, type LoginModule, parseJaasFile } from '../security/sasl/jaas.ts';
 import { configError } from './errors.ts';
+
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 /**
  * Reads the JAAS file that `-Djava.security.auth.login.config=` names in the options of Java (KAFKA_OPTS); undefined when they
  * name none. Throws KafkaError INVALID_CONFIG.
+ * @param warn receives a sentence when Apache Kafka would not read the file in the same way
  */
-export function readJaasFile(javaOptions: string | undefined): JaasFile | undefined {
+export function readJaasFile(javaOptions: string | undefined, warn?: (message: string) => void): JaasFile | undefined {
   const definitions = [...(javaOptions ?? '').matchAll(/(?<!\S)-D([^\s=]+)=(\S*)/g)];
   const systemProperties = new Map(definitions.map(([, name = '', value = '']) => [name, value]));
   // A second `=` tells Java to read no other file.
   const path = systemProperties.get('java.security.auth.login.config')?.replace(/^=/, '');
   if (path === undefined) return undefined;
-  let text: string;
+  let decoded: DecodedText;
   try {
-    text = readFileSync(path.startsWith('file:') ? fileURLToPath(path) : path, 'utf8');
+    const bytes = readUserFile(path.startsWith('file:') ? fileURLToPath(path) : path, { maxBytes: MAX_FILE_BYTES });
+    decoded = decodeTextWithEncoding(bytes, { name: path, invalidUtf8: 'latin1' });
   } catch (error) {
     throw configError(`the JAAS file in KAFKA_OPTS cannot be read: ${error instanceof Error ? error.message : error}`);
   }
-  return parseJaasFile(text, path, systemProperties);
+  const { text, encoding, hadMark } = decoded;
+  const file = parseJaasFile(text, path, systemProperties);
+  const hasLatin1 = (module: LoginModule): boolean => /\P{ASCII}/u.test([...module.options].join());
+  if (
+    encoding.startsWith('UTF-16') ||
+    hadMark ||
+    (encoding === 'Latin-1' && [...file.sections.values()].flat().some(hasLatin1))
+  ) {
+    const form = encoding === 'UTF-8' ? 'has a byte order mark' : `is in ${encoding}`;
+    warn?.(`${path} ${form}, which Apache Kafka cannot read in a JAAS file; save it as UTF-8 without a mark`);
+  }
+  return file;
 }

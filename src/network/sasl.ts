@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../protocol/messages/36-sasl-authenticate.ts';
@@ -29,7 +30,11 @@ export interface LoginEnvironment {
   readonly random: Random;
   /** The options of Java, which may name a JAAS file. It counts when the settings have no `sasl.jaas.config`. */
   readonly javaOptions?: string | undefined;
+  readonly logger?: Logger | undefined;
 }
+
+/** The clients that have been told about their JAAS file. Each connection reads it again. */
+const warned = new WeakSet<Settings>();
 
 /** One login on a connection. */
 interface Attempt extends LoginEnvironment {
@@ -54,7 +59,10 @@ export async function authenticate(
 ): Promise<void> {
   const { clock, random } = environment;
   const mechanism = settings.string('sasl.mechanism');
-  const options = loginOptions(settings, mechanism, environment.javaOptions);
+  const options = loginOptions(settings, mechanism, environment.javaOptions, (message) => {
+    if (!warned.has(settings)) environment.logger?.warn(message);
+    warned.add(settings);
+  });
   await shakeHands(connection, mechanism, timeoutMs);
   let renewAtMs: number | undefined;
   const exchange = async (authBytes: Uint8Array): Promise<Buffer> => {
@@ -89,10 +97,15 @@ export async function authenticate(
 }
 
 /** The options of a client's login module. */
-export function loginOptions(settings: Settings, mechanism: string, javaOptions: string | undefined) {
+export function loginOptions(
+  settings: Settings,
+  mechanism: string,
+  javaOptions: string | undefined,
+  warn?: (message: string) => void,
+) {
   const text = settings.string('sasl.jaas.config');
   if (text !== '') return parseJaasConfig(text).options;
-  const file = readJaasFile(javaOptions);
+  const file = readJaasFile(javaOptions, warn);
   const module = clientModule(file?.sections.get(CLIENT_SECTION) ?? [], mechanism);
   if (module === undefined) throw configError(missingSectionText([CLIENT_SECTION], file));
   return module.options;

@@ -1,7 +1,15 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 
 const CHUNK_BYTES = 64 * 1024;
 const STDIN = 0;
+/** A pipe such as `<(…)` gives its content once. A second reader in this process must not take it for an empty file. */
+const contentOfPipes = new Map<string, Buffer>();
+
+/** True for a pipe, a device or a socket. Reading one may wait for ever. */
+export function isPipeOrDevice(path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  return stats !== undefined && !stats.isFile() && !stats.isDirectory();
+}
 
 function openForReading(path: string): number {
   try {
@@ -30,11 +38,14 @@ function readChunk(descriptor: number, into: Buffer): number {
 
 /** Reads the first `maxBytes` of a file, a pipe or a device. Only a file knows its size beforehand. */
 export function readAtMost(path: string, maxBytes: number): Buffer {
+  const known = contentOfPipes.get(path);
+  if (known !== undefined) return known;
   const descriptor = openForReading(path);
   try {
+    const stats = fstatSync(descriptor);
     const chunks: Buffer[] = [];
     let total = 0;
-    let room = Buffer.allocUnsafe(Math.min(maxBytes, fstatSync(descriptor).size + 1));
+    let room = Buffer.allocUnsafe(Math.min(maxBytes, stats.size + 1));
     while (total < maxBytes) {
       if (room.length === 0) room = Buffer.allocUnsafe(Math.min(maxBytes - total, CHUNK_BYTES));
       const count = readChunk(descriptor, room);
@@ -43,7 +54,9 @@ export function readAtMost(path: string, maxBytes: number): Buffer {
       room = room.subarray(count);
       total += count;
     }
-    return chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, total);
+    const content = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, total);
+    if (!stats.isFile() || descriptor === STDIN) contentOfPipes.set(path, content);
+    return content;
   } finally {
     if (descriptor !== STDIN) closeSync(descriptor);
   }

@@ -1,6 +1,8 @@
 /** The one way from a user's file or stream to text. docs/files.md states the rules. */
+
 import { isUtf8 } from 'node:buffer';
 import { resolve } from 'node:path';
+import { isPipeOrDevice } from '../system/bounded-read.ts';
 import { systemErrorOf } from '../system/disk-error.ts';
 import { type FileSystem, nodeFileSystem } from '../system/file-system.ts';
 
@@ -9,26 +11,34 @@ const MIB = 1024 * 1024;
 export const MAX_TEXT_FILE_BYTES = 16 * MIB;
 
 export type TextEncoding = 'UTF-8' | 'UTF-16LE' | 'UTF-16BE' | 'Latin-1';
-export type TextProblem = 'missing' | 'unreadable' | 'too large' | 'not text';
+export type TextProblem = 'missing' | 'folder' | 'unreadable' | 'too large' | 'not text' | 'malformed';
 
 /** A file or stream that gives no text. The message is a whole sentence without its full stop: the name, then the cause. */
 export class TextError extends Error {
   readonly problem: TextProblem;
   /** The message without the name, such as "is a folder, not a file". */
   readonly reason: string;
+  /** The name of the file or stream. */
+  readonly source: string;
 
   constructor(name: string, problem: TextProblem, reason: string, cause?: unknown) {
     super(`${name} ${reason}`, cause === undefined ? undefined : { cause });
     this.name = 'TextError';
     this.problem = problem;
     this.reason = reason;
+    this.source = name;
   }
+}
+
+/** Works across bundles, each of which has its own copy of the class. */
+export function isTextError(error: unknown): error is TextError {
+  return error instanceof Error && error.name === 'TextError';
 }
 
 export interface DecodeOptions {
   /** The name of the input in errors. */
   readonly name?: string | undefined;
-  /** The treatment of bytes that are not UTF-8: an error that names the line (the default), or all is read as Latin-1. */
+  /** The treatment of bytes that are not UTF-8: an error that names the line (the default), or such lines are Latin-1. */
   readonly invalidUtf8?: 'refuse' | 'latin1' | undefined;
 }
 
@@ -38,6 +48,8 @@ export interface ReadOptions extends DecodeOptions {
   /** The folder that a relative path starts from. Errors show the path as it was given. */
   readonly cwd?: string | undefined;
   readonly fileSystem?: FileSystem | undefined;
+  /** True for a file that a running broker reads: waiting for a pipe would stop its only thread. */
+  readonly refusesPipes?: boolean | undefined;
 }
 
 export interface DecodedText {
@@ -107,6 +119,13 @@ function firstLineThatIsNotUtf8(bytes: Buffer): number {
   }
 }
 
+// Two editors may have written one file, so each line is judged by itself.
+function asUtf8IfValid(latin1Line: string): string {
+  if (!/[\x80-\xff]/.test(latin1Line)) return latin1Line;
+  const bytes = Buffer.from(latin1Line, 'latin1');
+  return isUtf8(bytes) ? bytes.toString() : latin1Line;
+}
+
 /** Decodes whole characters of UTF-16. `firstLine` is the number of the line that the bytes begin in. */
 function decodeUtf16(bytes: Buffer, encoding: TextEncoding, name: string, firstLine: number): string {
   const even = bytes.subarray(0, bytes.length & ~1);
@@ -132,12 +151,12 @@ export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions
     const line = 1 + countLineFeeds(raw, nul);
     throw new TextError(name, 'not text', `is not text, or mixes encodings: line ${line} has a NUL byte`);
   }
-  // A mark promises UTF-8, so Latin-1 would be a guess.
-  if (encoding === 'Latin-1' && (invalidUtf8 === 'refuse' || detected.markBytes > 0))
+  if (encoding === 'Latin-1' && invalidUtf8 === 'refuse')
     throw new TextError(name, 'not text', `is not UTF-8 in line ${firstLineThatIsNotUtf8(body)}; save it as UTF-8`);
-  const text =
-    encoding === 'Latin-1' ? raw.replace(/(?<=[\r\n])\xEF\xBB\xBF/g, '') : raw.replace(MARKS_AT_LINE_STARTS, '');
-  return { text, encoding, hadMark: detected.markBytes > 0 || text.length < raw.length };
+  const marked = encoding === 'Latin-1' ? raw.replace(/[^\r\n]+/g, asUtf8IfValid) : raw;
+  const text = marked.replace(MARKS_AT_LINE_STARTS, '');
+  if (text.startsWith('{\\rtf')) throw new TextError(name, 'not text', 'is rich text (RTF); save it as plain text');
+  return { text, encoding, hadMark: detected.markBytes > 0 || text.length < marked.length };
 }
 
 /**
@@ -162,13 +181,14 @@ export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
   let isFolder: boolean;
   let bytes: Buffer | undefined;
   try {
+    if (options.refusesPipes === true && isPipeOrDevice(place)) throw new Error('it is a pipe or a device');
     isFolder = fileSystem.isDirectory(place);
     if (!isFolder && !(fileSystem.exists(place) && fileSystem.fileSizeBytes(place) > maxBytes))
       bytes = fileSystem.readFile(place, maxBytes + 1);
   } catch (error) {
     throw unreadable(name, error);
   }
-  if (isFolder) throw new TextError(name, 'unreadable', 'is a folder, not a file');
+  if (isFolder) throw new TextError(name, 'folder', 'is a folder, not a file');
   if (bytes !== undefined && bytes.length <= maxBytes) return bytes;
   const limit = maxBytes % MIB === 0 ? `${maxBytes / MIB} MiB` : `${maxBytes} bytes`;
   throw new TextError(name, 'too large', `is larger than the limit of ${limit}`);

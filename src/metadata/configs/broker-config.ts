@@ -50,6 +50,7 @@ export class BrokerConfig {
     const listeners = all.get('listeners');
     if (listeners !== undefined && !all.has('advertised.listeners')) all.set('advertised.listeners', listeners);
     this.#static = all;
+    refusePlaceholders(all);
     for (const [name, value] of all) {
       const definition = BROKER_TABLE.get(name);
       if (definition !== undefined) readConfig(definition, value);
@@ -191,5 +192,19 @@ function isUsable([name, value]: [string, string]): boolean {
     return true;
   } catch {
     return false;
+  }
+}
+
+/** Refuses `${file:path:key}` and the like (KIP-297). Left as it is, a placeholder would be a password that anybody can guess. */
+function refusePlaceholders(properties: Properties): void {
+  const providers = (properties.get('config.providers') ?? '').split(',').map((name) => name.trim());
+  for (const [name, value] of properties) {
+    const provider = providers.find((known) => known !== '' && value.includes(`\${${known}:`));
+    if (provider === undefined) continue;
+    const remedy = 'write the value into the file, or pass it in a KAFKA_ variable';
+    throw new KafkaError(
+      'INVALID_CONFIG',
+      `${name} needs the config provider ${provider}, and ottla has no config providers; ${remedy}`,
+    );
   }
 }

@@ -1,13 +1,14 @@
 /** Key stores and trust stores by Kafka's `ssl.*` configs, with the rules of its DefaultSslEngineFactory. */
 
-import { createHash, type KeyObject, type X509Certificate } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { createHash, type KeyObject, X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { decodeText, isTextError, readUserFile } from '../../base/text/decode.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
 import { readPemKeyStore, readPemTrustStore } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
-import { type StoreContent, wrongPassword } from './store-content.ts';
+import { privateKeyOf, type StoreContent, wrongPassword } from './store-content.ts';
 
 /** The key of one side of a connection. */
 export interface Identity {
@@ -29,6 +30,9 @@ type StoreKind = 'ssl.keystore' | 'ssl.truststore';
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const MAX_REMEMBERED = 16;
+const PEM_START = '-----BEGIN';
+/** The same in UTF-16 of either byte order. */
+const WIDE_PEM_START = [...PEM_START].join('\0');
 const JKS_MAGIC = 'feedfeed';
 const JCEKS_MAGIC = 'cececece';
 
@@ -125,7 +129,7 @@ function readStoreFile(kind: StoreKind, configs: Configs, readPem: (text: string
   if ((format === 'PEM') !== (type === 'PEM')) {
     throw storeError(`is a ${format} file, but ${kind}.type is ${type}; set ${kind}.type=${format}`);
   }
-  if (format === 'PEM') return readPem(file.toString('latin1'));
+  if (format === 'PEM') return readPem(pemText(file) ?? '');
   const password = { config: `${kind}.password`, value: configs(`${kind}.password`) };
   if (kind === 'ssl.keystore' && password.value === '') throw wrongPassword(password);
   return format === 'JKS' ? readJks(file, password) : readPkcs12(file, password);
@@ -138,21 +142,50 @@ function formatOf(file: Buffer): 'JKS' | 'PKCS12' | 'PEM' | undefined {
     const command = 'keytool -importkeystore -srcstoretype JCEKS -srckeystore OLD -destkeystore NEW.p12';
     throw storeError(`is a JCEKS file; convert it with: ${command}`);
   }
-  if (file.includes('-----BEGIN')) return 'PEM';
-  return file[0] === SEQUENCE && (file[1] ?? 0) >= 0x80 ? 'PKCS12' : undefined;
+  if (pemText(file) !== undefined) return 'PEM';
+  if (file[0] !== SEQUENCE || (file[1] ?? 0) < 0x80) return undefined;
+  const toPem = 'which Kafka does not read; convert it to PEM with: openssl';
+  if (succeeds(() => new X509Certificate(file)))
+    throw storeError(`is a certificate in DER, ${toPem} x509 -inform der -in OLD -out NEW.pem`);
+  if (privateKeyOf(file) !== undefined)
+    throw storeError(`is a key in DER, ${toPem} pkey -inform der -in OLD -out NEW.pem`);
+  return 'PKCS12';
 }
 
-// A request can name the file. A pipe or a device would stop the broker's only thread.
+function succeeds(action: () => unknown): boolean {
+  try {
+    action();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The text of a PEM file; undefined for other files. */
+function pemText(file: Buffer): string | undefined {
+  // Any bytes may stand between the blocks.
+  if (!file.includes(WIDE_PEM_START)) return file.includes(PEM_START) ? file.toString('latin1') : undefined;
+  try {
+    return decodeText(file);
+  } catch (error) {
+    throw isTextError(error) ? storeError(error.reason) : error;
+  }
+}
+
+/** A sentence for each store that ottla has read and Apache Kafka could not. */
+export function storeWarnings(configs: Configs): string[] {
+  return (['ssl.keystore', 'ssl.truststore'] as const)
+    .map((kind) => (configs(`${kind}.type`) === 'PEM' ? configs(`${kind}.location`) : ''))
+    .filter((path) => path !== '' && existsSync(path) && readFile(path).includes(WIDE_PEM_START))
+    .map((path) => `${path} is in UTF-16, which Apache Kafka cannot read; save it as UTF-8`);
+}
+
 function readFile(location: string): Buffer {
   try {
-    const stats = statSync(location);
-    if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return readFileSync(location);
+    return readUserFile(location, { maxBytes: MAX_FILE_BYTES, refusesPipes: true });
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') throw storeError('does not exist');
-    throw storeError(code === 'EACCES' ? 'may not be read by this user' : `cannot be read (${code})`);
+    throw isTextError(error) ? storeError(error.reason) : error;
   }
-  throw storeError(`is not a file of at most ${MAX_FILE_BYTES} bytes`);
 }
 
 function identityOf({ keys: [entry] }: StoreContent, configs: Configs): Identity {

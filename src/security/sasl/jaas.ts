@@ -2,7 +2,9 @@
  * Reads JAAS configurations as Java does: the value of `sasl.jaas.config`, and files with sections. An error names a place and
  * never a word of the text, because a misplaced quote turns a part of a password into a word.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
+import { characterName } from '../../base/text/escape.ts';
 
 /** One entry of a JAAS configuration: `a.b.PlainLoginModule required username="alice";`. */
 export interface LoginModule {
@@ -29,6 +31,8 @@ export const OAUTH_BEARER_MODULE = 'org.apache.kafka.common.security.oauthbearer
 /** The tokens of Java's StreamTokenizer: a comment, a text in quotes, a word, a number, or any other character. */
 const TOKEN =
   /\/\*[\s\S]*?(?:\*\/|$)|\/[^\r\n]*|(["'])((?:\\[\s\S]|(?!\1)[^\\\r\n])*)\1?|([a-zA-Z_$*\u00a0-\uffff-][\w$*.\u00a0-\uffff-]*)|[\d.]+|\S/g;
+/** Characters from web pages and word processors. Java makes them part of a name or a password. */
+const PASTED = /[\p{Z}\p{Cf}\u2018-\u201f]/u;
 const BARE_NAME = /^[a-zA-Z_][\w.-]*$/;
 const CONTROL_FLAG = /^(?:required|requisite|sufficient|optional)$/i;
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
@@ -50,7 +54,12 @@ class JaasReader {
     this.#text = text;
     this.#origin = origin;
     for (const { 0: source, 2: quoted, 3: word, index } of text.matchAll(TOKEN)) {
-      if (!source.startsWith('/')) this.#tokens.push({ text: word ?? unescaped(quoted), source, index });
+      if (source.startsWith('/')) continue;
+      this.#tokens.push({ text: word ?? unescaped(quoted), source, index });
+      const pasted = word === undefined ? undefined : PASTED.exec(word)?.[0];
+      if (pasted === undefined) continue;
+      this.#at = this.#tokens.length - 1;
+      throw this.error(`JAAS config has ${characterName(pasted)} outside of quotes; type it again`);
     }
   }
 

@@ -81,7 +81,7 @@ async function lookUp(names: Names, { before, io }: ValuePlace): Promise<string[
   let admin: KafkaClient | undefined;
   try {
     const properties = new Map([
-      ...readCommandConfig(valueOn(before, '--command-config'), io),
+      ...readCommandConfig(valueOn(before, '--command-config'), { env: io.env, cwd: io.cwd }),
       ['bootstrap.servers', bootstrapServers],
       ['request.timeout.ms', String(PATIENCE_MS)],
       ['default.api.timeout.ms', String(PATIENCE_MS)],

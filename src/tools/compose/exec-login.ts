@@ -1,4 +1,5 @@
 /** The user of a tool that `ottla compose exec` runs. */
+
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -6,8 +7,9 @@ import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { OWNER_ONLY } from '../../base/system/own-files.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { pathHere } from '../../cluster/compose/document/mounts.ts';
-import { propertiesText, readPropertiesFile } from '../../configs/properties.ts';
+import { propertiesText } from '../../configs/properties.ts';
 import { clientFilesIn } from '../../security/setup/client-settings.ts';
+import { readSettingsFile } from '../shared/options/command-config.ts';
 import type { ComposeContext } from './context.ts';
 
 export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
@@ -53,7 +55,7 @@ export function loginOf(words: readonly string[], { context, service, cluster, i
   if (!path || !isOwn) {
     return { words: named === undefined ? words : words.toSpliced(at, 2), isOwn, commandConfig, remove: () => {} };
   }
-  const settings = readPropertiesFile(path, io.cwd);
+  const settings = readSettingsFile(path, io);
   for (const [name, value] of settings) {
     if (name.endsWith('.location')) settings.set(name, here(value) ?? value);
     // The listener of an open cluster has no login, even when the listener that the tool names has one.

@@ -4,10 +4,10 @@ import { type AlterConfigOp, AlterConfigOpType, incrementalAlterConfigs } from '
 import { alterUserScramCredentials, describeUserScramCredentials, ScramMechanism } from '../../client/admin/scram.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../configs/client-metrics-configs.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
 import { asExecution, withAdmin } from '../shared/admin/admin-session.ts';
 import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
+import { readSettingsFile } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
@@ -41,7 +41,7 @@ function parseAddedConfigs(text: string): Map<string, string> {
 function addedConfigs(line: ConfigsLine, io: ToolIo): Map<string, string> {
   const file = line.valueOf('add-config-file');
   const text = line.valueOf('add-config');
-  const fromFile = file === undefined ? new Map<string, string>() : readPropertiesFile(file, io.cwd);
+  const fromFile = file === undefined ? new Map<string, string>() : readSettingsFile(file, io);
   const configs = new Map([...fromFile, ...(text === undefined ? [] : parseAddedConfigs(text))]);
   for (const name of configs.keys()) {
     if (!/^[$a-zA-Z0-9._-]*$/.test(name)) throw illegalArgument(`Invalid character found for config key: ${name}`);

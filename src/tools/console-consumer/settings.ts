@@ -1,8 +1,8 @@
 import type { Random } from '../../base/random.ts';
-import { type Properties, parseKeyValues, readPropertiesFile } from '../../configs/properties.ts';
+import { type Properties, parseKeyValues } from '../../configs/properties.ts';
 import { clusterNames } from '../shared/admin/names.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
-import { readCommandConfig } from '../shared/options/command-config.ts';
+import { readCommandConfig, readSettingsFile } from '../shared/options/command-config.ts';
 import type { CommandLine } from '../shared/options/command-line.ts';
 import type { OptionDeclarations } from '../shared/options/option-types.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
@@ -71,7 +71,7 @@ function checkRequired(line: ConsumerLine, io: ToolIo): void {
 
 function fileOf(line: ConsoleLine, name: Name, io: ToolIo): Properties {
   const path = line.has(name) ? line.valueOf(name) : undefined;
-  return path === undefined ? new Map() : readPropertiesFile(path, io.cwd);
+  return path === undefined ? new Map() : readSettingsFile(path, io);
 }
 
 function groupIdOf(

@@ -1,7 +1,7 @@
-import { type Properties, parseKeyValues, readPropertiesFile } from '../../configs/properties.ts';
+import { type Properties, parseKeyValues } from '../../configs/properties.ts';
 import { bootstrapAddressProblem } from '../shared/admin/bootstrap-address.ts';
 import { clusterNames } from '../shared/admin/names.ts';
-import { readCommandConfig } from '../shared/options/command-config.ts';
+import { readCommandConfig, readSettingsFile } from '../shared/options/command-config.ts';
 import type { CommandLine } from '../shared/options/command-line.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
@@ -55,7 +55,7 @@ function eitherName(line: ProducerLine, current: Name, old: Name): Name {
 
 function fileOf(line: ProducerLine, name: Name, io: ToolIo): Properties {
   const path = line.has(name) ? line.valueOf(name) : undefined;
-  return path === undefined ? new Map() : readPropertiesFile(path, io.cwd);
+  return path === undefined ? new Map() : readSettingsFile(path, io);
 }
 
 /** The properties for the line reader. */

@@ -1,4 +1,5 @@
 /** One line of a CSV plan for resetting offsets. `--export` writes such plans and `--from-file` reads them. */
+import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 
 export interface PlannedOffset {
   readonly group: string;
@@ -7,22 +8,24 @@ export interface PlannedOffset {
   readonly offset: number;
 }
 
-/** An error for a plan that cannot be read. `exception` is the class that Kafka's tool (Jackson) throws. */
-export class CsvError extends Error {
-  readonly exception: string;
-
-  constructor(exception: string, message: string) {
-    super(message);
-    this.exception = exception;
-  }
-}
-
 // Jackson's CSV generator quotes a text that is longer than this or has a character below '-'.
 const MAX_UNQUOTED_LENGTH = 24;
 
-function field(text: string): string {
-  const needsQuotes = text.length > MAX_UNQUOTED_LENGTH || [...text].some((char) => char < '-');
+/** A name that a spreadsheet would compute, or such a name after apostrophes. One more apostrophe makes it text. */
+const FORMULA = /^'*(?:[\t\r\n]|\s*[=+\-@\uff1d\uff0b\uff0d\uff20])/;
+/** Many spreadsheets split an unquoted text at its semicolons. */
+const FORMULA_AFTER_SEMICOLON = /;[=\-@]/;
+
+/** Writes a name as one cell that is text to a spreadsheet. {@link nameIn} reverses it. */
+function field(name: string): string {
+  const text = FORMULA.test(name) ? `'${name}` : name;
+  const needsQuotes =
+    text.length > MAX_UNQUOTED_LENGTH || [...text].some((char) => char < '-') || FORMULA_AFTER_SEMICOLON.test(text);
   return needsQuotes ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+function nameIn(cell: string): string {
+  return cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell;
 }
 
 /** Formats one line of a plan, with its line end. The group is omitted in a plan for a single group. */
@@ -33,7 +36,7 @@ export function csvLine(planned: PlannedOffset, withGroup: boolean): string {
 
 /**
  * Reads a plan. Lines are `group,topic,partition,offset`. For a single group they may also be `topic,partition,offset`; the first
- * line decides. Missing fields at the end of a line are empty or 0. Throws CsvError.
+ * line decides. Missing fields at the end of a line are empty or 0. Throws JavaException.
  */
 export function parsePlan(text: string, groups: readonly string[]): PlannedOffset[] {
   const lines = splitLines(text);
@@ -42,16 +45,27 @@ export function parsePlan(text: string, groups: readonly string[]): PlannedOffse
   if (isShort) return lines.map((line) => ({ group, ...readLine(line, SHORT_RECORD).fields }));
   return lines.map((line) => {
     const { first, fields } = readLine(line, LONG_RECORD);
-    return { group: first, ...fields };
+    return { group: nameIn(first), ...fields };
   });
 }
 
-// Java's String.split drops empty strings at the end, but a text without separator stays.
+/** A line: its cells, of which a quoted one may have line breaks. */
+const LINE = /(?:(?<=^|[,\r\n])"[^"]*(?:""[^"]*)*"|[^\r\n,]+|,)+/g;
+
+/** The lines with content. Editors and spreadsheets add empty lines and rows of commas. */
 function splitLines(text: string): string[] {
-  if (text === '') return [''];
-  const lines = text.split('\n');
-  while (lines.length > 0 && lines[lines.length - 1] === '') lines.pop();
-  return lines;
+  const lines = (text.match(LINE) ?? []).filter((line) => /[^\s,]/.test(line));
+  if (lines.length === 0 && !text.includes('\n')) {
+    throw new JavaException(
+      'com.fasterxml.jackson.databind.exc.MismatchedInputException',
+      'No content to map due to end-of-input\n at [Source: (StringReader); line: UNKNOWN, column: UNKNOWN]',
+    );
+  }
+  const other = lines.find((line) => !line.includes(',') && /[;\t]/.test(line));
+  if (other === undefined) return lines;
+  throw illegalArgument(
+    `The fields of the plan are separated by ${other.includes(';') ? 'semicolons' : 'tabs'}; use commas`,
+  );
 }
 
 const CLASSES = 'org.apache.kafka.tools.consumer.group.CsvUtils$CsvRecord';
@@ -64,7 +78,7 @@ function isReadable(line: string): boolean {
     readLine(line, SHORT_RECORD);
     return true;
   } catch (error) {
-    if (error instanceof CsvError) return false;
+    if (error instanceof JavaException) return false;
     throw error;
   }
 }
@@ -76,24 +90,19 @@ interface Cell {
 }
 
 function readLine(line: string, kind: RecordKind) {
-  const cells = splitCells(line.endsWith('\r') ? line.slice(0, -1) : line);
-  if (cells.length === 0) {
-    throw new CsvError(
-      'com.fasterxml.jackson.databind.exc.MismatchedInputException',
-      'No content to map due to end-of-input\n at [Source: (StringReader); line: UNKNOWN, column: UNKNOWN]',
-    );
-  }
+  const cells = splitCells(line);
   const extra = cells[kind.columns];
-  if (extra !== undefined) {
+  // One comma at the end is allowed.
+  if (extra !== undefined && (extra.text.trim() !== '' || cells.length > kind.columns + 1)) {
     const value = `(value #${kind.columns} (${extra.text.length} chars) "${extra.text}")`;
-    throw new CsvError(
+    throw new JavaException(
       'com.fasterxml.jackson.dataformat.csv.CsvReadException',
       `Too many entries: expected at most ${kind.columns} ${value}${source(extra.column)}`,
     );
   }
   const at = kind.columns - 3;
   const fields = {
-    topic: cells[at]?.text ?? '',
+    topic: nameIn(cells[at]?.text.trim() ?? ''),
     partition: integer(cells[at + 1], 'partition', 'int', kind),
     offset: integer(cells[at + 2], 'offset', 'long', kind),
   };
@@ -106,12 +115,13 @@ function source(column: number): string {
 
 function integer(cell: Cell | undefined, name: string, type: 'int' | 'long', kind: RecordKind): number {
   const text = cell?.text.trim() ?? '';
-  if (text === '') return 0;
+  if (text === '' || text === 'null') return 0;
   const value = /^[-+]?\d+$/.test(text) ? Number(text) : Number.NaN;
-  const limit = type === 'int' ? 0x7fffffff : Number.MAX_SAFE_INTEGER;
-  if (value >= -limit && value <= limit) return value;
+  if (type === 'int' ? (value | 0) === value : Number.isSafeInteger(value)) return value + 0;
+  if (type === 'long' && Math.abs(value) <= 2 ** 63)
+    throw illegalArgument(`The offset ${text} is beyond the limit of ${Number.MAX_SAFE_INTEGER}`);
   const where = `${source(cell?.column ?? 1)} (through reference chain: ${kind.className}["${name}"])`;
-  throw new CsvError(
+  throw new JavaException(
     'com.fasterxml.jackson.databind.exc.InvalidFormatException',
     `Cannot deserialize value of type \`${type}\` from String "${text}": not a valid \`${type}\` value${where}`,
   );
@@ -119,7 +129,6 @@ function integer(cell: Cell | undefined, name: string, type: 'int' | 'long', kin
 
 function splitCells(line: string): Cell[] {
   const cells: Cell[] = [];
-  if (line === '') return cells;
   for (let at = 0; at <= line.length; ) {
     if (line[at] === '"') {
       const { text, end } = quotedCell(line, at);
@@ -142,10 +151,22 @@ function quotedCell(line: string, start: number): { text: string; end: number } 
     else if (line[at + 1] === '"') {
       text += '"';
       at++;
-    } else return { text, end: line.indexOf(',', at) < 0 ? line.length : line.indexOf(',', at) };
+    } else return { text, end: endOfCell(line, at + 1) };
   }
-  throw new CsvError(
+  throw new JavaException(
     'com.fasterxml.jackson.core.JsonParseException',
     `Missing closing quote for value${source(line.length + 1)}`,
+  );
+}
+
+/** Only blanks may stand between a closing quote and the next comma. */
+function endOfCell(line: string, start: number): number {
+  let end = start;
+  while (end < line.length && line.charCodeAt(end) <= 0x20) end++;
+  if (end === line.length || line[end] === ',') return end;
+  const expected = "Expected column separator character (',' (code 44)) or end-of-line";
+  throw new JavaException(
+    'com.fasterxml.jackson.core.JsonParseException',
+    `Unexpected character ('${line[end]}' (code ${line.charCodeAt(end)})): ${expected}${source(end + 2)}`,
   );
 }

@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { alterConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
@@ -11,12 +10,13 @@ import { namedError } from '../../network/errors.ts';
 import { comparePartitions, inPartitionHashOrder } from '../shared/admin/partitions.ts';
 import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
+import { readToolFile } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type Progress, withProgress } from '../shared/terminal/progress.ts';
 import { askYesNo, terminalTable } from '../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
-import { CsvError, csvLine, type PlannedOffset, parsePlan } from './csv.ts';
+import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf, withTopicName } from './offsets.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
 
@@ -351,8 +351,8 @@ async function current(context: GroupsContext, committed: OffsetsByPartition, pa
 }
 
 async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInput, path: string) {
-  const plan = readPlan(context, path, groupOptions).filter((planned) => planned.group === group);
-  if (plan.length === 0) {
+  const plan = readPlan(context, path, groupOptions).get(group);
+  if (plan === undefined) {
     printError(context.io, `No reset plan for group ${group} found.`);
     return [];
   }
@@ -361,19 +361,20 @@ async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInp
   return clamped(context, [...latest.values()]);
 }
 
-function readPlan({ io }: GroupsContext, path: string, groups: readonly string[]): PlannedOffset[] {
-  let text: string;
+/** The plan of each run, by group. A plan for many groups is read once. */
+const PLANS = new WeakMap<GroupsContext, Map<string, PlannedOffset[]>>();
+
+function readPlan(context: GroupsContext, path: string, groups: readonly string[]): Map<string, PlannedOffset[]> {
+  const byGroup = PLANS.get(context) ?? new Map<string, PlannedOffset[]>();
+  if (PLANS.has(context)) return byGroup;
   try {
-    text = readFileSync(resolve(io.cwd, path), 'utf8');
-  } catch {
-    throw runtimeException(new JavaException('java.io.IOException', `Unable to read file ${path}`));
-  }
-  try {
-    return parsePlan(text, groups);
+    for (const planned of parsePlan(readToolFile(path, context.io), groups))
+      getOrInsert(byGroup, planned.group, () => []).push(planned);
   } catch (error) {
-    if (error instanceof CsvError) throw runtimeException(new JavaException(error.exception, error.message));
-    throw error;
+    throw error instanceof JavaException ? runtimeException(error) : error;
   }
+  PLANS.set(context, byGroup);
+  return byGroup;
 }
 
 /** Replaces offsets outside the log by the nearest end of the log, and prints a warning. */

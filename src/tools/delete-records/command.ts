@@ -6,13 +6,13 @@ import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { chooseAddress } from '../shared/admin/default-address.ts';
 import { JavaException, javaToString } from '../shared/java/errors.ts';
 import { logTwin } from '../shared/java/log-line.ts';
-import { readJsonFile } from '../shared/json-file.ts';
+import { repeated } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import { withProgress } from '../shared/terminal/progress.ts';
 import { canAsk } from '../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
-import { type Deletion, parseDeletions } from './deletions.ts';
+import { type Deletion, readOffsetFile } from './deletions.ts';
 import { DELETE_RECORDS_OPTIONS } from './options.ts';
 
 type DeleteRecordsLine = CommandLine<typeof DELETE_RECORDS_OPTIONS>;
@@ -33,13 +33,13 @@ const SPEC: CommandLineSpec<typeof DELETE_RECORDS_OPTIONS> = {
 const HANDLER_LOGGER = 'org.apache.kafka.clients.admin.internals.DeleteRecordsHandler';
 
 function readDeletions(line: DeleteRecordsLine, io: ToolIo): Deletion[] {
-  const deletions = parseDeletions(readJsonFile(line.valueOf('offset-json-file') ?? '', io.cwd));
+  const deletions = readOffsetFile(line.valueOf('offset-json-file') ?? '', io);
   const names = deletions.map(({ topic, partition }) => partitionName(topic, partition));
-  const repeated = [...new Set(names.filter((name, i) => names.indexOf(name) !== i))];
-  if (repeated.length > 0) {
+  const duplicates = repeated(names);
+  if (duplicates.length > 0) {
     throw new JavaException(
       'org.apache.kafka.tools.AdminCommandFailedException',
-      `Offset json file contains duplicate topic partitions: ${repeated.join(',')}`,
+      `Offset json file contains duplicate topic partitions: ${duplicates.join(',')}`,
     );
   }
   const byName = new Map(deletions.map((deletion) => [partitionName(deletion.topic, deletion.partition), deletion]));

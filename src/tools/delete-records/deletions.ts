@@ -1,5 +1,14 @@
-import { JavaException } from '../shared/java/errors.ts';
-import { arrayIn, integerIn, type JsonObject, objectOf, parseJson, stringIn } from '../shared/json-file.ts';
+import {
+  arrayIn,
+  checkVersion,
+  type FileReader,
+  fieldOf,
+  longOf,
+  objectOf,
+  operationFailed,
+  partitionIn,
+  readJsonFile,
+} from '../shared/json-file.ts';
 
 /** One entry of an offset file. */
 export interface Deletion {
@@ -9,28 +18,12 @@ export interface Deletion {
   readonly beforeOffset: number;
 }
 
-function adminOperation(message: string): JavaException {
-  return new JavaException('org.apache.kafka.tools.AdminOperationException', message);
-}
-
-function versionOf(document: JsonObject): number {
-  return 'version' in document ? integerIn(document, 'version') : 1;
-}
-
-/** Parses an offset file. Throws JavaException with Kafka's texts. */
-export function parseDeletions(text: string): Deletion[] {
-  const value = parseJson(text);
-  if (value === undefined) throw adminOperation('The input string is not a valid JSON');
-  const document = objectOf(value);
-  const version = versionOf(document);
-  if (version !== 1) throw adminOperation(`Not supported version field value ${version}`);
-  if (!('partitions' in document)) throw adminOperation('Missing partitions field');
-  return arrayIn(document, 'partitions').map((item) => {
-    const entry = objectOf(item);
-    return {
-      topic: stringIn(entry, 'topic'),
-      partition: integerIn(entry, 'partition'),
-      beforeOffset: integerIn(entry, 'offset'),
-    };
-  });
+/** Reads an offset file. Throws JavaException with Kafka's texts. */
+export function readOffsetFile(path: string, io: FileReader): Deletion[] {
+  const document = readJsonFile(path, io, 'The input string is not a valid JSON');
+  checkVersion(document);
+  if (!('partitions' in document)) throw operationFailed('Missing partitions field');
+  return arrayIn(document, 'partitions')
+    .map(objectOf)
+    .map((entry) => ({ ...partitionIn(entry), beforeOffset: longOf(fieldOf(entry, 'offset')) }));
 }

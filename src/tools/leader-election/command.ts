@@ -4,7 +4,7 @@ import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { clusterNames } from '../shared/admin/names.ts';
 import { executionException, JavaException, javaToString } from '../shared/java/errors.ts';
-import { arrayIn, integerIn, objectOf, parseJson, readJsonFile, stringIn } from '../shared/json-file.ts';
+import { arrayIn, objectOf, operationFailed, partitionIn, readJsonFile, repeated } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
 import { readCommandConfig } from '../shared/options/command-config.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
@@ -75,31 +75,22 @@ function electionTypeOf(line: ElectionLine): 'PREFERRED' | 'UNCLEAN' {
   throw new JoptError('OptionArgumentConversionException', `Cannot parse argument '${text}' of option election-type`);
 }
 
-function operationFailed(message: string): JavaException {
-  return new JavaException('org.apache.kafka.tools.AdminOperationException', message);
-}
-
-function partitionsInFile(path: string, cwd: string): TopicPartition[] {
-  const value = parseJson(readJsonFile(path, cwd));
-  if (value === undefined) throw operationFailed('Replica election data is empty');
-  const document = objectOf(value);
+function partitionsInFile(path: string, io: ToolIo): TopicPartition[] {
+  const document = readJsonFile(path, io, 'Replica election data is empty');
   if (!('partitions' in document)) throw operationFailed('Replica election data is missing "partitions" field');
-  const partitions = arrayIn(document, 'partitions').map((item) => {
-    const entry = objectOf(item);
-    return { topic: stringIn(entry, 'topic'), partition: integerIn(entry, 'partition') };
-  });
+  const partitions = arrayIn(document, 'partitions').map(objectOf).map(partitionIn);
   const names = partitions.map(({ topic, partition }) => partitionName(topic, partition));
-  const repeated = [...new Set(names.filter((name, i) => names.indexOf(name) !== i))];
-  if (repeated.length > 0) {
-    throw operationFailed(`Replica election data contains duplicate partitions: [${repeated.join(', ')}]`);
+  const duplicates = repeated(names);
+  if (duplicates.length > 0) {
+    throw operationFailed(`Replica election data contains duplicate partitions: [${duplicates.join(', ')}]`);
   }
   return partitions;
 }
 
 /** Returns the selected partitions; undefined means all. */
-function partitionsOf(line: ElectionLine, cwd: string): TopicPartition[] | undefined {
+function partitionsOf(line: ElectionLine, io: ToolIo): TopicPartition[] | undefined {
   const file = line.valueOf('path-to-json-file');
-  if (file !== undefined) return partitionsInFile(file, cwd);
+  if (file !== undefined) return partitionsInFile(file, io);
   const topic = line.valueOf('topic');
   return topic === undefined ? undefined : [{ topic, partition: line.integerOf('partition') ?? 0 }];
 }
@@ -137,7 +128,7 @@ function wholeFailure(error: unknown, io: ToolIo): unknown {
 async function elect(line: ElectionLine, io: ToolIo): Promise<void> {
   checkLine(line, io);
   const type = electionTypeOf(line);
-  const partitions = partitionsOf(line, io.cwd);
+  const partitions = partitionsOf(line, io);
   if (line.has('admin.config')) {
     io.stdout.write(
       'Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',

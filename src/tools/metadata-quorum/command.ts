@@ -58,7 +58,7 @@ async function addController(admin: KafkaClient, parsed: Parsed, io: ToolIo): Pr
   if (file === undefined) {
     throw terse('You must supply the configuration file of the controller you are adding when using add-controller.');
   }
-  const { id, directoryId, endpoints } = readControllerConfig(file, io.cwd);
+  const { id, directoryId, endpoints } = readControllerConfig(file, io);
   const dryRun = parsed.has('dry-run');
   if (!dryRun) await asExecution(addRaftVoter(admin, id, directoryId, endpoints));
   const texts = endpoints.map(({ listener, host, port }) => {

@@ -1,9 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
+import { isTextError } from '../../base/text/decode.ts';
 import { isUuid, type Uuid } from '../../base/uuid.ts';
 import type { RaftVoterEndpoint } from '../../client/admin/quorum.ts';
-import { type Properties, parseProperties, readPropertiesFile } from '../../configs/properties.ts';
+import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
 import { terse } from '../shared/admin/feature-commands.ts';
+import { readSettingsFile } from '../shared/options/command-config.ts';
+import type { ToolIo } from '../shared/tool.ts';
 
 /** A controller's id, metadata directory id and listeners, from its configuration file and its metadata directory. */
 export interface ControllerConfig {
@@ -36,13 +38,14 @@ function idOf(properties: Properties): number {
 function directoryIdOf(properties: Properties, cwd: string): Uuid {
   const directory = properties.get('metadata.log.dir') ?? list(properties.get('log.dirs'))[0];
   if (directory === undefined) throw terse(`Neither metadata.log.dir nor log.dirs were found. ${HINT}`);
-  let text: string;
+  let meta: Properties;
   try {
-    text = readFileSync(join(resolve(cwd, directory), 'meta.properties'), 'utf8');
-  } catch {
-    throw terse(`Unable to read meta.properties from ${directory}`);
+    meta = readPropertiesFile(join(directory, 'meta.properties'), cwd);
+  } catch (error) {
+    const why = isTextError(error) && error.problem !== 'missing' ? `: it ${error.reason}` : '';
+    throw terse(`Unable to read meta.properties from ${directory}${why}`);
   }
-  const id = parseProperties(text).get('directory.id') ?? '';
+  const id = meta.get('directory.id') ?? '';
   if (!isUuid(id)) throw terse(`No directory id found in ${directory}`);
   return id;
 }
@@ -68,7 +71,8 @@ function endpointsOf(properties: Properties): RaftVoterEndpoint[] {
 }
 
 /** Reads the configuration of a controller to add. Throws ToolExit with Kafka's texts. */
-export function readControllerConfig(file: string, cwd: string): ControllerConfig {
-  const properties = readPropertiesFile(file, cwd);
+export function readControllerConfig(file: string, io: ToolIo): ControllerConfig {
+  const { cwd } = io;
+  const properties = readSettingsFile(file, io);
   return { id: idOf(properties), directoryId: directoryIdOf(properties, cwd), endpoints: endpointsOf(properties) };
 }

@@ -1,6 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { isUtf8 } from 'node:buffer';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { randomUuid } from '../../base/random.ts';
+import { readUserFile } from '../../base/text/decode.ts';
 import type { Properties } from '../../configs/properties.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { ArgumentError, type ParsedArguments } from '../shared/options/argparse.ts';
@@ -9,6 +11,8 @@ import { readCommandConfig } from '../shared/options/command-config.ts';
 import { withoutSecrets } from '../shared/refusals/without-secrets.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
+
+const MAX_PAYLOAD_FILE_BYTES = 500 * 1024 * 1024;
 
 export interface PerfSettings {
   readonly topic: string;
@@ -80,12 +84,19 @@ function check(args: ParsedArguments): void {
   positive(args, 'reporting-interval');
 }
 
+/** Payloads stay as they are, with their byte order mark. Kafka's tool sends no invalid UTF-8 either. */
+function payloadText(path: string): string {
+  const bytes = readUserFile(path, { maxBytes: MAX_PAYLOAD_FILE_BYTES });
+  if (!isUtf8(bytes)) throw illegalArgument(`${path} is not UTF-8; save it as UTF-8`);
+  return bytes.toString();
+}
+
 function readPayloads(args: ParsedArguments, io: ToolIo): Buffer[] {
   const path = args.valueOf('payload-file');
   if (path === undefined) return [];
   const absolute = resolve(io.cwd, path);
   io.stdout.write(`Reading payloads from: ${absolute}\n`);
-  const text = existsSync(absolute) ? readFileSync(absolute, 'utf8') : '';
+  const text = existsSync(absolute) ? payloadText(absolute) : '';
   if (text === '') throw illegalArgument('File does not exist or empty file provided.');
   const given = args.valueOf('payload-delimiter') ?? '\\n';
   // Java's Scanner treats the delimiter as a regular expression and ignores an empty piece at the end.

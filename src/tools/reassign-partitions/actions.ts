@@ -8,6 +8,7 @@ import {
 import { type KafkaClient, partitionName } from '../../client/index.ts';
 import { asExecution } from '../shared/admin/admin-session.ts';
 import { javaMessageOf } from '../shared/java/errors.ts';
+import { operationFailed } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
 import { withProgress } from '../shared/terminal/progress.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
@@ -25,7 +26,6 @@ import {
   ANY_LOG_DIR,
   checkPlan,
   commandFailed,
-  operationFailed,
   type PlannedPartition,
   readBrokers,
   readPlan,
@@ -56,13 +56,13 @@ function names(partitions: readonly { readonly topic: string; readonly partition
 }
 
 function planOf({ line, io }: ReassignRun): PlannedPartition[] {
-  return readPlan(line.valueOf('reassignment-json-file') ?? '', io.cwd);
+  return readPlan(line.valueOf('reassignment-json-file') ?? '', io);
 }
 
 async function generate(run: ReassignRun): Promise<void> {
   const { admin, line, io } = run;
   const brokerIds = readBrokers(line.valueOf('broker-list') ?? '');
-  const topics = readTopics(line.valueOf('topics-to-move-json-file') ?? '', io.cwd);
+  const topics = readTopics(line.valueOf('topics-to-move-json-file') ?? '', io);
   const current = await partitionsOfTopics(admin, topics);
   const isRackAware = !line.has('disable-rack-aware');
   const { nodes } = await asExecution(describeCluster(admin));

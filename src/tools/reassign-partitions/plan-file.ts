@@ -1,6 +1,17 @@
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { JavaException } from '../shared/java/errors.ts';
-import { arrayIn, integerIn, objectOf, parseJson, readJsonFile, stringIn } from '../shared/json-file.ts';
+import {
+  arrayIn,
+  checkVersion,
+  type FileReader,
+  fieldOf,
+  integerOf,
+  objectOf,
+  partitionIn,
+  readJsonFile,
+  repeated,
+  stringOf,
+} from '../shared/json-file.ts';
 
 /** A partition and its planned replicas. */
 export interface PlannedPartition extends TopicPartition {
@@ -16,25 +27,12 @@ export function commandFailed(message: string, reasonForPeople?: string): JavaEx
   return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
 }
 
-export function operationFailed(message: string): JavaException {
-  return new JavaException('org.apache.kafka.tools.AdminOperationException', message);
-}
-
-function documentIn(path: string, cwd: string): Readonly<Record<string, unknown>> {
-  const value = parseJson(readJsonFile(path, cwd));
-  if (value === undefined) throw operationFailed('The input string is not a valid JSON');
-  const document = objectOf(value);
-  const version = 'version' in document ? integerIn(document, 'version') : 1;
-  if (version !== 1) throw operationFailed(`Not supported version field value ${version}`);
-  return document;
-}
-
 function plannedPartition(item: unknown): PlannedPartition {
   const entry = objectOf(item);
-  const topic = stringIn(entry, 'topic');
-  const partition = integerIn(entry, 'partition');
-  const replicas = arrayIn(entry, 'replicas').map((_, i, all) => integerIn({ replica: all[i] }, 'replica'));
-  const logDirs = 'log_dirs' in entry ? arrayIn(entry, 'log_dirs').map(String) : replicas.map(() => ANY_LOG_DIR);
+  const { topic, partition } = partitionIn(entry);
+  const listIn = (name: string) => arrayIn(entry, name, '`JSON array` value');
+  const replicas = listIn('replicas').map(integerOf);
+  const logDirs = 'log_dirs' in entry ? listIn('log_dirs').map(stringOf) : replicas.map(() => ANY_LOG_DIR);
   if (replicas.length !== logDirs.length) {
     throw commandFailed(
       `Size of replicas list [${replicas.join(', ')}] is different from size of log dirs list ` +
@@ -45,13 +43,10 @@ function plannedPartition(item: unknown): PlannedPartition {
 }
 
 /** Reads a `--reassignment-json-file`. Throws JavaException with Kafka's texts. */
-export function readPlan(path: string, cwd: string): PlannedPartition[] {
-  const document = documentIn(path, cwd);
+export function readPlan(path: string, io: FileReader): PlannedPartition[] {
+  const document = readJsonFile(path, io);
+  checkVersion(document);
   return 'partitions' in document ? arrayIn(document, 'partitions').map(plannedPartition) : [];
-}
-
-function repeated<T>(items: readonly T[]): T[] {
-  return [...new Set(items.filter((item, i) => items.indexOf(item) !== i))];
 }
 
 /** Checks a plan for `--execute`. Throws JavaException with Kafka's texts. */
@@ -73,10 +68,11 @@ export function checkPlan(plan: readonly PlannedPartition[]): void {
 }
 
 /** Reads a `--topics-to-move-json-file`. */
-export function readTopics(path: string, cwd: string): string[] {
-  const document = documentIn(path, cwd);
+export function readTopics(path: string, io: FileReader): string[] {
+  const document = readJsonFile(path, io, 'The input string is not a valid JSON');
+  checkVersion(document);
   const topics =
-    'topics' in document ? arrayIn(document, 'topics').map((item) => stringIn(objectOf(item), 'topic')) : [];
+    'topics' in document ? arrayIn(document, 'topics').map((item) => stringOf(fieldOf(objectOf(item), 'topic'))) : [];
   const duplicates = repeated(topics);
   if (duplicates.length > 0) {
     throw commandFailed(`List of topics to reassign contains duplicate entries: [${duplicates.join(', ')}]`);

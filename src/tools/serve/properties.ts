@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { defaultFolder, NO_HOME_TEXT } from '../../base/system/user-folders.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
+import { readSettingsFile } from '../shared/options/command-config.ts';
 import type { SecurityOptions } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { propertiesFromEnvironment } from './environment.ts';
@@ -55,7 +55,7 @@ export function brokerProperties(
 ): Map<string, string> {
   const properties = new Map<string, string>();
   const sources = [
-    options.config === undefined ? new Map<string, string>() : readPropertiesFile(options.config, io.cwd),
+    options.config === undefined ? new Map<string, string>() : readSettingsFile(options.config, io),
     propertiesFromEnvironment(io.env),
     new Map(Object.entries(options.override)),
   ];

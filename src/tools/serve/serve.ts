@@ -8,10 +8,11 @@ import { warnOfMissingNatives } from '../../base/system/native-packages.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
 import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
 import { makeBrokerFolder, TEMPORARY_FOLDER_VARIABLE } from '../../base/system/temporary-folder.ts';
+import { isTextError } from '../../base/text/decode.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { announceFlagsChange } from '../flags-change.ts';
-import { systemFailure } from '../shared/options/own-command.ts';
+import { systemFailure, systemFailureOf } from '../shared/options/own-command.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { announce } from './announcement.ts';
 import { FaultFile } from './fault-file.ts';
@@ -23,6 +24,7 @@ import { withAllLevels } from './verbose.ts';
 
 /** Describes an error and its remedy in one line. */
 function failure(error: unknown): string {
+  if (isTextError(error)) return systemFailureOf(error) ?? error.message;
   if (!(error instanceof KafkaError) && !(error instanceof RangeError)) {
     const code = (error as NodeJS.ErrnoException).code;
     if (code !== undefined) return systemFailure(error as NodeJS.ErrnoException);

@@ -1,3 +1,5 @@
+import { isTextError } from '../../base/text/decode.ts';
+
 const SYSTEM_FAILURES: Readonly<Record<string, string>> = {
   EACCES: 'may not be read or written by this user',
   EISDIR: 'is a folder, not a file',
@@ -15,8 +17,12 @@ export function systemFailure({ code = '', path, message }: NodeJS.ErrnoExceptio
   return what === undefined || path === undefined ? message : `${path} ${what}`;
 }
 
-/** Does the same for any thrown value; undefined when it is not an error of the operating system about a file. */
+/** Does the same for any thrown value; undefined when it is not about a file. */
 export function systemFailureOf(error: unknown): string | undefined {
+  if (isTextError(error)) {
+    const code = (error.cause as NodeJS.ErrnoException | undefined)?.code ?? '';
+    return code === 'ENOENT' || code === 'EACCES' ? `${error.source} ${SYSTEM_FAILURES[code]}` : error.message;
+  }
   return error instanceof Error && 'code' in error && 'path' in error
     ? systemFailure(error as NodeJS.ErrnoException)
     : undefined;

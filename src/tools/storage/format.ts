@@ -167,7 +167,7 @@ function writeDirectory(plan: Plan, directory: string, records: readonly Metadat
 
 /** `format`: writes meta.properties and, on controllers, the bootstrap snapshot. Throws ToolExit with Kafka's texts. */
 export function format(parsed: ParsedArguments & { readonly output: 'text' | 'json' }, io: ToolIo): number {
-  const config = readNodeConfig(parsed.valueOf('config') ?? '', io.cwd);
+  const config = readNodeConfig(parsed.valueOf('config') ?? '', io);
   const plan = planOf(parsed, config, io);
   const records = bootstrapRecords(plan);
   const formatted = formattedDirectories(plan);

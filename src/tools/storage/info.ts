@@ -59,7 +59,7 @@ function print({ directories, metadata, problems }: Findings, io: ToolIo): void 
 
 /** `info`: prints the directories and their metadata. Returns exit code 1 when it finds a problem. */
 export function printInfo(parsed: ParsedArguments & { readonly output: 'text' | 'json' }, io: ToolIo): number {
-  const config = readNodeConfig(parsed.valueOf('config') ?? '', io.cwd);
+  const config = readNodeConfig(parsed.valueOf('config') ?? '', io);
   const findings: Findings = { directories: [], problems: [], metadata: undefined };
   for (const directory of directoriesOf(config)) {
     try {

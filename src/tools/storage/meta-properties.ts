@@ -1,13 +1,13 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Properties, parseProperties } from '../../configs/properties.ts';
+import { isTextError } from '../../base/text/decode.ts';
+import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
 
 /** Reads a directory's meta.properties; undefined when the directory is not formatted. */
 export function readMetaPropertiesFile(directory: string): Properties | undefined {
   try {
-    return parseProperties(readFileSync(join(directory, 'meta.properties'), 'utf8'));
+    return readPropertiesFile(join(directory, 'meta.properties'), '.');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (isTextError(error) && error.problem === 'missing') return undefined;
     throw error;
   }
 }

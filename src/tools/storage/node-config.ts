@@ -1,5 +1,7 @@
-import { type Properties, readPropertiesFile } from '../../configs/properties.ts';
+import type { Properties } from '../../configs/properties.ts';
 import { illegalArgument, JavaException } from '../shared/java/errors.ts';
+import { readSettingsFile } from '../shared/options/command-config.ts';
+import type { ToolIo } from '../shared/tool.ts';
 
 /** The settings of a node's configuration file that kafka-storage needs. */
 export interface NodeConfig {
@@ -68,8 +70,8 @@ function logDirsOf(text: string): string[] {
 }
 
 /** Reads a node's configuration file. Throws {@link JavaException} with Kafka's texts. */
-export function readNodeConfig(path: string, cwd: string): NodeConfig {
-  const properties = readPropertiesFile(path, cwd);
+export function readNodeConfig(path: string, io: ToolIo): NodeConfig {
+  const properties = readSettingsFile(path, io);
   const nodeText = properties.get('node.id') ?? properties.get('broker.id') ?? required(properties, 'node.id');
   if (!/^-?\d+$/.test(nodeText.trim())) {
     throw configException(`Invalid value ${nodeText} for configuration node.id: Not a number of type INT`);

@@ -1,6 +1,5 @@
 /** Plans the offsets of an application's input topics. The rules and texts differ a little from those of the group tools. */
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+
 import { OffsetSpec } from '../../client/admin/offsets.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import type { GroupsContext } from '../consumer-groups/context.ts';
@@ -8,6 +7,7 @@ import type { PlannedOffset } from '../consumer-groups/csv.ts';
 import { logOffsets } from '../consumer-groups/offsets.ts';
 import { currentOffsets, type ResetScenario, timeOf } from '../consumer-groups/reset.ts';
 import { illegalArgument, JavaException, numberFormat } from '../shared/java/errors.ts';
+import { readToolFile } from '../shared/json-file.ts';
 
 export const PARSE_EXCEPTION = 'java.text.ParseException';
 export const IO_EXCEPTION = 'java.io.IOException';
@@ -87,15 +87,10 @@ async function ruleOf(
 }
 
 function readPlan({ io }: GroupsContext, path: string): Map<string, number> {
-  let text: string;
-  try {
-    text = readFileSync(resolve(io.cwd, path), 'utf8');
-  } catch {
-    throw new JavaException(IO_EXCEPTION, `Unable to read file ${path}`);
-  }
+  const text = readToolFile(path, io);
   if (text === '') throw new JavaException(PARSE_EXCEPTION, 'Error parsing reset plan CSV file. It is empty,');
   const plan = new Map<string, number>();
-  for (const line of text.trimEnd().split(/\r?\n/)) {
+  for (const line of text.trimEnd().split(/[\r\n]+/)) {
     const [topic = '', ...numbers] = line.split(',');
     if (numbers.length !== 2) {
       throw new JavaException(

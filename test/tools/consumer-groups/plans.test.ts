@@ -1,10 +1,12 @@
 /** Goal: plans and times of --reset-offsets are read and written as Kafka's tool does it. */
+
 import { describe, expect, test } from 'vitest';
-import { CsvError, csvLine, parsePlan } from '../../../src/tools/consumer-groups/csv.ts';
+import { csvLine, parsePlan } from '../../../src/tools/consumer-groups/csv.ts';
 import { parseStates, parseTypes } from '../../../src/tools/consumer-groups/list.ts';
 import { assignmentText } from '../../../src/tools/consumer-groups/members.ts';
 import { parseTopicPartitions } from '../../../src/tools/consumer-groups/reset.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError } from '../../../src/tools/consumer-groups/times.ts';
+import { JavaException } from '../../../src/tools/shared/java/errors.ts';
 
 describe('CSV', () => {
   const planned = { group: 'g', topic: 't', partition: 1, offset: 20 };
@@ -26,6 +28,23 @@ describe('CSV', () => {
   });
 
   test.each([
+    ['=1+1', `"'=1+1"`],
+    ['@SUM(A1)', `"'@SUM(A1)"`],
+    ['-x', `"'-x"`],
+    [' +x', `"' +x"`],
+    ['\t=x', `"'\t=x"`],
+    ["'=x", `"''=x"`],
+    ['a;=A1', '"a;=A1"'],
+    ["'quoted'", `"'quoted'"`],
+    ['one\r\n"two",\n', '"one\r\n""two"",\n"'],
+    ['a=b', 'a=b'],
+  ])('the group %j is text to a spreadsheet, and is read back', (group, cell) => {
+    const planned = { group, topic: '-t', partition: 1, offset: 2 };
+    expect(csvLine(planned, true)).toBe(`${cell},"'-t",1,2\n`);
+    expect(parsePlan(csvLine(planned, true).repeat(2), [])).toEqual([planned, planned]);
+  });
+
+  test.each([
     [
       'three columns for one group',
       't,0,5\n"t",1,6\n',
@@ -37,6 +56,8 @@ describe('CSV', () => {
     ],
     ['four columns for one group', 'other,t,1,5\n', ['g'], [['other', 't', 1, 5]]],
     ['missing columns at the end are 0', 'this is no plan\n', ['g'], [['g', 'this is no plan', 0, 0]]],
+    ['a comma at the end', 't,0,3,\n', ['g'], [['g', 't', 0, 3]]],
+    ['empty lines and rows', '\r\nt,0,3\r,,\r\n\r\n', ['g'], [['g', 't', 0, 3]]],
     ['spaces around a number', 't, 1 , 2\n', ['g'], [['g', 't', 1, 2]]],
     [
       'Windows line ends',
@@ -54,11 +75,12 @@ describe('CSV', () => {
   test.each([
     ['t,0,x\n', 'Cannot deserialize value of type `int` from String "x": not a valid `int` value'],
     ['t,0,0,0,0\n', 'Too many entries: expected at most 4 (value #4 (1 chars) "0")'],
-    ['t,0,0\n\nt,1,0\n', 'No content to map due to end-of-input'],
+    ['t;0;3\n', 'separated by semicolons; use commas'],
+    ['g,t,0,9223372036854775807\n', 'beyond the limit of 9007199254740991'],
     ['"t,1,0\n', 'Missing closing quote for value'],
     ['', 'No content to map due to end-of-input'],
   ])('%j is not a plan', (text, message) => {
-    expect(() => parsePlan(text, ['g'])).toThrow(CsvError);
+    expect(() => parsePlan(text, ['g'])).toThrow(JavaException);
     expect(() => parsePlan(text, ['g'])).toThrow(message);
   });
 });

@@ -34,7 +34,7 @@ function addressesOf(cluster: readonly RunningNode[]): string {
 
 function addressInFile(commandConfig: string | undefined, io: Pick<ToolIo, 'env' | 'cwd'>): string | undefined {
   try {
-    return readCommandConfig(commandConfig, io).get('bootstrap.servers');
+    return readCommandConfig(commandConfig, { env: io.env, cwd: io.cwd }).get('bootstrap.servers');
   } catch {
     // The tool reads the file, too, and reports the failure in its own way.
     return undefined;

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { isTextError } from '../../../base/text/decode.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { plainError } from '../plain-error.ts';
 import { systemFailureOf } from '../system-failure.ts';
@@ -46,12 +47,18 @@ function isNodeError(error: unknown): error is NodeError {
 export function javaClassOf(error: unknown): string {
   if (error instanceof JavaException) return error.className;
   if (error instanceof KafkaError) return exceptionName(error);
+  if (isTextError(error)) {
+    if (error.problem === 'malformed') return 'java.lang.IllegalArgumentException';
+    return isNodeError(error.cause) ? javaClassOf(error.cause) : 'java.io.IOException';
+  }
   if (isNodeError(error)) return CLASS_BY_NODE_CODE[error.code] ?? 'java.io.IOException';
   return 'java.lang.RuntimeException';
 }
 
 /** The message that Kafka's tools would print for a thrown value: the error's own text, or the path of a file. */
 export function javaMessageOf(error: unknown): string {
+  if (isTextError(error) && error.problem === 'folder') return 'Is a directory';
+  if (isTextError(error) && isNodeError(error.cause) && error.cause.code in CLASS_BY_NODE_CODE) return error.source;
   if (isNodeError(error) && error.path !== undefined) {
     if (error.code === 'EISDIR') return 'Is a directory';
     return error.path;
