@@ -2,6 +2,7 @@
 
 import { getOrInsert } from '../base/get-or-insert.ts';
 import type { Logger } from '../base/logger.ts';
+import { safeLine } from '../base/text/escape.ts';
 
 /** The levels from the most lines to the fewest. ottla writes no lines of the first and the last level. */
 export const LOG_LEVELS: readonly string[] = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'];
@@ -32,7 +33,7 @@ export const LOGGER_NAMES: readonly string[] = [
   ...Object.values(NAME_BY_PART),
 ];
 
-/** Passes the lines of one part on, as far as its level allows. */
+/** Passes the lines of one part on, as far as its level allows. A name in a message cannot begin a new line. */
 class PartLogger implements Logger {
   debug: Logger['debug'];
   readonly #output: Logger;
@@ -47,20 +48,20 @@ class PartLogger implements Logger {
     const output = this.#output;
     this.#levels = LOG_LEVELS.slice(LOG_LEVELS.indexOf(level));
     this.debug = this.#levels.includes('DEBUG')
-      ? (message) => (output.debug ?? output.info).call(output, message)
+      ? (message) => (output.debug ?? output.info).call(output, safeLine(message))
       : undefined;
   }
 
   info(message: string): void {
-    if (this.#levels.includes('INFO')) this.#output.info(message);
+    if (this.#levels.includes('INFO')) this.#output.info(safeLine(message));
   }
 
   warn(message: string): void {
-    if (this.#levels.includes('WARN')) this.#output.warn(message);
+    if (this.#levels.includes('WARN')) this.#output.warn(safeLine(message));
   }
 
-  error(...line: Parameters<Logger['error']>): void {
-    if (this.#levels.includes('ERROR')) this.#output.error(...line);
+  error(message: string, ...cause: [cause?: unknown]): void {
+    if (this.#levels.includes('ERROR')) this.#output.error(safeLine(message), ...cause);
   }
 }
 

@@ -1,4 +1,5 @@
-import { shellWord } from '../base/system/shell-word.ts';
+import { safeLine } from '../base/text/escape.ts';
+import { offeredCommand } from '../base/text/offered-command.ts';
 
 const number = new Intl.NumberFormat('en');
 /** Clients choose the names of groups, members and topics. A name with other characters is quoted, so that it cannot confuse. */
@@ -19,7 +20,7 @@ export function counted(value: number, noun: string): string {
 /** A name for a sentence: quoted when it has unusual characters, and not too long. */
 export function nameText(name: string): string {
   const short = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
-  return PLAIN_NAME.test(short) ? short : JSON.stringify(short);
+  return PLAIN_NAME.test(short) ? short : safeLine(JSON.stringify(short));
 }
 
 /** `a, b and c`; of a long list the first items and the number of the others. */
@@ -59,7 +60,7 @@ export interface Terminal {
 
 /** A line to paste into a terminal. `command` runs ottla; the other words are quoted where a shell needs it. */
 export function shellLine(command: string, ...words: readonly string[]): string {
-  return [command, ...words.map((word) => shellWord(word))].join(' ');
+  return offeredCommand(command, words);
 }
 
 /** The options with which a tool reaches the cluster, quoted for a shell. */
@@ -74,4 +75,9 @@ export function commandLine(
 ): string {
   const [tool = '', ...args] = words;
   return shellLine(command, tool, '--bootstrap-server', bootstrapServers, ...options, ...args);
+}
+
+/** A line that shows records of a topic. The name of a topic may begin with a dash, like an option. */
+export function consumeLine(terminal: Terminal, topic: string, ...options: readonly string[]): string {
+  return commandLine(terminal, 'consume', ...(topic.startsWith('-') ? [...options, '--', topic] : [topic, ...options]));
 }

@@ -99,6 +99,8 @@ export interface GroupDetail extends GroupSummary {
   readonly partitions: readonly GroupPartition[];
   /** True when this broker coordinates the group, and so knows its events. */
   readonly hasTimeline: boolean;
+  /** The command that describes the group in a terminal. */
+  readonly describeCommand: string;
   /** The reason why a streams group cannot run; null when it can, and for other types. */
   readonly notReadyReason: string | null;
   /** The records that a share group has in flight; null for other types, and when the page is not inside a broker. */

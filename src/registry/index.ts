@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
+import { safeLine } from '../base/text/escape.ts';
 import type { ClientEnvironment } from '../client/index.ts';
 import { Call, type Decision, PlainText, type RegistryRequest } from './call.ts';
 import * as errors from './errors.ts';
@@ -241,6 +242,6 @@ function jsonResponse(status: number, body: unknown): RegistryResponse {
 
 /** A message as one short line for the log. */
 function lineOf(message: string): string {
-  const line = message.replaceAll(/[\s\p{Cc}]+/gu, ' ');
+  const line = safeLine(message.replaceAll(/\s+/g, ' '));
   return line.length > MAX_LOGGED_LENGTH ? `${line.slice(0, MAX_LOGGED_LENGTH)}…` : line;
 }

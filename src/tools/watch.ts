@@ -1,6 +1,8 @@
 import type { Timer } from '../base/clock.ts';
+import { safeText } from '../base/text/escape.ts';
 import { ioWith } from './shared/io-with.ts';
 import { LiveView } from './shared/terminal/live-view.ts';
+import { draw } from './shared/terminal/terminal.ts';
 import type { ToolIo, ToolOutput } from './shared/tool.ts';
 
 const PAUSE_MS = 1000;
@@ -13,7 +15,7 @@ const OWN_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
 
 function recordingOutput(texts: string[]): ToolOutput {
   return {
-    write: (data) => texts.push(typeof data === 'string' ? data : Buffer.from(data).toString()),
+    write: (data) => texts.push(typeof data === 'string' ? safeText(data) : Buffer.from(data).toString()),
     needsDrain: false,
     drained: () => Promise.resolve(),
     closed: false,
@@ -65,7 +67,7 @@ export async function watch(io: ToolIo, run: (io: ToolIo) => Promise<number>): P
     void view.show(render);
     noticeTimer = io.clock.schedule(PAUSE_MS, () => noteDelay(sinceMs));
   };
-  io.stdout.write(OTHER_SCREEN);
+  io.stdout.write(Buffer.from(OTHER_SCREEN));
   const view = new LiveView(io);
   try {
     while (!isOver && !io.stdout.closed) {
@@ -82,7 +84,8 @@ export async function watch(io: ToolIo, run: (io: ToolIo) => Promise<number>): P
     noticeTimer?.cancel();
     unhook();
     view.close();
-    io.stdout.write(`${OWN_SCREEN}${notice}${last}`);
+    io.stdout.write(Buffer.from(OWN_SCREEN));
+    draw(io, notice + last);
   }
   return 0;
 }

@@ -196,7 +196,7 @@ describe('one record', () => {
       writerUnknown: null,
     });
     expect(detail.command).toMatch(
-      /^printf '%s\\n' 'trace:abc\tk\t\{"id": 1152921504606846976\}' \| .*kafka-console-producer/,
+      /^printf '%s\\t%s\\t%s\\n' trace:abc k '\{"id": 1152921504606846976\}' \| .*kafka-console-producer/,
     );
     expect(await json<RecordReader[]>(broker, '/orders/0/1/readers')).toEqual([
       { groupId: 'billing', committedOffset: 2, hasRead: true, behind: 0 },

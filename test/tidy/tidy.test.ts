@@ -267,6 +267,14 @@ describe('bans', () => {
     /** True when the pattern is also looked for in strings. */
     readonly inStrings?: true;
   }
+  const READERS_OF_OWN_FILES = new RegExp(
+    `^(?:${[
+      'base/(?:system/|package-version)',
+      'log/|raft/|records/zstd|page/assets|broker/own-security|security/certificates/|testing/security',
+      'cluster/(?:compose/|launcher-lock|cuts|layout|node-process)',
+      'tools/(?:dump-log/|load-bundle|serve/fault-file|compose/(?:project|up)|shared/admin/running-nodes)',
+    ].join('|')})`,
+  );
   const BANS: Ban[] = [
     {
       what: 'clock outside base/',
@@ -296,6 +304,23 @@ describe('bans', () => {
         /\bprocess\.(?:platform|kill|ppid|gete?[ug]id|versions\.(?:bun|deno))\b|\b(?:userInfo|homedir)\b|\b(?:detached|shell): true|\.kill\((?:signal|'SIG)|['"`]\/proc\b|'(?:win32|darwin|linux|SIGKILL|SIGSTOP|SIGCONT|HOME|USERPROFILE|LOCALAPPDATA|XDG_\w+|node:process)'/,
       except: /^base\/system\//,
       inStrings: true,
+    },
+    {
+      what: "read of a file past base/text/decode.ts; only the listed files read ottla's own files and Kafka's data",
+      pattern:
+        /\b(?:readFileSync|createReadStream)\(|(?<![.#\w])readFile\(.+'utf-?8'|[sS]ystem\.readFile\(.*\)\.toString\(/,
+      except: READERS_OF_OWN_FILES,
+    },
+    {
+      what: 'name in a command without offeredCommand',
+      pattern: /(?<!of )--(?:group|topic|entity-name|transactional-?[iI]d|[a-z]+-principal)[ =]'?\$\{/,
+      except: /^$/,
+      inStrings: true,
+    },
+    {
+      what: 'output past ToolIo, which escapes control characters for a terminal',
+      pattern: /\bprocess\.std(?:out|err)\.write\b/,
+      except: /^$/,
     },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },
     { what: 'cast that silences the compiler', pattern: /\bas unknown as\b/, except: /^$/ },

@@ -1,4 +1,5 @@
 /** Commands that a person pastes into a shell. */
+import { byteEscape, safeLine } from '../text/escape.ts';
 
 /** The kinds of shell whose quoting differs. */
 export type Shell = 'sh' | 'cmd' | 'powershell';
@@ -14,16 +15,40 @@ export function userShell(
   return !isPowerShell && env['PROMPT'] ? 'cmd' : 'powershell';
 }
 
+const hasControls = (text: string): boolean => safeLine(text) !== text;
+
+/** `$'one\ntwo'`. It holds no raw quote, so a shell without this form still sees one word. */
+function dollarQuoted(text: string): string {
+  const escaped = (character: string): string => Buffer.from(character).toString('latin1').replace(/./gs, byteEscape);
+  return `$'${[...text].map((character) => (hasControls(character) || /['\\!]/.test(character) ? escaped(character) : character)).join('')}'`;
+}
+
 function quoted(text: string, shell: Shell): string {
-  if (shell === 'sh') return `'${text.replaceAll("'", "'\\''")}'`;
-  // Both shells of Windows understand double quotes, but PowerShell replaces variables in them.
-  if (shell === 'powershell' && /["$`]/.test(text)) return `'${text.replaceAll("'", "''")}'`;
+  if (shell === 'sh') {
+    if (hasControls(text)) return dollarQuoted(text);
+    // Inside quotes, fish reads a backslash before a quote or a backslash as an escape.
+    return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, "'\\$&'")}'`;
+  }
+  // Both shells of Windows understand double quotes, but PowerShell replaces variables in them, and knows typographic quotes.
+  if (shell === 'powershell' && /["$`\u201c-\u201e]/.test(text))
+    return `'${text.replaceAll(/['\u2018-\u201b]/g, '$&$&')}'`;
   return `"${text.replaceAll('"', '""')}"`;
 }
 
-/** Quotes a text, if it needs quotes. */
+/**
+ * False for a text that a shell cannot pass to a program unchanged. No argument has a NUL. On Windows every command of npm may
+ * pass through cmd, which has no way to quote a control character or a variable, and PowerShell passes quotes on unescaped.
+ */
+export function canBeShellWord(text: string, shell: Shell = userShell()): boolean {
+  if (shell === 'sh') return !text.includes('\0');
+  if (hasControls(text) || /%.*%|\\"|\\$/.test(text)) return false;
+  return shell === 'cmd' || !/[&|<>^]/.test(text) || (text.includes(' ') && !text.includes('"'));
+}
+
+/** Quotes a text, if it needs quotes. For a text that a client chose, use `offeredCommand`. */
 export function shellWord(text: string, shell: Shell = userShell()): string {
-  const plain = shell === 'sh' ? /^[\w@%+=:,./-]+$/ : /^[\w+=:./\\-]+$/;
+  // zsh replaces a word that begins with = by the path of a program.
+  const plain = shell === 'sh' ? /^(?!=)[\w@%+=:,./-]+$/ : /^[\w+=:./\\-]+$/;
   return plain.test(text) ? text : quoted(text, shell);
 }
 

@@ -36,3 +36,13 @@ export function characterName(character: string): string {
   if (/[\u2018-\u201f]/.test(character)) return `a typographic quote (${code})`;
   return /[\p{Z}\p{C}]/u.test(character) ? `an invisible character (${code})` : `the character ${character} (${code})`;
 }
+
+const COLOUR = new RegExp(`(${String.fromCharCode(27)}\\[\\d\\d?m)`);
+
+/** Does the same as {@link safeText} for a text with ottla's own colours. The names in it must have passed {@link safeLine}. */
+export function safeColouredText(text: string): string {
+  return text
+    .split(COLOUR)
+    .map((part, i) => (i % 2 === 1 ? part : safeText(part)))
+    .join('');
+}

@@ -1,4 +1,5 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
+import { topicPattern } from '../../base/text/offered-command.ts';
 import type { GroupMember } from '../../client/admin/groups.ts';
 import { type Facts, type GroupFacts, type GroupPartitionFacts, lagOf, totalLag } from '../facts.ts';
 import type { Finding } from '../types.ts';
@@ -94,7 +95,15 @@ export function* idleMembers(group: GroupFacts, { cluster, terminal }: Facts): G
     command:
       topic === undefined || others.length > 0
         ? null
-        : commandLine(terminal, 'topics', '--alter', '--topic', topic.name, '--partitions', String(members.length)),
+        : commandLine(
+            terminal,
+            'topics',
+            '--alter',
+            '--topic',
+            topicPattern(topic.name),
+            '--partitions',
+            String(members.length),
+          ),
   };
 }
 

@@ -89,7 +89,7 @@ function resourceOptions({ resourceType, name }: Denied): string[] {
   // These tools choose another group at each start.
   const prefix = resourceType === 'GROUP' ? RANDOM_GROUP.exec(name)?.[1] : undefined;
   if (prefix !== undefined) return [option, prefix, '--resource-pattern-type', 'prefixed'];
-  return name.startsWith('-') ? [`${option}=${name}`] : [option, name];
+  return [option, name];
 }
 
 function grantCommand(denied: Denied, terminal: Terminal): string | null {

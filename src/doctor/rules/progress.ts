@@ -9,7 +9,7 @@ import {
   totalLag,
 } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, count, counted, durationText, listed, nameText, type Terminal } from '../words.ts';
+import { consumeLine, count, counted, durationText, listed, nameText, type Terminal } from '../words.ts';
 
 /** Kafka Streams commits every 30 seconds by default. */
 const MIN_STREAMS_PAUSE_MS = 35_000;
@@ -32,7 +32,7 @@ function nextRecordHint(group: GroupFacts, terminal: Terminal): { evidence: stri
     evidence: [
       `next: ${listed(next, ({ topic, partition, offset }) => `${topic}-${partition} at offset ${count(offset)}`)}`,
     ],
-    command: commandLine(terminal, 'consume', first.topic, ...place),
+    command: consumeLine(terminal, first.topic, ...place),
   };
 }
 

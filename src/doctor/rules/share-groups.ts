@@ -1,6 +1,6 @@
 import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE, type Facts, type GroupFacts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, count, counted, listed, nameText } from '../words.ts';
+import { commandLine, consumeLine, count, counted, listed, nameText } from '../words.ts';
 
 /** A second delivery is normal after a member has stopped. */
 const SUSPICIOUS_DELIVERY_COUNT = 3;
@@ -62,7 +62,7 @@ export function* returningRecords({ groupId, share }: GroupFacts, { inside, term
       about: { group: groupId, topic, partition },
       sentence: `The record at offset ${count(first.firstOffset)} of ${topic}-${partition} keeps coming back to share group ${nameText(groupId)}: it was delivered ${first.deliveryCount} of ${deliveryCountLimit} times. Members release it, crash, or work on it for longer than share.record.lock.duration.ms. After the last delivery ${end}. Look at the record.`,
       evidence: [`${counted(recordCount, 'record')} with ${leastCount} or more deliveries`],
-      command: commandLine(terminal, 'consume', topic, ...place),
+      command: consumeLine(terminal, topic, ...place),
     };
   }
 }

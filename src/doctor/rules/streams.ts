@@ -1,4 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { topicPattern } from '../../base/text/offered-command.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/streams-groups.ts';
 import { type Facts, type GroupFacts, MIN_PAUSE_MS } from '../facts.ts';
 import type { Finding } from '../types.ts';
@@ -110,6 +111,6 @@ function mismatch(
     ],
     command: isChangelog
       ? commandLine(terminal, 'streams-groups', ...reset, '--delete-all-internal-topics', '--execute')
-      : commandLine(terminal, 'topics', '--delete', '--topic', name),
+      : commandLine(terminal, 'topics', '--delete', '--topic', topicPattern(name)),
   };
 }

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
 import { partitionName } from '../../client/index.ts';
+import { commandLine } from '../../doctor/words.ts';
 import { interBrokerAddress } from '../access/own-client.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
@@ -31,8 +32,11 @@ export async function readGroup(
   if (facts === undefined) return null;
   const { description } = facts;
   const coordinator = description?.coordinator.id ?? -1;
+  const summary = summaryOf(facts, ends, rates);
+  const tool = summary.type === 'Share' || summary.type === 'Streams' ? summary.type.toLowerCase() : 'consumer';
   return {
-    ...summaryOf(facts, ends, rates),
+    ...summary,
+    describeCommand: commandLine(context.terminal, `${tool}-groups`, '--describe', '--group', groupId),
     coordinator,
     assignor: description?.partitionAssignor ?? '',
     epoch: description?.groupEpoch ?? null,

@@ -1,5 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { shellWord } from '../../base/system/shell-word.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import { listConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
@@ -172,14 +175,16 @@ export async function readersOf(
 /** A line for a terminal that writes the same record again. */
 export function commandFor(record: LogRecord, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
-  const parts = [key, value, ...headers.map((header) => header.value)];
-  const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && !/[\t\r\n\0]/.test(bytes.toString())));
+  const parts = [key, value, ...headers.flatMap((header) => [Buffer.from(header.key), header.value])];
+  const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && safeLine(`${bytes}`) === `${bytes}`));
   const hasPlainHeaders = headers.every(
-    (header) => !/[:,\t\r\n]/.test(`${header.key}${header.value?.toString() ?? ''}`),
+    (header) => header.value !== null && !/[:,]/.test(`${header.key}${header.value}`),
   );
-  const connect = `${connectOptions} --topic ${quoted(topic)}`;
+  // The tabs come from printf: pasted into a terminal, a tab would complete a word.
+  const printf = (...columns: string[]): string =>
+    `printf '${columns.map(() => '%s').join('\\t')}\\n' ${columns.map((column) => shellWord(column, 'sh')).join(' ')}`;
   if (!isLine || !hasPlainHeaders || value === null) {
-    return `printf '%s\\n' ${quoted(recordToJson(record))} | ${command} produce ${connectOptions} --input json`;
+    return `${printf(safeLine(recordToJson(record)))} | ${command} produce ${connectOptions} --input json`;
   }
   const columns = [value.toString()];
   const options: string[] = [];
@@ -191,11 +196,7 @@ export function commandFor(record: LogRecord, command: string, connectOptions: s
     columns.unshift(headers.map((header) => `${header.key}:${header.value?.toString() ?? ''}`).join(','));
     options.push('parse.headers=true');
   }
-  const settings = options.map((option) => ` --reader-property ${option}`).join('');
-  return `printf '%s\\n' ${quoted(columns.join('\t'))} | ${command} kafka-console-producer ${connect}${settings}`;
-}
-
-/** A text as one word of a shell. */
-function quoted(text: string): string {
-  return /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  const words = ['--topic', topic, ...options.flatMap((option) => ['--reader-property', option])];
+  const producer = offeredCommand(`${command} kafka-console-producer ${connectOptions}`, words, 'sh');
+  return `${printf(...columns)} | ${producer}`;
 }

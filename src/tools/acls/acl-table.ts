@@ -1,5 +1,7 @@
 /** ACLs for a person at a terminal. */
+
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { type Acl, operationOption } from '../../client/admin/acls.ts';
 import { shownWidth, wrapped } from '../shared/terminal/table-width.ts';
 import { terminalTable } from '../shared/terminal/terminal.ts';
@@ -14,17 +16,12 @@ interface Row {
   readonly host: string;
 }
 
-/** Clients choose the names in ACLs, so control characters must not reach the terminal. */
-function printable(text: string): string {
-  return text.replaceAll(/\p{Cc}/gu, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
-}
-
 function resourceText(acl: Acl): string {
   const { resourceType, resourceName, patternType } = aclJson(acl);
   const type = resourceType.toLowerCase().replace('_', ' ');
-  if (patternType === 'PREFIXED') return `${type} ${printable(resourceName)}* (prefix)`;
+  if (patternType === 'PREFIXED') return `${type} ${safeLine(resourceName)}* (prefix)`;
   if (resourceName === '*') return `every ${type}`;
-  return resourceType === 'CLUSTER' ? type : `${type} ${printable(resourceName)}`;
+  return resourceType === 'CLUSTER' ? type : `${type} ${safeLine(resourceName)}`;
 }
 
 function rowsOf(acls: readonly Acl[]): Row[] {
@@ -33,9 +30,9 @@ function rowsOf(acls: readonly Acl[]): Row[] {
     const { principal, host, operation, permissionType } = aclJson(acl);
     const row = {
       resource: resourceText(acl),
-      principal: printable(principal),
+      principal: safeLine(principal),
       access: permissionType.toLowerCase(),
-      host: printable(host),
+      host: safeLine(host),
     };
     const key = Object.values(row).join('\t');
     getOrInsert(rows, key, () => ({ ...row, operations: [] })).operations.push(operationOption(operation));

@@ -15,7 +15,7 @@ import type { KafkaClient } from '../../client/index.ts';
 import { asExecution } from '../shared/admin/admin-session.ts';
 import { executionException, JavaException } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
-import { askBeforeDeletion, canAsk } from '../shared/terminal/terminal.ts';
+import { askBeforeDeletion, canAsk, draw } from '../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { aclTable } from './acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
@@ -47,7 +47,7 @@ async function matchingAcls(admin: KafkaClient, filters: readonly AclFilter[]): 
 
 /** Prints a heading and a table for a person at a terminal; nothing without ACLs. */
 async function printTable(io: ToolIo, heading: string, acls: readonly Acl[]): Promise<void> {
-  if (acls.length > 0) io.stdout.write(`${heading}\n${await aclTable(acls, io.columns)}`);
+  if (acls.length > 0) draw(io, `${heading}\n${await aclTable(acls, io.columns)}`);
 }
 
 function entryLines(acls: readonly Acl[]): string {
@@ -120,7 +120,7 @@ function failWithoutConsole({ resource, entries }: ResourceEntries, io: ToolIo):
 async function confirmedFilters({ admin, io }: Run, filters: readonly AclFilter[]): Promise<readonly AclFilter[]> {
   const acls = await matchingAcls(admin, filters);
   if (acls.length === 0) return [];
-  io.stdout.write(await aclTable(acls, io.columns));
+  draw(io, await aclTable(acls, io.columns));
   await askBeforeDeletion(io, 'Remove these ACLs?');
   return acls;
 }
@@ -165,7 +165,7 @@ export async function listAcls({ admin, line, io }: Run): Promise<void> {
   const acls = all.filter(({ principal }) => principals.length === 0 || principals.includes(principal));
   if (line.output === 'json') printJson(io, acls.map(aclJson));
   else if (io.terminal.stdout) {
-    io.stdout.write(acls.length === 0 ? 'There are no such ACLs.\n' : await aclTable(acls, io.columns));
+    draw(io, acls.length === 0 ? 'There are no such ACLs.\n' : await aclTable(acls, io.columns));
   } else if (principals.length === 0) printBlocks(acls, io);
   else {
     for (const principal of principals) {

@@ -1,10 +1,11 @@
+import { safeLine } from '../../base/text/escape.ts';
 import { describeApiVersions } from '../../client/admin/cluster.ts';
 import { messageAndTrace, withAdmin } from '../shared/admin/admin-session.ts';
 import { apiVersionsOf, apiVersionsText, type NodeVersionRanges } from '../shared/admin/api-versions-text.ts';
 import { JavaException, javaMessageOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { BROKER_API_VERSIONS_OPTIONS } from './options.ts';
 
@@ -44,7 +45,10 @@ async function printVersions(line: ApiVersionsLine, io: ToolIo): Promise<void> {
       if (line.output === 'json') documents.push({ node, apis: apiVersionsOf(ranges) });
       else if (io.terminal.stdout) {
         const rows = apiVersionsOf(ranges).map((api) => [String(api.key), api.name, api.versions, api.usable]);
-        io.stdout.write(`${name}\n${await terminalTable(['Key', 'Request', 'Versions', 'Usable'], rows, io.columns)}`);
+        draw(
+          io,
+          `${safeLine(name)}\n${await terminalTable(['Key', 'Request', 'Versions', 'Usable'], rows, io.columns)}`,
+        );
       } else io.stdout.write(`${name} -> ${apiVersionsText(ranges)}\n`);
     }
     if (line.output === 'json') printJson(io, documents);

@@ -13,7 +13,7 @@ import { illegalArgument } from '../shared/java/errors.ts';
 import { commandFailed } from '../shared/java/log-line.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { CLIENT_METRICS_OPTIONS } from './options.ts';
 
@@ -143,7 +143,8 @@ async function describe({ admin, line, io }: Run): Promise<void> {
     }
     io.stdout.write(`Client metrics configs for ${name} are:\n`);
     if (io.terminal.stdout) {
-      io.stdout.write(
+      draw(
+        io,
         await terminalTable(
           ['Config', 'Value'],
           configs.map((config) => [config.name, config.value ?? '']),

@@ -1,10 +1,11 @@
+import { safeText } from '../../base/text/escape.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { NodeSpec } from '../../cluster/layout.ts';
 import { userAccess } from '../../cluster/security.ts';
 import type { ClusterStatus, NodeStatus } from '../../cluster/status.ts';
 import { exportLine, otherClientsText, protectionJson, protectionText, type WayIn } from '../shared/admin/way-in.ts';
 import { type TableColumn, wrapped } from '../shared/terminal/table-width.ts';
-import { loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
+import { type Cell, loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 /** Undefined unless `--user` or `--tls` protects the cluster. */
@@ -154,13 +155,13 @@ export async function statusTable(status: ClusterStatus, io: ToolIo): Promise<st
   const chalk = await loadChalk();
   const coloured = status.nodes.map((node, i) => {
     const isSlow = node.state === 'paused' || node.isFenced === true;
-    const colour = node.state === 'stopped' ? chalk.red : isSlow ? chalk.yellow : chalk.green;
-    return (rows[i] ?? []).map((cell, column) => (HEADINGS[column] === 'STATE' ? colour(cell) : cell));
+    const colour = node.state === 'stopped' ? 'red' : isSlow ? 'yellow' : 'green';
+    return (rows[i] ?? []).map((text, column): Cell => (HEADINGS[column] === 'STATE' ? { text, colour } : text));
   });
   const isBad =
     status.problem !== undefined || status.unaware.length > 0 || status.underReplicated > 0 || status.withoutLeader > 0;
   const table = await terminalTable(COLUMNS, coloured, io.columns);
-  const below = wrapped(summary(status), io.columns);
+  const below = wrapped(safeText(summary(status)), io.columns);
   return `${table}\n${isBad ? chalk.yellow(below) : below}`;
 }
 

@@ -12,7 +12,7 @@ import { clusterStatus } from '../../cluster/status.ts';
 import { passwordResetText, type SecurityChoice } from '../../security/setup/choice.ts';
 import { type SecurityOptions, usersOf } from '../shared/options/security-options.ts';
 import { LiveView } from '../shared/terminal/live-view.ts';
-import { askBeforeDeletion, canAsk } from '../shared/terminal/terminal.ts';
+import { askBeforeDeletion, canAsk, draw } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { VerbContext } from './command.ts';
 import { Interruption } from './interruption.ts';
@@ -120,7 +120,7 @@ export async function status(context: VerbContext, isWatching: boolean): Promise
   const { io } = context;
   if (!isWatching) {
     const found = await clusterStatus(context.open());
-    io.stdout.write(context.output === 'json' ? statusJson(found) : await statusTable(found, io));
+    draw(io, context.output === 'json' ? statusJson(found) : await statusTable(found, io));
     return 0;
   }
   const interruption = new Interruption(io);

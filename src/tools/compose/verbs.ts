@@ -6,7 +6,7 @@ import { PortChoice } from '../../cluster/compose/port-choice.ts';
 import { registryPort } from '../../cluster/compose/schema-registry.ts';
 import { ClusterError, portsOf } from '../../cluster/layout.ts';
 import { statusJson } from '../cluster/print.ts';
-import { askBeforeDeletion } from '../shared/terminal/terminal.ts';
+import { askBeforeDeletion, draw } from '../shared/terminal/terminal.ts';
 import {
   allNodes,
   type ComposeContext,
@@ -181,7 +181,7 @@ export async function ps(context: ComposeContext, services: readonly string[], o
     io.stdout.write('nothing of this file was started; run: ottla compose up -d\n');
   } else {
     const table = rows.map(({ service, state, addresses }) => [service, state, addresses.join(', ') || 'controller']);
-    io.stdout.write(await columns(['SERVICE', 'STATE', 'ADDRESS'], table, io));
+    draw(io, await columns(['SERVICE', 'STATE', 'ADDRESS'], table, io));
   }
   return 0;
 }
@@ -228,7 +228,7 @@ export async function list(
     bootstrapServers,
     of ?? '-',
   ]);
-  io.stdout.write(await columns(['NAME', 'STATUS', 'BROKERS', 'FOLDER'], table, io));
+  draw(io, await columns(['NAME', 'STATUS', 'BROKERS', 'FOLDER'], table, io));
   return 0;
 }
 

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { shellWord } from '../../base/system/shell-word.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import { type AlterConfigOp, AlterConfigOpType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
 import { alterUserScramCredentials, describeUserScramCredentials, ScramMechanism } from '../../client/admin/scram.ts';
 import type { KafkaClient } from '../../client/index.ts';
@@ -183,7 +184,7 @@ function pointToLoggers(io: ToolIo, brokerId: string, added: Changes['added']): 
   const given = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
   io.stderr.write(
     `${given} is now stored as a config, but it changes no log level. For that, run\n` +
-      `  ${io.calledAs} --broker-logger ${brokerId === '' ? 'ID' : brokerId} --alter --add-config ${given}\n`,
+      `  ${offeredCommand(io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', given])}\n`,
   );
 }
 
@@ -205,16 +206,14 @@ async function pointToOtherMechanism(
   if (!Array.isArray(credentials) || credentials.every(({ mechanism }) => mechanism !== id)) return;
   const way = (['bootstrap-server', 'bootstrap-controller', 'command-config'] as const).flatMap((option) => {
     const value = line.valueOf(option);
-    return value === undefined ? [] : ` --${option} ${shellWord(value)}`;
+    return value === undefined ? [] : [`--${option}`, value];
   });
   const news =
     added.size > 0
       ? `${user} can still log in with ${name} and the password that it had. To remove that`
       : `${user} keeps ${name}, and logs in with that from now on. Only to lock ${user} out`;
-  io.stderr.write(
-    `${news}, run\n` +
-      `  ${io.calledAs}${way.join('')} --alter --entity-type users --entity-name ${shellWord(user)} --delete-config ${name}\n`,
-  );
+  const removal = ['--alter', '--entity-type', 'users', '--entity-name', user, '--delete-config', name];
+  io.stderr.write(`${safeLine(news)}, run\n  ${offeredCommand(io.calledAs, [...way, ...removal])}\n`);
 }
 
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */

@@ -11,7 +11,7 @@ import { asExecution, withAdmin } from '../shared/admin/admin-session.ts';
 import { wrongBrokerText } from '../shared/admin/wrong-names.ts';
 import { javaClassOf, javaMessageOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
-import { isWatched, terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, isWatched, terminalTable } from '../shared/terminal/terminal.ts';
 import { sayFailure, type ToolIo } from '../shared/tool.ts';
 import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
@@ -85,7 +85,7 @@ async function printEntity(
     entry.isSensitive ? '(hidden)' : String(entry.value),
     (SOURCE_NAMES.get(entry.source) ?? 'UNKNOWN').toLowerCase().replaceAll('_', ' '),
   ]);
-  io.stdout.write(await terminalTable(CONFIG_COLUMNS, rows, io.columns));
+  draw(io, await terminalTable(CONFIG_COLUMNS, rows, io.columns));
 }
 
 async function describeResources(

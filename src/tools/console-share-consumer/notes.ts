@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
@@ -129,12 +130,12 @@ export class ShareNotes {
     if (ranges.every(({ from, to }) => from === to)) return 'waiting for the first record';
     if (config('share.auto.offset.reset') === 'earliest')
       return 'waiting for new records; the group has finished the older ones';
-    const reset = `--reset-offsets --group ${this.#group} --topic ${this.#topic} --to-earliest --execute`;
-    const address = `--bootstrap-server ${client.config.bootstrapServers.join(',')}`;
+    const reset = ['--reset-offsets', '--group', this.#group, '--topic', this.#topic, '--to-earliest', '--execute'];
+    const address = ['--bootstrap-server', client.config.bootstrapServers.join(',')];
     return (
       'waiting for new records. The older ones are finished or were skipped: a new share group starts at the latest offset, ' +
       'unless its config share.auto.offset.reset says otherwise. To read them, stop all members and run\n' +
-      `  ${siblingTool(this.#io, 'share-groups')} ${address} ${reset}`
+      `  ${offeredCommand(siblingTool(this.#io, 'share-groups'), [...address, ...reset])}`
     );
   }
 }

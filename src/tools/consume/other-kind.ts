@@ -1,4 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { kindOf, siblingTool } from '../shared/admin/group-tools.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -18,8 +20,9 @@ export async function otherKindText(
   const listed = await listGroups(client, { timeoutMs: 2000 }).catch(() => undefined);
   const listing = listed?.groups.find(({ groupId }) => groupId === group);
   const kind = listing && kindOf(listing);
-  if (kind === 'streams') return `${group} is a streams group, which a consumer cannot join; choose another --group`;
+  if (kind === 'streams')
+    return `${safeLine(group)} is a streams group, which a consumer cannot join; choose another --group`;
   if (kind !== 'share') return undefined;
-  const command = `${siblingTool(io, 'console-share-consumer')} --topic ${topic} --group ${group}`;
-  return `${group} is a share group, which only share consumers can join. Choose another --group, or run\n  ${command}`;
+  const command = offeredCommand(siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
+  return `${safeLine(group)} is a share group, which only share consumers can join. Choose another --group, or run\n  ${command}`;
 }

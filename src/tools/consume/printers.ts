@@ -1,8 +1,9 @@
 import type { ChalkInstance } from 'chalk';
+import { safeLine, safeText } from '../../base/text/escape.ts';
 import { recordToJson } from '../../client/record-json.ts';
 import type { OutputBuffer } from '../shared/records/output-buffer.ts';
 import { prettyJson } from './pretty-json.ts';
-import { safeBytes, safeLine } from './safe-text.ts';
+import { safeBytes } from './safe-text.ts';
 import type { ShownRecord } from './sources.ts';
 
 /** Prints records in one of the formats of `ottla consume`. */
@@ -20,9 +21,6 @@ export const valuePrinter: RecordPrinter = {
     output.write(LINE_FEED);
   },
 };
-
-/** Control characters that JSON does not escape. A terminal would execute them. */
-const CONTROLS_IN_JSON = /[\u007f-\u009f]/g;
 
 const DECODED_FIELDS = [
   ['key', 'decodedKey'],
@@ -43,7 +41,7 @@ export const jsonPrinter: RecordPrinter = {
       const json = encoded?.[part] && record[part]?.toString().replace(LINE_ENDS, ' ');
       if (json !== undefined) line = `${line.slice(0, -1)},"${name}":${json}}`;
     }
-    output.text(`${line.replace(CONTROLS_IN_JSON, (control) => `\\u00${control.charCodeAt(0).toString(16)}`)}\n`);
+    output.text(`${safeText(line)}\n`);
   },
 };
 

@@ -1,5 +1,5 @@
 import type { TableColumn } from '../shared/terminal/table-width.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { columnWidth, MISSING } from './context.ts';
 
@@ -27,7 +27,7 @@ export async function printColumns<T>(
   const lines = rows.map((row) => columns.map(({ cell }) => String(cell(row) ?? MISSING)));
   if (io.terminal.stdout) {
     const head = columns.map(({ shown }) => shown ?? '');
-    io.stdout.write(await terminalTable(head, lines, io.columns));
+    draw(io, await terminalTable(head, lines, io.columns));
     return;
   }
   const cellsOf = (column: number) => lines.map((cells) => cells[column] ?? '');

@@ -1,11 +1,13 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { describeConsumerGroups, type GroupDescription } from '../../client/admin/groups.ts';
 import { OffsetSpec } from '../../client/admin/offsets.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { comparePartitions } from '../shared/admin/partitions.ts';
+import { illegalArgument } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { withProgress } from '../shared/terminal/progress.ts';
-import { loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
+import { type Cell, draw, loadChalk, shownName, terminalTable } from '../shared/terminal/terminal.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError } from './context.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from './offsets.ts';
 
@@ -32,9 +34,16 @@ export async function describeGroups(
   const groups: GroupDescription[] = [];
   for (const result of results.values()) {
     if (result instanceof KafkaError) throw futureException(result);
+    if (describe === describeConsumerGroups) requireConsumerGroup(result, futureException);
     groups.push(result);
   }
   return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+}
+
+/** Throws like Kafka's admin client for the group of another protocol, such as that of Kafka Connect's workers. */
+export function requireConsumerGroup({ groupId, protocolType }: GroupDescription, wrap: (error: Error) => Error): void {
+  if (protocolType !== 'consumer' && protocolType !== '')
+    throw wrap(illegalArgument(`GroupId ${groupId} is not a consumer group (${protocolType}).`));
 }
 
 const REBALANCING = ['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling'];
@@ -45,8 +54,9 @@ export function noteState({ io }: GroupsContext, { groupId, state }: GroupDescri
     printError(io, `Consumer group '${groupId}' does not exist.`);
     return false;
   }
-  if (state === 'Empty') io.stderr.write(`\nConsumer group '${groupId}' has no active members.\n`);
-  if (REBALANCING.includes(state)) io.stderr.write(`\nWarning: Consumer group '${groupId}' is rebalancing.\n`);
+  const name = shownName(io, groupId, 'stderr');
+  if (state === 'Empty') io.stderr.write(`\nConsumer group '${name}' has no active members.\n`);
+  if (REBALANCING.includes(state)) io.stderr.write(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
   return true;
 }
 
@@ -157,7 +167,7 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
   ]);
   const seenInside = (inside?.findings ?? []).filter(({ rule }) => INSIDE_RULES.has(rule));
   const [finding] = sorted([...seenInside, ...(outside ?? [])]);
-  if (finding !== undefined && finding.severity !== 'note') io.stdout.write(`\n${await findingText(finding, io)}`);
+  if (finding !== undefined && finding.severity !== 'note') draw(io, `\n${await findingText(finding, io)}`);
 }
 
 async function printOffsetTable(
@@ -167,7 +177,8 @@ async function printOffsetTable(
   verbose: boolean,
 ): Promise<void> {
   const chalk = await loadChalk();
-  const lagText = (lag: number | undefined) => (lag === undefined || lag === 0 ? cell(lag) : chalk.yellow(String(lag)));
+  const lagText = (lag: number | undefined): Cell =>
+    lag === undefined || lag === 0 ? cell(lag) : { text: String(lag), colour: 'yellow' };
   const table = await terminalTable(
     [
       'Topic',
@@ -195,7 +206,7 @@ async function printOffsetTable(
       ]),
     io.columns,
   );
-  io.stdout.write(`\n${chalk.bold(groupId)}  (${state})\n${table}`);
+  draw(io, `\n${chalk.bold(safeLine(groupId))}  (${state})\n${table}`);
 }
 
 function printOffsetRows({ io }: GroupsContext, groupId: string, rows: readonly OffsetRow[], verbose: boolean): void {
@@ -278,7 +289,7 @@ async function printStateTable(
     ...epochs,
     'Members',
   ];
-  if (rows.length > 0) io.stdout.write(await terminalTable(head, rows, io.columns));
+  if (rows.length > 0) draw(io, await terminalTable(head, rows, io.columns));
 }
 
 function printState({ io }: GroupsContext, group: GroupDescription, verbose: boolean): void {

@@ -3,7 +3,7 @@ import type { GroupDescription, GroupMember } from '../../client/admin/groups.ts
 import type { TopicPartition } from '../../client/types.ts';
 import { printJson } from '../shared/json-output.ts';
 import type { TableColumn } from '../shared/terminal/table-width.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import { columnWidth, type GroupsContext, MISSING } from './context.ts';
 import { describeGroups, noteState } from './describe.ts';
 
@@ -93,7 +93,7 @@ async function printMembers({ io }: GroupsContext, group: GroupDescription, verb
   if (io.terminal.stdout) {
     const rows = members.map((member) => columns.map(({ text }) => text(member)));
     const heads = columns.map(({ header }) => ({ title: header, ...NARROW[header] }));
-    if (rows.length > 0) io.stdout.write(`\n${await terminalTable(heads, rows, io.columns)}`);
+    if (rows.length > 0) draw(io, `\n${await terminalTable(heads, rows, io.columns)}`);
     return;
   }
   const line = (texts: readonly string[]) => texts.map((text, i) => text.padEnd(columns[i]?.width ?? 0)).join(' ');

@@ -13,10 +13,11 @@ import { logLine } from '../shared/java/log-line.ts';
 import { readToolFile } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type Progress, withProgress } from '../shared/terminal/progress.ts';
-import { askYesNo, terminalTable } from '../shared/terminal/terminal.ts';
+import { askYesNo, draw, terminalTable } from '../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
+import { requireConsumerGroup } from './describe.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf, withTopicName } from './offsets.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
 
@@ -113,6 +114,8 @@ async function planOf(
   if (description instanceof KafkaError && description.errorName !== 'GROUP_ID_NOT_FOUND') {
     throw runtimeException(futureException(description));
   }
+  if (!(description instanceof KafkaError))
+    requireConsumerGroup(description, (error) => runtimeException(futureException(error)));
   const state = description instanceof KafkaError ? 'Dead' : description.state;
   if (state === 'Empty' || state === 'Dead') return resetGroup(context, request, group);
   const must = `Assignments can only be reset if the group '${group}' is inactive`;
@@ -147,7 +150,7 @@ export async function printPlans(
       }),
     );
     const head = [{ title: 'Group', leaveOut: 1 }, 'Topic', 'Partition', 'Old offset', 'New offset'];
-    if (rows.length > 0) io.stdout.write(await terminalTable(head, rows, io.columns));
+    if (rows.length > 0) draw(io, await terminalTable(head, rows, io.columns));
     return;
   }
   const groupWidth =

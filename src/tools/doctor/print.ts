@@ -1,5 +1,6 @@
+import { safeLine } from '../../base/text/escape.ts';
 import type { Finding } from '../../doctor/types.ts';
-import { loadChalk } from '../shared/terminal/terminal.ts';
+import { draw, loadChalk } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Problem', warning: 'Warning', note: 'Note' };
@@ -18,23 +19,18 @@ function wrapped(text: string, width: number): string[] {
   return lines;
 }
 
-/** Control characters in names could change the terminal. */
-function printable(text: string): string {
-  return text.replaceAll(/\p{Cc}/gu, '�');
-}
-
 /** The sentence of a finding, its evidence and its command, indented and as wide as the window. */
 export async function findingText({ sentence, evidence, command }: Finding, io: ToolIo): Promise<string> {
   const chalk = await loadChalk();
   const isTerminal = io.terminal.stdout;
   const width = Math.min(MAX_WIDTH, isTerminal ? io.columns : MAX_WIDTH) - INDENT.length;
-  const indented = (text: string) => wrapped(printable(text), width).map((line) => INDENT + line);
+  const indented = (text: string) => wrapped(safeLine(text), width).map((line) => INDENT + line);
   const lines = indented(sentence);
   if (evidence.length > 0) {
     lines.push(...indented(evidence.join('; ')).map((line) => (isTerminal ? chalk.dim(line) : line)));
   }
   // A command stays on one line, so that it can be copied.
-  if (command !== null) lines.push('', `${INDENT}${printable(command)}`);
+  if (command !== null) lines.push('', `${INDENT}${safeLine(command)}`);
   return `${lines.join('\n')}\n`;
 }
 
@@ -47,8 +43,8 @@ export async function printFindings(
   const chalk = await loadChalk();
   const bold = (text: string) => (io.terminal.stdout ? chalk.bold(text) : text);
   for (const finding of findings) {
-    io.stdout.write(`${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`);
+    draw(io, `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`);
   }
   if (checked.length === 0 || findings.some(({ severity }) => severity !== 'note')) return;
-  io.stdout.write(`${bold('All is well.')} Checked:\n${checked.map((text) => `${INDENT}${text}\n`).join('')}`);
+  draw(io, `${bold('All is well.')} Checked:\n${checked.map((text) => `${INDENT}${safeLine(text)}\n`).join('')}`);
 }

@@ -13,7 +13,7 @@ import { javaMessageOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import type { ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, parseArgparse } from '../shared/options/argparse-command.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { FEATURES_PARSER } from './options.ts';
 import { requestedUpdates } from './updates.ts';
@@ -64,7 +64,7 @@ async function describe({ admin, parsed, io }: Run): Promise<void> {
   if (parsed.output === 'json') printJson(io, { epoch: metadata.finalizedFeaturesEpoch ?? null, features });
   else if (io.terminal.stdout) {
     const rows = features.map(({ name, min, max, finalized }) => [name, min, max, finalized]);
-    io.stdout.write(await terminalTable(['Feature', 'From', 'To', 'Level'], rows, io.columns));
+    draw(io, await terminalTable(['Feature', 'From', 'To', 'Level'], rows, io.columns));
   } else {
     for (const { name, min, max, finalized } of features) {
       const cells = [

@@ -14,7 +14,7 @@ import { printJson } from '../shared/json-output.ts';
 import type { ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, parseArgparse } from '../shared/options/argparse-command.ts';
 import { argparseUsage } from '../shared/options/argparse-help.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { CLUSTER_PARSER } from './options.ts';
 
@@ -98,7 +98,8 @@ async function listEndpoints({ admin, parsed, io }: Run): Promise<void> {
     type,
   ]);
   if (io.terminal.stdout) {
-    io.stdout.write(
+    draw(
+      io,
       await terminalTable(
         headers.map((title) => ({ title, ...NARROW[title] })),
         rows,

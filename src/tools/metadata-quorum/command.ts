@@ -11,7 +11,7 @@ import { uuidFromJavaText } from '../shared/java/uuid.ts';
 import { printJson } from '../shared/json-output.ts';
 import type { ParsedArguments } from '../shared/options/argparse.ts';
 import { type ArgparseSpec, parseArgparse } from '../shared/options/argparse-command.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { readControllerConfig } from './controller-config.ts';
 import { METADATA_QUORUM_PARSER } from './options.ts';
@@ -49,7 +49,7 @@ async function describe(admin: KafkaClient, parsed: Parsed, io: ToolIo): Promise
     const table = io.terminal.stdout
       ? terminalTable(REPLICATION_COLUMNS, rows, io.columns)
       : paddedTable(REPLICATION_HEADERS, rows);
-    io.stdout.write(await table);
+    draw(io, await table);
   }
 }
 

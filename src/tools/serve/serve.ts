@@ -9,6 +9,7 @@ import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
 import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
 import { makeBrokerFolder, TEMPORARY_FOLDER_VARIABLE } from '../../base/system/temporary-folder.ts';
 import { isTextError } from '../../base/text/decode.ts';
+import { safeLine, safeText } from '../../base/text/escape.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { announceFlagsChange } from '../flags-change.ts';
@@ -39,14 +40,16 @@ function failure(error: unknown): string {
 
 function report(message: string, { logTimes }: ServeOptions, io: ToolIo): void {
   const prefix = logTimes === true ? `[${logDate(io.clock.nowMs())}]` : 'ottla:';
-  io.stderr.write(`${prefix} ${message}\n`);
+  // Only a stack or a failure of the start has several lines. The others are indented, so none looks like a new entry.
+  io.stderr.write(`${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}\n`);
 }
 
 function brokerLogger(options: ServeOptions, io: ToolIo): Logger {
   return {
     info: () => {},
-    warn: (message) => report(message, options, io),
-    error: (message, cause) => report(cause === undefined ? message : `${message}: ${failure(cause)}`, options, io),
+    warn: (message) => report(safeLine(message), options, io),
+    error: (message, cause) =>
+      report(safeLine(message) + (cause === undefined ? '' : `: ${failure(cause)}`), options, io),
   };
 }
 

@@ -3,7 +3,7 @@ import { partitionName } from '../../client/types.ts';
 import { count, counted } from '../../doctor/words.ts';
 import type { ExplainedDeliveries } from '../../page/api.ts';
 import type { GroupsContext } from '../consumer-groups/context.ts';
-import { terminalTable } from '../shared/terminal/terminal.ts';
+import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
 const MAX_ROWS = 30;
@@ -38,7 +38,8 @@ export async function printDeliveries(
     .slice(0, MAX_ROWS)
     .map((row) => [partitionName(row.topic, row.partition), row.offsets, row.delivered, row.state]);
   if (lines.length > 0) {
-    io.stdout.write(
+    draw(
+      io,
       await terminalTable(
         ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }],
         lines,

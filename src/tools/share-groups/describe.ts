@@ -1,3 +1,4 @@
+import { safeLine } from '../../base/text/escape.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import type { GroupDescription, GroupMember } from '../../client/admin/groups.ts';
 import { describeShareGroups, listShareGroupOffsets, type ShareOffset } from '../../client/admin/share-groups.ts';
@@ -10,7 +11,7 @@ import { comparePartitions } from '../shared/admin/partitions.ts';
 import { LOOKUP } from '../shared/admin/wrong-names.ts';
 import { printJson } from '../shared/json-output.ts';
 import { openTransactionsText } from '../shared/records/open-transactions.ts';
-import { loadChalk } from '../shared/terminal/terminal.ts';
+import { draw, loadChalk } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
@@ -61,7 +62,7 @@ async function printGroupTable<T>(
   rows: readonly T[],
   verbose: boolean,
 ): Promise<void> {
-  if (io.terminal.stdout) io.stdout.write(`\n${(await loadChalk()).bold(groupId)}  (${state})\n`);
+  if (io.terminal.stdout) draw(io, `\n${(await loadChalk()).bold(safeLine(groupId))}  (${state})\n`);
   await printColumns(io, [{ piped: ['GROUP', 15], cell: () => groupId }, ...columns], rows, verbose);
 }
 

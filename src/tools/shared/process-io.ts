@@ -4,6 +4,7 @@ import { isatty } from 'node:tty';
 import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
+import { safeLine, safeText } from '../../base/text/escape.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo, type ToolOutput } from './tool.ts';
 
 /** Output is passed to the stream in chunks of about this size. */
@@ -11,11 +12,15 @@ const CHUNK_BYTES = 64 * 1024;
 /** A writer should wait while more bytes than this are in flight. */
 const MAX_IN_FLIGHT_BYTES = 1024 * 1024;
 
-/** Collects small writes and sends them to a stream on the next turn of the event loop. */
-class BufferedOutput implements ToolOutput {
+/**
+ * Collects small writes and sends them to a stream on the next turn of the event loop. All text for a terminal passes here and
+ * has its control characters escaped, so no tool can forget that.
+ */
+export class BufferedOutput implements ToolOutput {
   /** Called before data is sent to the stream. */
   beforeSend: () => void = () => {};
   readonly #stream: NodeJS.WritableStream;
+  readonly #isTerminal: boolean;
   readonly #clock: Clock;
   #texts: string[] = [];
   #textLength = 0;
@@ -24,8 +29,9 @@ class BufferedOutput implements ToolOutput {
   #closed = false;
   #waiting: (() => void)[] = [];
 
-  constructor(stream: NodeJS.WritableStream, clock: Clock) {
+  constructor(stream: NodeJS.WritableStream & { readonly isTTY?: boolean }, clock: Clock) {
     this.#stream = stream;
+    this.#isTerminal = stream.isTTY === true;
     this.#clock = clock;
     // An error such as EPIPE means that the reader is gone. That is a normal end; Kafka's tools ignore it too.
     stream.on('error', () => {
@@ -74,7 +80,7 @@ class BufferedOutput implements ToolOutput {
     const length = this.#textLength;
     this.#texts = [];
     this.#textLength = 0;
-    this.#send(text, length);
+    this.#send(this.#isTerminal ? safeText(text) : text, length);
   }
 
   #send(data: string | Uint8Array, length: number): void {
@@ -97,7 +103,7 @@ class BufferedOutput implements ToolOutput {
 function statusLine(stream: NodeJS.WritableStream, outputs: readonly BufferedOutput[]): (line: string) => void {
   let isShown = false;
   const show = (line: string): void => {
-    if (isShown || line !== '') stream.write(`\r\x1b[K${line}`);
+    if (isShown || line !== '') stream.write(`\r\x1b[K${safeLine(line)}`);
     isShown = line !== '';
   };
   for (const output of outputs) output.beforeSend = () => show('');

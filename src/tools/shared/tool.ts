@@ -7,7 +7,10 @@ import { printAdvice } from './refusals/advice.ts';
 
 /** An output stream of a tool. Small writes are collected. When the reader is gone, all further output is dropped. */
 export interface ToolOutput {
-  /** Queues text (UTF-8) or bytes. Never throws. */
+  /**
+   * Queues text (UTF-8) or bytes. Never throws. A terminal gets the control characters of a text escaped, and bytes as they are;
+   * `draw` writes text with colours.
+   */
   write(data: string | Uint8Array): void;
   /** True while the reader is slower than the tool. A loop that prints much must then await {@link drained}. */
   readonly needsDrain: boolean;

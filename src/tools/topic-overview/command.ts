@@ -2,6 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { printJson } from '../shared/json-output.ts';
 import { type Example, notEmpty, outputFormat, ownCommand, runOwnCommand } from '../shared/options/own-command.ts';
 import { runGuarded } from '../shared/run-guarded.ts';
+import { draw } from '../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { tool as kafkaTopics } from '../topics/command.ts';
 
@@ -35,7 +36,7 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
     return { topics: found, none: await noTopicsSentence(admin, 'ottla topics') };
   });
   if (options.output === 'json') printJson(io, topics);
-  else if (topics.length > 0) io.stdout.write(await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
+  else if (topics.length > 0) draw(io, await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
   else io.stderr.write(`${none}\n`);
   if (io.terminal.stdout && options.output !== 'json') io.stdout.write(transactionsNote(topics));
 }

@@ -1,3 +1,4 @@
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import { messageAndTrace } from '../shared/admin/admin-session.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
@@ -92,9 +93,16 @@ function checkLine(line: TopicsLine, io: ToolIo): TopicsAction {
 /** Suggests the kafka-configs command for a user who typed `--alter --config`. */
 function configsAdvice(line: TopicsLine, { calledAs }: ToolIo): ToolExit {
   const topic = line.valuesGiven('topic')[0] ?? 'TOPIC';
-  const address = line.valuesGiven('bootstrap-server').map((server) => `--bootstrap-server ${server} `);
+  const address = line.valuesGiven('bootstrap-server').flatMap((server) => ['--bootstrap-server', server]);
   const changes = line.valuesGiven('config').join(',');
-  const command = `${calledAs.replace('topics', 'configs')} ${address.join('')}--alter --topic ${topic} --add-config ${changes}`;
+  const command = offeredCommand(calledAs.replace('topics', 'configs'), [
+    ...address,
+    '--alter',
+    '--topic',
+    topic,
+    '--add-config',
+    changes,
+  ]);
   return new ToolExit(1, { reason: `the configs of a topic are changed by another tool:\n  ${command}` });
 }
 

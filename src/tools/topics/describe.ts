@@ -1,5 +1,6 @@
 import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../client/admin/configs.ts';
@@ -9,7 +10,7 @@ import { type KafkaClient, type Node, partitionName, type TopicPartition } from 
 import { allowedTo } from '../../client/refusals/allowed.ts';
 import { printJson } from '../shared/json-output.ts';
 import { shownWidth } from '../shared/terminal/table-width.ts';
-import { loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
+import { type Cell, draw, loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { TopicsLine } from './command.ts';
 
@@ -171,15 +172,15 @@ async function asTable(shown: readonly ShownTopic[], columns: number): Promise<s
     a.topic.description.name < b.topic.description.name ? -1 : 1,
   )) {
     const { name, topicId } = topic.description;
-    const configs = overrides(topic).map((config) => `${config.name}=${config.value}`);
+    const configs = overrides(topic).map((config) => safeLine(`${config.name}=${config.value}`));
     const isNarrow = shownWidth(`${name}  (${topicId})`) > columns;
-    text += `${chalk.bold(name)}${isNarrow ? '\n  ' : '  '}(${topicId})${configs.length === 0 ? '' : `\n  ${configs.join('\n  ')}`}\n`;
+    text += `${chalk.bold(safeLine(name))}${isNarrow ? '\n  ' : '  '}(${topicId})${configs.length === 0 ? '' : `\n  ${configs.join('\n  ')}`}\n`;
     if (partitions.length === 0) continue;
-    const rows = partitions.map(({ info }) => [
+    const rows = partitions.map(({ info }): Cell[] => [
       String(info.partition),
-      info.leader === null ? chalk.red('none') : String(info.leader.id),
+      info.leader === null ? { text: 'none', colour: 'red' } : String(info.leader.id),
       ids(info.replicas),
-      info.isr.length < info.replicas.length ? chalk.yellow(ids(info.isr)) : ids(info.isr),
+      info.isr.length < info.replicas.length ? { text: ids(info.isr), colour: 'yellow' } : ids(info.isr),
     ]);
     text += await terminalTable(['Partition', 'Leader', 'Replicas', 'In sync'], rows, columns);
   }
@@ -205,7 +206,7 @@ export async function printDescriptions(
   } else if (io.terminal.stdout) {
     const found = filter === undefined ? shown : shown.filter(({ partitions }) => partitions.length > 0);
     const none = filter === undefined ? 'There are no such topics.\n' : 'No partition matches.\n';
-    io.stdout.write(found.length === 0 ? none : await asTable(found, io.columns));
+    draw(io, found.length === 0 ? none : await asTable(found, io.columns));
   } else {
     for (const { topic, partitions } of shown) {
       if (filter === undefined) io.stdout.write(topicLine(topic));

@@ -1,5 +1,8 @@
 /** Checks for a person at a terminal. Kafka's tool makes none of them, so a script gets none. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import { describeTransactions, listTransactions } from '../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import { LOOKUP, suggestion, wrongBrokerText, wrongTopicText } from '../shared/admin/wrong-names.ts';
@@ -63,8 +66,8 @@ async function abortWarning(run: TransactionsRun, at: TopicPartition, producerId
     const id = await coordinatedId(run.admin, at, producerId);
     if (id === undefined) return undefined;
     return (
-      `This transaction does not hang: the coordinator of ${id} knows it.\nAfter this abort ${danger}.\n` +
-      `To abort the whole transaction safely, run\n  ${run.io.calledAs} forceTerminateTransaction --transactionalId ${id}`
+      `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n` +
+      `To abort the whole transaction safely, run\n  ${offeredCommand(run.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
     );
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

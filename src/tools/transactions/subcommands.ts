@@ -13,7 +13,7 @@ import { comparePartitions } from '../shared/admin/partitions.ts';
 import { paddedTable } from '../shared/java/padded-table.ts';
 import { printJson } from '../shared/json-output.ts';
 import { wrapped } from '../shared/terminal/table-width.ts';
-import { isWatched, terminalTable, writeTable } from '../shared/terminal/terminal.ts';
+import { draw, isWatched, terminalTable, writeTable } from '../shared/terminal/terminal.ts';
 import { askBeforeAbort, isUnknownId, refuseUnknownId, stateOfExistingId } from './checks.ts';
 import type { TransactionsRun } from './command.ts';
 import { abortWording, coordinatorWording, failure, listWording, valueOrFailure } from './failure.ts';
@@ -117,7 +117,7 @@ async function describe(run: TransactionsRun): Promise<void> {
   if (parsed.output === 'text' && io.terminal.stdout) {
     // One transaction with many values is printed with one line for each value.
     const lines = readable(DESCRIBE_HEADERS, row.slice(0, -1)).map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
-    io.stdout.write(await terminalTable(['What', { title: 'Value', shorten: 'end' }], lines, io.columns));
+    draw(io, await terminalTable(['What', { title: 'Value', shorten: 'end' }], lines, io.columns));
     // The partitions follow the table, because a cell would cut their list.
     const names = partitions.toSorted(comparePartitions).map(({ topic, partition }) => partitionName(topic, partition));
     io.stdout.write(`\n${wrapped(`Partitions: ${names.join(', ') || 'none'}`, io.columns)}\n`);

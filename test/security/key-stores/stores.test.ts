@@ -106,7 +106,7 @@ test.each([
   ['trust.jks does not open with ssl.truststore.password', trustStore('trust.jks', 'wrong-secret')],
   ['needs a password, and ssl.truststore.password is not set', trustStore('trust.p12', '')],
   ['nothing.jks does not exist', keyStore('nothing.jks')],
-  ['is not a file', keyStore('.')],
+  ['is a folder, not a file', keyStore('.')],
   ['trust.jks has no private key', keyStore('trust.jks')],
   ['is a PEM file, but ssl.truststore.type is JKS; set ssl.truststore.type=PEM', trustStore('ca.pem', '')],
   ['set ssl.keystore.type=PKCS12', { 'keystore.type': 'PEM', 'keystore.location': fixture('keytool.p12') }],

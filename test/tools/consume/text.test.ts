@@ -1,13 +1,15 @@
 /** Goal: a terminal shows the content of a record, and no record can send control sequences to the terminal. */
+
 import { describe, expect, test } from 'vitest';
+import { safeLine } from '../../../src/base/text/escape.ts';
 import { prettyJson } from '../../../src/tools/consume/pretty-json.ts';
-import { safeBytes, safeLine } from '../../../src/tools/consume/safe-text.ts';
+import { safeBytes } from '../../../src/tools/consume/safe-text.ts';
 
 const plain = (name: string) => name;
 
 describe('safe text', () => {
   test.each([
-    ['\x1b]0;title\x07\x9b31m', '\\x1b]0;title\\x07\\x9b31m'],
+    ['\x1b]0;title\x07\x9b31m', '\\x1b]0;title\\x07\\u009b31m'],
     ['line\nnext\tcell\r', 'line\nnext\tcell\\r'],
     ['admin\u202ecod', 'admin\\u202ecod'],
     ['grüße 😀', 'grüße 😀'],
@@ -43,7 +45,7 @@ describe('JSON', () => {
     expect(prettyJson('{"id":12345678901234567890,"x":1.50}', 80, plain)).toBe(
       '{ "id": 12345678901234567890, "x": 1.50 }',
     );
-    expect(prettyJson('["\x9b31m"]', 80, plain)).toBe('["\\x9b31m"]');
+    expect(prettyJson('["\x9b31m"]', 80, plain)).toBe('["\\u009b31m"]');
   });
 
   test.each(['text', '12', '{"a":', '{a}'])('%j is not a document', (text) => {

@@ -70,7 +70,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
           <p>{summaryText(detail)}</p>
           {detail.notReadyReason !== null && findings.length === 0 && <p class="problem">{detail.notReadyReason}</p>}
           {findings.length > 0 && <Findings findings={findings} />}
-          {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} hello={hello} />}
+          {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} />}
         </section>
       )}
       {detail != null &&
@@ -91,12 +91,11 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
 }
 
 /** Share and streams groups have tools of their own. */
-function OtherTool({ group, hello }: { readonly group: GroupDetail; readonly hello: Hello }): JSX.Element {
-  const tool = `${hello.command} ${group.type.toLowerCase()}-groups ${hello.connectOptions}`;
+function OtherTool({ group }: { readonly group: GroupDetail }): JSX.Element {
   return (
     <>
       <p>The page could not get the details of this group. This command shows the reason:</p>
-      <Command text={`${tool} --describe --group ${group.groupId}`} />
+      <Command text={group.describeCommand} />
     </>
   );
 }

@@ -1,3 +1,4 @@
+import { safeLine } from '../../../base/text/escape.ts';
 import type { ClientLogger, Exchange } from '../../../client/environment.ts';
 import { logLine } from '../java/log-line.ts';
 import { addAdvice } from '../refusals/advice.ts';
@@ -25,7 +26,7 @@ const REPEATED =
 export function clientLogger(io: ToolIo): ClientLogger {
   const log = (level: 'WARN' | 'ERROR', message: string) => {
     const logger = LOGGERS.find(([pattern]) => pattern.test(message))?.[1] ?? NETWORK_CLIENT;
-    logLine(io, level, message, logger);
+    logLine(io, level, safeLine(message), logger);
   };
   const plain: ClientLogger = {
     info: () => {},

@@ -1,3 +1,5 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import { offeredCommand } from '../../../base/text/offered-command.ts';
 import type { GroupListing } from '../../../client/admin/groups.ts';
 import type { ToolIo } from '../tool.ts';
 
@@ -28,8 +30,8 @@ export function pointToTools(io: ToolIo, groups: readonly GroupListing[], ownKin
     const tool = siblingTool(io, `${kind}-groups`);
     io.stderr.write(
       more.length === 0
-        ? `${first} is a ${kind} group: ${tool} --describe --group ${first}\n`
-        : `${first} and ${more.length} more are ${kind} groups: ${tool} --describe --all-groups\n`,
+        ? `${safeLine(first)} is a ${kind} group: ${offeredCommand(tool, ['--describe', '--group', first])}\n`
+        : `${safeLine(first)} and ${more.length} more are ${kind} groups: ${tool} --describe --all-groups\n`,
     );
   }
 }

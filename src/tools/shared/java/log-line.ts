@@ -1,4 +1,5 @@
 import { logDate } from '../../../base/log-date.ts';
+import { safeText } from '../../../base/text/escape.ts';
 import { sayFailure, type ToolIo } from '../tool.ts';
 import { javaMessageOf, javaTrace, reasonOf } from './errors.ts';
 
@@ -26,5 +27,7 @@ export function logTwin(io: ToolIo, message: string, logger: string): void {
  * @param logger the full name of the logging class
  */
 export function logLine(io: ToolIo, level: 'WARN' | 'ERROR', message: string, logger: string): void {
-  io.stderr.write(`[${logDate(io.clock.nowMs())}] ${level} ${message} (${logger})\n`);
+  // A stack trace has several lines, but no name in it may begin a line that looks like an entry.
+  const text = safeText(message).replaceAll(/\n(?!Caused by: |\s|$)/g, '\\n');
+  io.stderr.write(`[${logDate(io.clock.nowMs())}] ${level} ${text} (${logger})\n`);
 }

@@ -1,4 +1,4 @@
-import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
+import { Command, CommanderError, Help, InvalidArgumentError, type Option } from 'commander';
 import type { ToolIo } from '../tool.ts';
 
 export { systemFailure, systemFailureOf } from '../system-failure.ts';
@@ -41,12 +41,26 @@ export function ownCommand(name: string, description: string, examples: readonly
 
 const plainHelp = new Help();
 
+/** `--` ends the options. Commander would take it for the value of the option before it; `--name=--` gives that value. */
+function refuseMissingValue(command: Command, argv: readonly string[]): void {
+  const before = argv[argv.indexOf('--') - 1];
+  const optionsOf = ({ options, commands }: Command): Option[] => [
+    ...options,
+    ...commands.filter((verb) => argv.includes(verb.name())).flatMap(optionsOf),
+  ];
+  const option = optionsOf(command).find(
+    ({ required, long, short }) => required && before !== undefined && [long, short].includes(before),
+  );
+  if (option !== undefined) command.error(`error: option '${option.flags}' argument missing`);
+}
+
 /**
  * Parses and runs a command; resolves to the exit code. Commander reports an error in the command line on stderr (code 1). Help
  * is not a failure (code 0).
  */
 export async function runOwnCommand(command: Command, argv: readonly string[]): Promise<number> {
   try {
+    refuseMissingValue(command, argv);
     await command.parseAsync([...argv], { from: 'user' });
     return 0;
   } catch (error) {

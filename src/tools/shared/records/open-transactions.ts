@@ -1,4 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { describeProducers, type ProducerState } from '../../../client/admin/producers.ts';
 import { listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
@@ -45,10 +47,10 @@ async function holdUpText(
   const id = [...listed.values()].flatMap((result) => (result instanceof KafkaError ? [] : result))[0]?.transactionalId;
   const count = new Set(open.map((producer) => partitionName(producer.topic, producer.partition))).size;
   const more = count > 1 ? ` (${count} partitions wait)` : '';
-  const subcommand = id === undefined ? `find-hanging --topic ${topic}` : `describe --transactional-id ${id}`;
+  const words = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
   return (
     `records of ${partitionName(topic, partition)} from offset ${currentTransactionStartOffset} on are held back until the ` +
-    `open transaction of ${id ?? `producer ${producerId}`} ends${more}\n  ${siblingTool(io, 'transactions')} ${subcommand}`
+    `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${offeredCommand(siblingTool(io, 'transactions'), words)}`
   );
 }
 

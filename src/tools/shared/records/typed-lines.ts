@@ -4,6 +4,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { ReadStream } from 'node:tty';
 import type { Timer } from '../../../base/clock.ts';
 import { signalSelf } from '../../../base/system/signals.ts';
+import { draw } from '../terminal/terminal.ts';
 import type { ToolIo } from '../tool.ts';
 
 const HISTORY_LINES = 1000;
@@ -69,7 +70,7 @@ class Screen extends Writable {
     super({
       decodeStrings: false,
       write(chunk, _encoding, done) {
-        io.stdout.write(chunk);
+        io.stdout.write(Buffer.from(chunk));
         done();
       },
     });
@@ -163,7 +164,7 @@ export class TypedLines {
   /** Prints a line below the line that is being typed. Readline then draws the typed line again. */
   print(text: string): void {
     const isTyping = !this.#isClosed && (this.#editor?.line ?? '') !== '';
-    this.#io.stdout.write(`${isTyping ? '\n' : ''}${text}\n`);
+    draw(this.#io, `${isTyping ? '\n' : ''}${text}\n`);
   }
 
   async *#batches(editor: Interface): AsyncGenerator<readonly string[]> {

@@ -1,5 +1,6 @@
 /** Finds the permissions that a broker's response says are missing, and the kafka-acls command that grants each. */
-import { shellWord } from '../../../base/system/shell-word.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { offeredCommand } from '../../../base/text/offered-command.ts';
 import type { Exchange } from '../../../client/environment.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { subjectName } from '../../../security/certificate-users/x500-name.ts';
@@ -123,23 +124,24 @@ export function permissionAdvice(exchange: Exchange, io: ToolIo): string[] {
     const what = resource === 'cluster' ? 'the cluster' : `${resource.replace('-', ' ')} ${name}`;
     const isProducer = config.kind === 'producer' && resource === 'topic';
     const local = localSettings(config.bootstrapServers, io);
-    const words = [
-      `kafka-acls --bootstrap-${config.usesControllers ? 'controller' : 'server'}`,
-      shellWord(local?.address ?? config.bootstrapServers.join(',')),
-      `--command-config ${shellWord(local?.file ?? 'ADMIN.properties')}`,
-      '--add --allow-principal',
-      shellWord(principal ?? 'User:NAME'),
-      isProducer ? '--producer' : `--operation ${operation}`,
-      resource === 'cluster' ? '--cluster' : `--${resource} ${shellWord(prefix ?? name)}`,
-      ...(prefix === undefined ? [] : ['--resource-pattern-type prefixed']),
-    ];
-    const sentence = `${principal ?? 'This user'} needs the permission ${operation} on ${what}.`;
+    const command = offeredCommand('kafka-acls', [
+      `--bootstrap-${config.usesControllers ? 'controller' : 'server'}`,
+      local?.address ?? config.bootstrapServers.join(','),
+      ...['--command-config', local?.file ?? 'ADMIN.properties'],
+      ...['--add', '--allow-principal', principal ?? 'User:NAME'],
+      ...(isProducer ? ['--producer'] : ['--operation', operation]),
+      ...(resource === 'cluster' ? ['--cluster'] : [`--${resource}`, prefix ?? name]),
+      ...(prefix === undefined ? [] : ['--resource-pattern-type', 'prefixed']),
+    ]);
+    const sentence = safeLine(`${principal ?? 'This user'} needs the permission ${operation} on ${what}.`);
+    // In an ACL, this name would grant every resource.
+    if (name === '*') return sentence;
     const grant =
       prefix === undefined
         ? 'An administrator grants it with:'
         : 'That name is random: choose a group with --group NAME, or an administrator allows all such groups with:';
     const isSubject = config.securityProtocol === 'SSL' && config.ownCertificate !== undefined;
     const mapping = isSubject ? " (The broker's ssl.principal.mapping.rules may give this user another name.)" : '';
-    return `${sentence}${mapping} ${grant}\n  ${words.join(' ')}`;
+    return `${sentence}${mapping} ${grant}\n  ${command}`;
   });
 }

@@ -1,3 +1,4 @@
+import { safeColouredText } from '../../../base/text/escape.ts';
 import type { ToolIo } from '../tool.ts';
 
 const HOME = '\u001b[H';
@@ -36,7 +37,8 @@ export class LiveView {
     }
     // Each line is written over the old text, because clearing the whole screen first causes flicker. A line is cleared before it
     // is written: if the text fills the line, the cursor stays on the last character and clearing would remove it.
-    this.#io.stdout.write(`${HOME}${CLEAR_LINE}${text.replaceAll('\n', `\n${CLEAR_LINE}`)}${CLEAR_BELOW}`);
+    const lines = safeColouredText(text).replaceAll('\n', `\n${CLEAR_LINE}`);
+    this.#io.stdout.write(Buffer.from(`${HOME}${CLEAR_LINE}${lines}${CLEAR_BELOW}`));
   }
 
   close(): void {

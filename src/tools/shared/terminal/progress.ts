@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
 import type { SingleBar } from 'cli-progress';
+import { safeLine } from '../../../base/text/escape.ts';
 import type { ToolIo, ToolOutput } from '../tool.ts';
 
 /** Nothing is shown for work that takes less time than this. */
@@ -118,7 +119,7 @@ class TerminalProgress implements Progress {
 
   makeRoom(): void {
     if (this.#bar === undefined) return;
-    this.#io.stderr.write('\r\x1b[K');
+    this.#io.stderr.write(Buffer.from('\r\x1b[K'));
     // Written at once, so that the text on the other stream does not come first.
     void this.#io.stderr.drained();
   }
@@ -135,7 +136,7 @@ class TerminalProgress implements Progress {
     if (this.#isStopped) return;
     SHOWN.set(this.#io.stderr, this);
     this.#bar = new Bar({
-      format: formatOf(this.#options),
+      format: safeLine(formatOf(this.#options)),
       stream: this.#stream(),
       barsize: BAR_COLUMNS,
       formatValue: (value, _options, type) => (type === 'percentage' ? String(value) : numberText(value)),
@@ -162,7 +163,7 @@ class TerminalProgress implements Progress {
     const stream = new Writable({
       write(chunk, _encoding, done) {
         const text = String(chunk);
-        if (!CURSOR_ESCAPES.includes(text)) stderr.write(text);
+        if (!CURSOR_ESCAPES.includes(text)) stderr.write(Buffer.from(text));
         done();
       },
     });

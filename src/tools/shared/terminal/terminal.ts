@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { ChalkInstance } from 'chalk';
+import { safeColouredText, safeLine, safeText } from '../../../base/text/escape.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { COLUMN_GAP, fitColumns, shortenTo, shownWidth, type TableColumn } from './table-width.ts';
 
@@ -11,6 +12,16 @@ export function canAsk(io: ToolIo): boolean {
 /** True when a person reads all output: stdout and stderr are a terminal. */
 export function isWatched(io: ToolIo): boolean {
   return io.terminal.stdout && io.terminal.stderr;
+}
+
+/** Prints a text with colours, such as a table. Names outside of a table's cells must have passed `safeLine`. */
+export function draw(io: Pick<ToolIo, 'stdout'>, text: string): void {
+  io.stdout.write(Buffer.from(safeColouredText(text)));
+}
+
+/** A name for a line of a tool's output: on one line for a terminal, and as it is for a pipe. */
+export function shownName(io: ToolIo, name: string, stream: 'stdout' | 'stderr' = 'stdout'): string {
+  return io.terminal[stream] ? safeLine(name) : name;
 }
 
 interface Key {
@@ -25,7 +36,7 @@ export type ProblemOf = (answer: string) => string | undefined;
 const PAGE_SIZE = 10;
 
 /** Asks one question. Esc, Ctrl-C and Ctrl-D end the tool like Ctrl-C does elsewhere. */
-async function prompt<T>(question: Record<string, unknown>): Promise<T> {
+async function prompt<T>(question: Record<string, unknown> & { readonly message: string }): Promise<T> {
   const { default: inquirer } = await import('inquirer');
   const abort = new AbortController();
   const onKey = (_text: string | undefined, key: Key) => {
@@ -34,7 +45,9 @@ async function prompt<T>(question: Record<string, unknown>): Promise<T> {
   process.stdin.on('keypress', onKey);
   try {
     const ask = inquirer.createPromptModule({ signal: abort.signal });
-    const answers: Record<string, T> = await ask([{ ...question, name: 'answer' }] as never);
+    const answers: Record<string, T> = await ask([
+      { ...question, message: safeText(question.message), name: 'answer' },
+    ] as never);
     return answers['answer'] as T;
   } catch (error) {
     if (error instanceof Error && /^(?:Exit|Abort)PromptError$/.test(error.name)) throw new ToolExit(130);
@@ -75,7 +88,13 @@ export function numberProblem(min: number, max = Number.MAX_SAFE_INTEGER): Probl
 
 /** Asks the user to choose one of some texts. */
 export async function askChoice(message: string, choices: readonly string[]): Promise<string> {
-  return prompt<string>({ type: 'select', message, choices: [...choices], loop: false, pageSize: PAGE_SIZE });
+  return prompt<string>({
+    type: 'select',
+    message,
+    choices: [...choices],
+    loop: false,
+    pageSize: PAGE_SIZE,
+  });
 }
 
 /**
@@ -88,7 +107,7 @@ export async function askName(message: string, names: readonly string[], accepts
     const found = names
       .filter((name) => name.toLowerCase().includes(part))
       .sort((a, b) => Number(b.toLowerCase().startsWith(part)) - Number(a.toLowerCase().startsWith(part)))
-      .map((name) => ({ name, value: name }));
+      .map((name) => ({ name: safeLine(name), value: name }));
     const isOther = acceptsOthers && part !== '' && !names.includes(typed.trim());
     return isOther ? [...found, { name: `${typed.trim()} (another one)`, value: typed.trim() }] : found;
   };
@@ -131,6 +150,9 @@ const NO_LINES = Object.fromEntries(
   ),
 );
 
+/** The text of a cell, which may be any name. The colour is separate, because a name must not bring its own. */
+export type Cell = string | { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' };
+
 /** True when a column holds only numbers, or `-` for unknown ones. */
 function isNumeric(cells: readonly string[]): boolean {
   const texts = cells.map((cell) => stripVTControlCharacters(cell));
@@ -144,12 +166,12 @@ function isNumeric(cells: readonly string[]): boolean {
  */
 export async function terminalTable(
   head: readonly (string | TableColumn)[],
-  rows: readonly (readonly string[])[],
+  rows: readonly (readonly Cell[])[],
   columns = Number.POSITIVE_INFINITY,
 ): Promise<string> {
   const [{ default: Table }, chalk] = await Promise.all([import('cli-table3'), loadChalk()]);
-  // A line break in a value would break the row.
-  const cells = rows.map((row) => row.map((cell) => cell.replaceAll(/[\r\n\t]+/g, ' ')));
+  const shown = (cell: Cell) => (typeof cell === 'string' ? safeLine(cell) : chalk[cell.colour](safeLine(cell.text)));
+  const cells = rows.map((row) => row.map(shown));
   const measured = head.map((column, index) => {
     const declared = typeof column === 'string' ? { title: column } : column;
     const own = cells.map((row) => row[index] ?? '');
@@ -173,10 +195,10 @@ export async function terminalTable(
 export async function writeTable(
   io: ToolIo,
   head: readonly (string | TableColumn)[],
-  rows: readonly (readonly string[])[],
+  rows: readonly (readonly Cell[])[],
   whenEmpty: string,
 ): Promise<void> {
-  io.stdout.write(rows.length === 0 ? `${whenEmpty}\n` : await terminalTable(head, rows, io.columns));
+  draw(io, rows.length === 0 ? `${safeLine(whenEmpty)}\n` : await terminalTable(head, rows, io.columns));
 }
 
 /** Loads the colours for a terminal when they are first needed. NO_COLOR turns them off. */

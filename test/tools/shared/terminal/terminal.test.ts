@@ -1,6 +1,6 @@
 /** Goal: tables at a terminal are easy to read and to copy. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { wrapped } from '../../../../src/tools/shared/terminal/table-width.ts';
+import { shortenTo, wrapped } from '../../../../src/tools/shared/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../../../../src/tools/shared/terminal/terminal.ts';
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
@@ -16,8 +16,7 @@ test('each row is a line without borders, numbers are aligned right, and no line
 });
 
 test('a coloured number is still aligned as a number', async () => {
-  const red = (text: string) => `${String.fromCharCode(27)}[31m${text}${String.fromCharCode(27)}[39m`;
-  expect(plain(await terminalTable(['Lag'], [['5'], [red('1234')]]))).toBe(' Lag\n   5\n1234\n');
+  expect(plain(await terminalTable(['Lag'], [['5'], [{ text: '1234', colour: 'red' }]]))).toBe(' Lag\n   5\n1234\n');
 });
 
 test('a table without rows has its heading', async () => {
@@ -67,15 +66,13 @@ describe('in a narrow window', () => {
 
   test('a shortened cell keeps its colour, and a wide character counts as two', async () => {
     const yellow = (text: string) => `${String.fromCharCode(27)}[33m${text}${String.fromCharCode(27)}[39m`;
-    expect(await terminalTable([{ title: 'A', shorten: 'end' }], [[yellow('x'.repeat(40))]], 20)).toContain(
-      yellow(`${'x'.repeat(19)}…`),
-    );
+    expect(shortenTo(yellow('x'.repeat(40)), 20, 'end')).toBe(yellow(`${'x'.repeat(19)}…`));
     expect(plain(await terminalTable(['Group'], [['日本語の長いグループ名']], 10))).toBe('Group\n日本…プ名\n');
   });
 });
 
 test('a line break in a value does not break its row', async () => {
-  expect(plain(await terminalTable(['Config', 'Value'], [['a', 'x\ny']]))).toBe('Config  Value\na       x y\n');
+  expect(plain(await terminalTable(['Config', 'Value'], [['a', 'x\ny']]))).toBe('Config  Value\na       x\\ny\n');
 });
 
 describe('colours', () => {

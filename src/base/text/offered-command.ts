@@ -1,0 +1,42 @@
+/** Commands that ottla offers for pasting. A name in them stays one argument, with exactly its characters. */
+import { canBeShellWord, type Shell, shellWord, userShell } from '../system/shell-word.ts';
+
+/** The options whose values are names that clients choose. */
+const NAMING_OPTIONS: ReadonlySet<string> = new Set([
+  '--allow-principal',
+  '--entity-name',
+  '--group',
+  '--topic',
+  '--transactional-id',
+  '--transactionalId',
+  '--user-principal',
+]);
+
+const NO_COMMAND = '# no command can carry this name';
+
+/** kafka-acls trims its names, and `User:*` stands for every user. */
+const NOT_FOR_AN_ACL = /^(?:User:\*)?$|^\s|\s$/;
+
+/**
+ * A line to paste into a terminal; a comment when no line can carry one of the names.
+ * @param command the start of the line, which is not quoted
+ */
+export function offeredCommand(command: string, words: readonly string[], shell: Shell = userShell()): string {
+  const isGrant = words.includes('--allow-principal');
+  const written: string[] = [];
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] as string;
+    const name = NAMING_OPTIONS.has(word) ? words[++at] : undefined;
+    if (name === undefined) written.push(word);
+    else if (isGrant && NOT_FOR_AN_ACL.test(name)) return NO_COMMAND;
+    // A separate word that begins with a dash would be taken for an option.
+    else written.push(...(name.startsWith('-') ? [`${word}=${name}`] : [word, name]));
+  }
+  if (!written.every((word) => canBeShellWord(word, shell))) return NO_COMMAND;
+  return [command, ...written.map((word) => shellWord(word, shell))].join(' ');
+}
+
+/** The value of `--topic` that matches only this topic, for the actions of kafka-topics that take a regular expression. */
+export function topicPattern(topic: string): string {
+  return topic.replaceAll('.', '[.]');
+}
