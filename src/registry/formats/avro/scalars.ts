@@ -30,7 +30,7 @@ export const EXACT = 2;
 export type Form = 'default' | 'avro' | 'any';
 
 /** A person may have typed such a string, so it is no proof of bytes: "12.34" is not meant as five bytes. */
-const TYPED_TEXT = /^[\x20-\x7e]*$|^[£¥][\d .,]+$|^[\d .,]+[£¥]$/;
+const TYPED_TEXT = /^[\x20-\x7e]*$|^[\u00a3\u00a5][\d .,]+$|^[\d .,]+[\u00a3\u00a5]$/;
 const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 
 /** Returns how well the value fits. When it does not fit, nothing is written, and the result is a text about what is needed. */
