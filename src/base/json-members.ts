@@ -8,10 +8,10 @@ function isClosing(char: string | undefined): boolean {
 
 /** The position after the string that starts at `at`; the length of the text when it does not end. */
 function endOfString(text: string, at: number): number {
-  for (let i = at + 1; i < text.length; i++) {
-    const char = text[i];
-    if (char === '\\') i++;
-    else if (char === '"') return i + 1;
+  for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
+    let before = end - 1;
+    while (text[before] === '\\') before--;
+    if ((end - before) % 2 === 1) return end + 1;
   }
   return text.length;
 }
@@ -78,6 +78,31 @@ export function* jsonMembers(text: string): Generator<JsonMember, void> {
     at = skipBlanks(text, end);
     if (text[at] === ',') at = skipBlanks(text, at + 1);
   }
+}
+
+/** Removes the blanks and line ends between the tokens of valid JSON. Numbers, escapes and the order of members stay. */
+export function compactJson(text: string): string {
+  let result = '';
+  let start = 0;
+  for (let at = 0; at < text.length; ) {
+    if (text.charCodeAt(at) > 32) at = text[at] === '"' ? endOfString(text, at) : at + 1;
+    else {
+      result += text.slice(start, at);
+      at = skipBlanks(text, at);
+      start = at;
+    }
+  }
+  return result + text.slice(start);
+}
+
+/** The highest number of arrays and objects around a value of valid JSON. */
+export function depthOfJson(text: string): number {
+  let [depth, deepest] = [0, 0];
+  for (let at = 0; at < text.length; at = text[at] === '"' ? endOfString(text, at) : at + 1) {
+    if (text[at] === '{' || text[at] === '[') deepest = Math.max(deepest, ++depth);
+    else if (isClosing(text[at])) depth--;
+  }
+  return deepest;
 }
 
 /** The text of the value at a path within JSON text, with all its digits; undefined when there is none. */

@@ -1,4 +1,6 @@
 import { isUtf8 } from 'node:buffer';
+import { similarName } from '../base/closest.ts';
+import { compactJson, depthOfJson, jsonMembers, unquoted } from '../base/json-members.ts';
 
 /** A header of a record. */
 export interface RecordHeader {
@@ -27,6 +29,23 @@ export interface RecordFromJson {
   readonly headers: readonly RecordHeader[];
   readonly key: Buffer | null;
   readonly value: Buffer | null;
+  /** Undefined for a plain string. */
+  readonly keyNotes?: PartNotes | undefined;
+  readonly valueNotes?: PartNotes | undefined;
+}
+
+/** The facts that a line has about a key or value, for encoding it with a schema. */
+export interface PartNotes {
+  readonly form: 'string' | 'base64' | 'json';
+  readonly schemaId?: number | undefined;
+  /** `AVRO`, `JSON` or `PROTOBUF`. */
+  readonly type?: string | undefined;
+  /** The name of the Protobuf message. */
+  readonly message?: string | undefined;
+  /** The payload that was read, with the name of its schema in front. It outlasts an edit of the key or value. */
+  readonly original?: Buffer | undefined;
+  /** The JSON text of `decodedKey` or `decodedValue`. */
+  readonly decoded?: string | undefined;
 }
 
 const BASE64 = 'base64';
@@ -58,101 +77,193 @@ function field(name: 'key' | 'value', bytes: Buffer | null): Record<string, stri
 /** An error for a text that is not a record; the message describes the problem. */
 export class RecordFormatError extends Error {}
 
-type JsonObject = Readonly<Record<string, unknown>>;
+const MAX_DEPTH = 500;
+const MAX_SHOWN_LENGTH = 100;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+const FIELDS_OF = {
+  key: { encoding: 'keyEncoding', schema: 'keySchema', decoded: 'decodedKey' },
+  value: { encoding: 'valueEncoding', schema: 'valueSchema', decoded: 'decodedValue' },
+} as const;
+
+/** The fields of an object. A wrong spelling of one that is `used` would lose data; those that are `ignored` only describe. */
+interface Fields {
+  readonly used: readonly string[];
+  readonly ignored: readonly string[];
+}
+
+const RECORD: Fields = {
+  used: [
+    'topic',
+    'partition',
+    'timestamp',
+    'headers',
+    'key',
+    'value',
+    ...Object.values(FIELDS_OF).flatMap(Object.values),
+  ],
+  ignored: ['offset', 'timestampType', 'deliveryCount'],
+};
+const HEADER: Fields = { used: ['key', 'value', 'valueEncoding'], ignored: [] };
+const SCHEMA: Fields = { used: ['id', 'type', 'message', 'original'], ignored: [] };
+/** The names that other tools have for the fields, in lower case and without separators. */
+const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
+  ['ts', 'timestamp'],
+  ['time', 'timestamp'],
+  ['payload', 'value'],
+  ['encoding', 'valueEncoding'],
+  ['topicname', 'topic'],
+]);
+
+/** The JSON texts of the members of an object. JavaScript's own values would change numbers and the order of members. */
+type Members = ReadonlyMap<string, string>;
+type OnUnknownField = (name: string) => void;
 
 /**
  * Reads the JSON of {@link recordToJson}, and also JSON that people write by hand. Only `value` is required, headers may be an
- * object, and a value may be any JSON, which is then sent as text. Throws RecordFormatError.
+ * object, and a value may be any JSON, which is then sent as it is written, without blanks. Throws RecordFormatError, also for a
+ * field that is nearly a known one. Other unknown fields are reported and passed over.
  */
-export function recordFromJson(text: string): RecordFromJson {
-  const document = parseDocument(text);
-  if (!isObject(document)) throw new RecordFormatError('it is not a JSON object');
-  if (!('value' in document)) {
-    throw new RecordFormatError('it has no "value"; a line that is itself the value is sent without --input json');
-  }
-  return {
-    topic: optional(document, 'topic', 'a text', (value) => typeof value === 'string' && value !== ''),
-    partition: optional(document, 'partition', 'a number from 0', isWholeNumber),
-    timestampMs: optional(document, 'timestamp', 'a number of ms since 1970', isWholeNumber),
-    headers: headersOf(document['headers']),
-    key: bytesOf(document, 'key'),
-    value: bytesOf(document, 'value'),
-  };
-}
-
-function parseDocument(text: string): unknown {
+export function recordFromJson(text: string, onUnknownField: OnUnknownField = () => {}): RecordFromJson {
   try {
-    return JSON.parse(text);
+    JSON.parse(text);
   } catch (error) {
     throw new RecordFormatError(`it is not valid JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
+  if (!text.trimStart().startsWith('{')) throw new RecordFormatError('it is not a JSON object');
+  const members = membersOf(text);
+  if (!members.has('value') && ![...members.keys()].some((name) => meantField(name, RECORD) === 'value')) {
+    throw new RecordFormatError('it has no "value"; a line that is itself the value is sent without --input json');
+  }
+  checkNames(members, RECORD, onUnknownField);
+  return {
+    topic: optionalText(members, 'topic'),
+    partition: optionalNumber(members, 'partition', 'a number from 0'),
+    timestampMs: optionalNumber(members, 'timestamp', 'a number of ms since 1970'),
+    headers: headersOf(members.get('headers'), onUnknownField),
+    key: bytesOf(members, 'key'),
+    value: bytesOf(members, 'value'),
+    keyNotes: notesOf(members, 'key', onUnknownField),
+    valueNotes: notesOf(members, 'value', onUnknownField),
+  };
 }
 
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+function shown(text: string): string {
+  return compactJson(text.slice(0, MAX_SHOWN_LENGTH)) + (text.length > MAX_SHOWN_LENGTH ? '...' : '');
 }
 
-function isWholeNumber(value: unknown): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= 0;
+function membersOf(object: string): Members {
+  const members = new Map<string, string>();
+  for (const { name, text } of jsonMembers(object)) {
+    if (members.has(String(name))) throw new RecordFormatError(`it has the field ${shown(JSON.stringify(name))} twice`);
+    members.set(String(name), text);
+  }
+  return members;
 }
 
-function optional<T extends string | number>(
-  document: JsonObject,
-  name: string,
-  expected: string,
-  isRight: (value: unknown) => boolean,
-): T | undefined {
-  const value = document[name];
-  if (value === undefined || value === null) return undefined;
-  if (isRight(value)) return value as T;
-  throw new RecordFormatError(`"${name}" must be ${expected}, received ${JSON.stringify(value)}`);
+function meantField(name: string, { used }: Fields): string | undefined {
+  const plain = name.toLowerCase().replaceAll(/[\s._-]/g, '');
+  const letters = (word: string): string => [...word.toLowerCase()].sort().join('');
+  const other = OTHER_NAMES.get(plain);
+  return (
+    used.find((known) => known === other || (known.length === plain.length && letters(known) === letters(plain))) ??
+    similarName(plain, used)
+  );
 }
 
-function headersOf(headers: unknown): RecordHeader[] {
-  if (headers === undefined || headers === null) return [];
-  if (isObject(headers)) return Object.entries(headers).map(([key, value]) => ({ key, value: plainBytes(key, value) }));
-  if (!Array.isArray(headers)) throw new RecordFormatError('"headers" must be a list of {"key", "value"}');
-  return headers.map((header: unknown) => {
-    if (!isObject(header) || typeof header['key'] !== 'string') {
-      throw new RecordFormatError(
-        `a header must be {"key": "name", "value": "text"}, received ${JSON.stringify(header)}`,
-      );
+function checkNames(members: Members, fields: Fields, onUnknownField: OnUnknownField): void {
+  for (const name of members.keys()) {
+    if (fields.used.includes(name) || fields.ignored.includes(name)) continue;
+    const meant = meantField(name, fields);
+    if (meant === undefined) onUnknownField(name);
+    else throw new RecordFormatError(`the field ${shown(JSON.stringify(name))} is not known; did you mean "${meant}"?`);
+  }
+}
+
+function optionalText(members: Members, name: string): string | undefined {
+  const text = members.get(name) ?? 'null';
+  if (text === 'null') return undefined;
+  if (text.startsWith('"') && text !== '""') return unquoted(text);
+  throw new RecordFormatError(`"${name}" must be a text, received ${shown(text)}`);
+}
+
+function optionalNumber(members: Members, name: string, expected: string): number | undefined {
+  const text = members.get(name) ?? 'null';
+  if (text === 'null') return undefined;
+  if (Number.isSafeInteger(Number(text)) && Number(text) >= 0) return Number(text);
+  throw new RecordFormatError(`"${name}" must be ${expected}, received ${shown(text)}`);
+}
+
+function headersOf(headers: string | undefined, onUnknownField: OnUnknownField): RecordHeader[] {
+  if (headers === undefined || headers === 'null' || headers === '[]') return [];
+  if (!/^[[{]/.test(headers)) throw new RecordFormatError('"headers" must be a list of {"key", "value"}');
+  return [...jsonMembers(headers)].map(({ name, text }) => {
+    if (typeof name === 'string') return { key: wellFormed('headers', name), value: plainBytes('headers', text) };
+    const members = membersOf(text.startsWith('{') ? text : '');
+    checkNames(members, HEADER, onUnknownField);
+    const key = members.get('key');
+    if (!key?.startsWith('"')) {
+      throw new RecordFormatError(`a header must be {"key": "name", "value": "text"}, received ${shown(text)}`);
     }
-    return { key: header['key'], value: bytesOf(header, 'value') };
+    return { key: wellFormed('headers', unquoted(key)), value: bytesOf(members, 'value') };
   });
 }
 
-function bytesOf(document: JsonObject, name: 'key' | 'value'): Buffer | null {
-  const encoding = document[`${name}Encoding`];
-  if (encoding === undefined) return plainBytes(name, document[name]);
-  if (encoding === BASE64) return base64Bytes(name, document[name]);
-  throw new RecordFormatError(`"${name}Encoding" must be "${BASE64}", received ${JSON.stringify(encoding)}`);
-}
-
-function plainBytes(name: string, value: unknown): Buffer | null {
-  if (value === undefined || value === null) return null;
-  if (typeof value === 'string') return Buffer.from(value);
-  refuseInexactNumbers(name, value);
-  return Buffer.from(JSON.stringify(value));
-}
-
-function base64Bytes(name: string, value: unknown): Buffer {
-  const bytes = typeof value === 'string' ? Buffer.from(value, BASE64) : undefined;
-  // Node ignores characters that are not base64. Encoding the bytes again finds them.
-  if (bytes === undefined || bytes.toString(BASE64) !== value) {
-    throw new RecordFormatError(`"${name}" is not valid base64, but "${name}Encoding" says that it is`);
-  }
+function bytesOf(members: Members, name: 'key' | 'value'): Buffer | null {
+  const { encoding: field } = FIELDS_OF[name];
+  const [text = 'null', encoding = 'null'] = [members.get(name), members.get(field)];
+  if (encoding === 'null') return plainBytes(name, text);
+  if (unquoted(encoding) !== BASE64)
+    throw new RecordFormatError(`"${field}" must be "${BASE64}", received ${shown(encoding)}`);
+  const bytes = text === 'null' ? null : base64Bytes(text);
+  if (bytes === undefined) throw new RecordFormatError(`"${name}" is not valid base64, but "${field}" says that it is`);
   return bytes;
 }
 
-/** Refuses large numbers, because JavaScript has already rounded them and would send a different number. */
-function refuseInexactNumbers(name: string, value: unknown): void {
-  if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) {
-    throw new RecordFormatError(
-      `"${name}" has a number of more than 15 digits, which would be rounded; give it as a text`,
-    );
+function plainBytes(name: string, text: string): Buffer | null {
+  if (text === 'null') return null;
+  if (text.startsWith('"'))
+    return Buffer.from(text.includes('\\u') ? wellFormed(name, unquoted(text)) : unquoted(text));
+  if (text.length > 2 * MAX_DEPTH && depthOfJson(text) > MAX_DEPTH) {
+    throw new RecordFormatError(`"${name}" is nested more than ${MAX_DEPTH} levels deep`);
   }
-  if (typeof value === 'object' && value !== null) {
-    for (const part of Object.values(value)) refuseInexactNumbers(name, part);
-  }
+  return Buffer.from(compactJson(text));
+}
+
+/** Node would write U+FFFD for half a character. */
+function wellFormed(name: string, text: string): string {
+  if (!LONE_SURROGATE.test(text)) return text;
+  throw new RecordFormatError(`"${name}" has half a surrogate pair, which UTF-8 cannot hold`);
+}
+
+function base64Bytes(json: string): Buffer | undefined {
+  if (!json.startsWith('"')) return undefined;
+  const text = unquoted(json);
+  const bytes = Buffer.from(text, BASE64);
+  // Node ignores characters that are not base64. Encoding the bytes again finds them.
+  return bytes.toString(BASE64) === text ? bytes : undefined;
+}
+
+function notesOf(members: Members, name: 'key' | 'value', onUnknownField: OnUnknownField): PartNotes | undefined {
+  const fields = FIELDS_OF[name];
+  const [text = '""', encoding = 'null', schema = 'null'] = [name, fields.encoding, fields.schema].map((one) =>
+    members.get(one),
+  );
+  const form = text === 'null' ? 'json' : encoding !== 'null' ? BASE64 : text.startsWith('"') ? 'string' : 'json';
+  if (schema === 'null') return form === 'string' || text === 'null' ? undefined : { form };
+  if (!schema.startsWith('{'))
+    throw new RecordFormatError(`"${fields.schema}" must be like {"id": 1}, received ${shown(schema)}`);
+  const facts = membersOf(schema);
+  checkNames(facts, SCHEMA, onUnknownField);
+  const original = base64Bytes(facts.get('original') ?? '');
+  if (facts.has('original') && !original)
+    throw new RecordFormatError(`"${fields.schema}.original" is not valid base64`);
+  return {
+    form,
+    schemaId: optionalNumber(facts, 'id', 'the id of a schema'),
+    type: optionalText(facts, 'type'),
+    message: optionalText(facts, 'message'),
+    original,
+    decoded: members.get(fields.decoded),
+  };
 }

@@ -14,7 +14,7 @@ import { SchemasTopic } from './schemas-topic.ts';
 export type { RegistryRequest } from './call.ts';
 export type { DecodedRecord, RecordHeader } from './record-decoder.ts';
 export { RecordDecoder, TopicDecoder } from './record-decoder.ts';
-export { TopicEncoder } from './topic-encoder.ts';
+export { type EncoderOptions, TopicEncoder } from './topic-encoder.ts';
 
 export interface RegistryResponse {
   readonly status: number;

@@ -1,9 +1,11 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { guidText } from './guid.ts';
 import { ParsedSchemas } from './parsed-schemas.ts';
+import { type Part, schemaHeader } from './schema-marks.ts';
 import { SchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts';
 import type { StoredSchema } from './state.ts';
 import { DEFAULT_CONTEXT } from './subject-names.ts';
+import type { EncodingChoices, ValueShape } from './types.ts';
 
 /** A key or value that was written with a schema. */
 export interface DecodedRecord {
@@ -17,6 +19,10 @@ export interface DecodedRecord {
   /** A subject that has the schema: that of the topic, if there is one. */
   readonly subject: string;
   readonly version: number;
+  /** The full name of a Protobuf message. */
+  readonly message?: string | undefined;
+  /** True when the bytes may as well be a number of 8 bytes: the schema is that of another topic. */
+  readonly mayBeNumber?: true | undefined;
 }
 
 export interface RecordHeader {
@@ -27,6 +33,7 @@ export interface RecordHeader {
 const ID_MAGIC = 0;
 const GUID_MAGIC = 1;
 const ID_BYTES = 5;
+const MAX_ID = 0x7fff_ffff;
 const GUID_BYTES = 17;
 /** The length of a long or double. Small ones begin with zero bytes, too. */
 const NUMBER_BYTES = 8;
@@ -44,6 +51,7 @@ export class RecordDecoder {
   readonly #monotonicMs: () => number;
   /** The ids that were not found, and when they were looked up. All unlikely ones together have one entry. */
   readonly #unknown = new Map<string, number>();
+  readonly #shapes = new WeakMap<StoredSchema, ReadonlySet<ValueShape>>();
   #isRefused = false;
 
   constructor(topic: SchemasTopic, schemas: ParsedSchemas, monotonicMs: () => number) {
@@ -63,34 +71,90 @@ export class RecordDecoder {
    */
   async decode(
     topic: string,
-    part: 'key' | 'value',
+    part: Part,
     bytes: Buffer | null,
     headers: readonly RecordHeader[] = [],
   ): Promise<DecodedRecord | undefined> {
     if (bytes === null) return undefined;
-    const header = headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value;
-    const name = Buffer.from(header ?? bytes.subarray(0, GUID_BYTES));
-    const nameBytes = lengthOfName(name);
+    const header = headers.findLast(({ key }) => key === schemaHeader(part))?.value;
+    // Protobuf also needs the bytes that follow the id in a header: they name the message within the schema.
+    const found = await this.read(header ? Buffer.concat([header, bytes]) : bytes, `${topic}-${part}`);
+    if (found === undefined || header || bytes.length !== NUMBER_BYTES || found.subject.startsWith(`${topic}-`))
+      return found;
+    // Longs from 16,777,216 on begin like an id. Most of them fit a schema of one number or string, and few fit one of a record.
+    if (found.json === undefined || !/^[[{]/.test(found.json)) return undefined;
+    return /-(?:key|value)$/.test(found.subject) ? { ...found, mayBeNumber: true } : found;
+  }
+
+  /** Decodes a payload with the name of its schema in front. Undefined when the bytes do not name a schema that exists. */
+  async read(bytes: Buffer, subject = ''): Promise<DecodedRecord | undefined> {
+    const nameBytes = lengthOfName(bytes);
     if (nameBytes === undefined) return undefined;
-    const schema = await this.#find(name.subarray(0, nameBytes), `${topic}-${part}`);
-    if (schema === undefined) return undefined;
-    // Protobuf also needs the bytes that follow the id: they name the message within the schema.
-    const payload = header ? Buffer.concat([name.subarray(nameBytes), bytes]) : bytes.subarray(nameBytes);
-    return { ...this.#read(schema, payload), ...placeOf(schema) };
+    const schema = await this.#find(bytes.subarray(0, nameBytes), subject);
+    return schema && { ...this.#read(schema, bytes.subarray(nameBytes)), ...placeOf(schema) };
   }
 
   /**
-   * Encodes JSON text in the form of {@link decode} as serializers do: with the id of the schema in front. The example is another key
-   * or value of the same schema, with its id or GUID. It decides where the text fits several types. Throws Error when the text does
-   * not fit, or there is no such schema.
+   * Encodes JSON text in the form of {@link decode} as serializers do: with the name of the schema in front. The example is the key or
+   * value before an edit, with its id or GUID. It decides all that the text leaves open, and an unchanged text gives its very bytes.
+   * Throws Error when the text does not fit, or there is no such schema.
    */
-  async encode(schemaId: number, text: string, example?: Buffer): Promise<Buffer> {
-    const name = Buffer.alloc(ID_BYTES);
-    name.writeInt32BE(schemaId, 1);
-    const schema = await this.#find(name, '');
+  async encode(schemaId: number, text: string, example?: Buffer, choices?: EncodingChoices): Promise<Buffer> {
+    const schema = await this.#get(schemaId);
+    const parsed = this.#schemas.of(schema);
+    if (choices?.message !== undefined && parsed.messageOf === undefined) {
+      throw new Error(`Only Protobuf has messages, and schema ${schemaId} is of the type ${schema.type}`);
+    }
+    const nameBytes = example && lengthOfName(example);
+    const earlier = example && nameBytes && this.#lookUp(example.subarray(0, nameBytes), '');
+    if (!earlier) return Buffer.concat([idName(schemaId), parsed.fromJson(text, undefined, choices)]);
+    const payload = example.subarray(nameBytes);
+    const { json, message } = this.#read(earlier, payload);
+    const isSame = earlier.id === schemaId;
+    if (isSame && json === text && (choices?.message ?? message) === message) return example;
+    const encoded = parsed.fromJson(text, isSame ? payload : undefined, choices);
+    if (json !== undefined && message !== undefined && !(isSame && parsed.messageOf?.(encoded).name === message)) {
+      this.#refuseLoss(earlier, json, payload, message);
+    }
+    return Buffer.concat([isSame ? example.subarray(0, nameBytes) : idName(schemaId), encoded]);
+  }
+
+  /** Splits the result of {@link encode} into a header and a payload. The header has an id or a GUID, as `like` has. */
+  apart(encoded: Buffer, like: Buffer): { name: Buffer; payload: Buffer } {
+    const nameBytes = lengthOfName(encoded) ?? 0;
+    const schema = this.#lookUp(encoded.subarray(0, nameBytes), '');
+    if (schema === undefined) throw new Error('The schema was deleted a moment ago');
+    const end = nameBytes + (this.#schemas.of(schema).messageOf?.(encoded.subarray(nameBytes)).length ?? 0);
+    const name = like[0] === ID_MAGIC ? idName(schema.id) : Buffer.from(`01${schema.guid.replaceAll('-', '')}`, 'hex');
+    return { name: Buffer.concat([name, encoded.subarray(nameBytes, end)]), payload: encoded.subarray(end) };
+  }
+
+  /** Throws Error when there is no such schema. */
+  async shapesOf(schemaId: number): Promise<ReadonlySet<ValueShape>> {
+    const schema = await this.#get(schemaId);
+    const shapes = this.#shapes.get(schema) ?? this.#schemas.of(schema).shapes;
+    this.#shapes.set(schema, shapes);
+    return shapes;
+  }
+
+  async typeOf(schemaId: number): Promise<string> {
+    return (await this.#get(schemaId)).type;
+  }
+
+  async #get(schemaId: number): Promise<StoredSchema> {
+    const schema = schemaId > MAX_ID ? undefined : await this.#find(idName(schemaId), '');
     if (schema === undefined) throw new Error(`There is no schema with the id ${schemaId}`);
-    const payload = this.#schemas.of(schema).fromJson(text, example && this.#payloadOf(example, schema));
-    return Buffer.concat([name, payload]);
+    return schema;
+  }
+
+  /** The unknown fields of a Protobuf message cannot be carried to another type, where their numbers may mean something else. */
+  #refuseLoss(schema: StoredSchema, json: string, payload: Buffer, message: string): void {
+    const parsed = this.#schemas.of(schema);
+    const [whole, known] = [parsed.fromJson(json, payload), parsed.fromJson(json, undefined, { message })].map(
+      (bytes) => bytes.length - (parsed.messageOf?.(bytes).length ?? 0),
+    );
+    if (whole !== known)
+      throw new Error(`The record has fields that schema ${schema.id} lacks; another type would lose them`);
   }
 
   /**
@@ -103,16 +167,10 @@ export class RecordDecoder {
     return this.#isLikely(name) && this.#lookUp(name, '') === undefined ? name.readInt32BE(1) : undefined;
   }
 
-  /** The bytes after the name of the schema; undefined when they name another one. */
-  #payloadOf(example: Buffer, { id, subject }: StoredSchema): Buffer | undefined {
-    const nameBytes = lengthOfName(example);
-    if (nameBytes === undefined || this.#lookUp(example.subarray(0, nameBytes), subject)?.id !== id) return undefined;
-    return example.subarray(nameBytes);
-  }
-
-  #read(schema: StoredSchema, payload: Buffer): Pick<DecodedRecord, 'json' | 'error'> {
+  #read(schema: StoredSchema, payload: Buffer): Pick<DecodedRecord, 'json' | 'error' | 'message'> {
     try {
-      return { json: this.#schemas.of(schema).toJson(payload), error: undefined };
+      const parsed = this.#schemas.of(schema);
+      return { json: parsed.toJson(payload), error: undefined, message: parsed.messageOf?.(payload).name };
     } catch (error) {
       return { json: undefined, error: error instanceof Error ? error.message : String(error) };
     }
@@ -157,18 +215,27 @@ export class TopicDecoder extends RecordDecoder {
   }
 
   /**
-   * Finds a schema by its id, or by its subject, which means the newest version. Undefined when there is none. Rejects with KafkaError
-   * when the topic cannot be read.
+   * Finds the ids of a subject's versions, the newest last, or checks one id. Empty when there is no such schema. Rejects with
+   * KafkaError when the topic cannot be read.
    */
-  async idOf(schema: string): Promise<number | undefined> {
+  async idsOf(schema: string): Promise<number[]> {
     await this.#topic.catchUp();
     const { state } = this.#topic;
-    return (state.versions(schema, false).at(-1) ?? state.withId(Number(schema))[0])?.id;
+    const versions = state.versions(schema, false);
+    // Records outlive the deletion of the version that wrote them.
+    const deleted = state.versions(schema, true).filter(({ isDeleted }) => isDeleted);
+    return (versions.length > 0 ? [...deleted, ...versions] : state.withId(Number(schema))).map(({ id }) => id);
   }
 
   close(): void {
     this.#topic.close();
   }
+}
+
+function idName(schemaId: number): Buffer {
+  const name = Buffer.alloc(ID_BYTES);
+  name.writeInt32BE(schemaId, 1);
+  return name;
 }
 
 /** The number of bytes that name a schema; undefined when the bytes do not begin with a name. */

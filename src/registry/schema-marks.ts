@@ -2,6 +2,23 @@ const SCHEMA_HEADER = /^__(?:key|value)_schema_id$/;
 const HIGHEST_MAGIC = 1;
 const MIN_BYTES = 5;
 
+export type Part = 'key' | 'value';
+
+/** The header in which some serializers name the schema of a key or value. */
+export function schemaHeader(part: Part): string {
+  return `__${part}_schema_id`;
+}
+
+/** Replaces the name of a schema in the header that readers look at, which is the last one. */
+export function withSchemaHeader<T extends { readonly key: string }>(
+  headers: readonly T[],
+  part: Part,
+  name: Buffer,
+): T[] {
+  const last = headers.findLastIndex(({ key }) => key === schemaHeader(part));
+  return headers.map((header, index) => (index === last ? { ...header, value: name } : header));
+}
+
 interface WrittenRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;

@@ -1,55 +1,194 @@
-import type { TopicDecoder } from './record-decoder.ts';
-import { hasSchema } from './schema-marks.ts';
+import { isUtf8 } from 'node:buffer';
+import type { PartNotes, RecordHeader } from '../client/record-json.ts';
+import { parseRecordJson, tryParseJson } from './formats/json-text.ts';
+import { restoreUnedited } from './formats/restore.ts';
+import type { DecodedRecord, TopicDecoder } from './record-decoder.ts';
+import { hasSchema, type Part, schemaHeader, withSchemaHeader } from './schema-marks.ts';
+import type { ValueShape } from './types.ts';
+
+export interface EncoderOptions {
+  /** The subject or id of the schema for the values; the topic's own subject by default. */
+  readonly schema?: string | undefined;
+  /** The names of the Protobuf messages. */
+  readonly message?: string | undefined;
+  readonly keyMessage?: string | undefined;
+  /** True when all text is in the JSON encoding of Avro's specification. */
+  readonly avroJson?: boolean | undefined;
+  /** True when the records come from lines of JSON. Their contents are strings, and they can name their own schemas. */
+  readonly isFromJson?: boolean | undefined;
+}
+
+export interface RecordToEncode {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: readonly RecordHeader[];
+  readonly keyNotes?: PartNotes | undefined;
+  readonly valueNotes?: PartNotes | undefined;
+}
+
+/** A key or value before it is encoded. */
+interface Given {
+  readonly part: Part;
+  readonly content: Buffer;
+  readonly notes: PartNotes | undefined;
+  /** The header that names its schema. */
+  readonly header: Buffer | undefined;
+}
 
 /** Encodes the keys and values of one topic as serializers do. */
 export class TopicEncoder {
   readonly #decoder: TopicDecoder;
-  readonly #valueSchemaId: number;
-  /** Undefined when the keys of the topic have no schema. */
-  readonly #keySchemaId: number | undefined;
+  readonly #topic: string;
+  readonly #options: EncoderOptions;
+  /** The versions of the schemas to write with, the newest last; empty when there is no subject. */
+  readonly #ids: Readonly<Record<Part, readonly number[]>>;
 
-  private constructor(decoder: TopicDecoder, valueSchemaId: number, keySchemaId: number | undefined) {
+  private constructor(decoder: TopicDecoder, topic: string, options: EncoderOptions, ids: Record<Part, number[]>) {
     this.#decoder = decoder;
-    this.#valueSchemaId = valueSchemaId;
-    this.#keySchemaId = keySchemaId;
+    this.#topic = topic;
+    this.#options = options;
+    this.#ids = ids;
+  }
+
+  /** Finds the schemas of a topic. Throws Error when there are none, or when they lack a named message. */
+  static async create(decoder: TopicDecoder, topic: string, options: EncoderOptions = {}): Promise<TopicEncoder> {
+    const { schema, isFromJson } = options;
+    const ids = { value: await decoder.idsOf(schema ?? `${topic}-value`), key: await decoder.idsOf(`${topic}-key`) };
+    if (ids.value.length === 0 && schema !== undefined) {
+      throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}`);
+    }
+    if (!isFromJson) {
+      if (ids.value.length === 0) throw noSubject(topic, 'value');
+      if (ids.key.length === 0 && options.keyMessage !== undefined) throw noSubject(topic, 'key');
+    }
+    return new TopicEncoder(decoder, topic, options, ids);
+  }
+
+  /** The shapes that the newest schema states for a value. */
+  async valueShapes(): Promise<ReadonlySet<ValueShape>> {
+    return this.#decoder.shapesOf(this.#ids.value.at(-1) ?? 0);
   }
 
   /**
-   * Finds the newest schemas of a topic. For the values, `schema` may name another subject, or the id of a schema. Throws Error when
-   * there is no such schema.
+   * Encodes the key and the value. Bytes that have a schema already stay as they are, and so does a key without a schema. Throws
+   * Error, with the path in the value, when one does not fit.
    */
-  static async create(decoder: TopicDecoder, topic: string, schema?: string): Promise<TopicEncoder> {
-    const valueSchemaId = await decoder.idOf(schema ?? `${topic}-value`);
-    if (valueSchemaId !== undefined) {
-      return new TopicEncoder(decoder, valueSchemaId, await decoder.idOf(`${topic}-key`));
+  async encode<T extends RecordToEncode>(record: T): Promise<T> {
+    let result = record;
+    for (const part of ['key', 'value'] as const) {
+      const notes = record[`${part}Notes`];
+      const header = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value ?? undefined;
+      // A payload can be the JSON `null`, which a line cannot tell from a missing value.
+      const isNull = record[part] === null && notes?.decoded === 'null' && notes.original !== undefined;
+      const content = isNull ? Buffer.from('null') : record[part];
+      const named = content && (await this.#encodePart({ part, content, notes, header }));
+      if (!named) continue;
+      if (header === undefined) result = { ...result, [part]: named };
+      else {
+        const { name, payload } = this.#decoder.apart(named, header);
+        result = { ...result, [part]: payload, headers: withSchemaHeader(result.headers, part, name) };
+      }
     }
-    throw new Error(
-      schema === undefined
-        ? `${topic} has no schema: there is no subject ${topic}-value`
-        : `there is no schema with the subject or id ${JSON.stringify(schema)}`,
+    return result;
+  }
+
+  /** Returns the payload with the name of its schema in front; undefined when the content stays as it is. */
+  async #encodePart(given: Given): Promise<Buffer | undefined> {
+    const { part, content, notes, header } = given;
+    const whole = header ? Buffer.concat([header, content]) : content;
+    const original = notes?.original;
+    const source = original && (await this.#decoder.read(original));
+    const isOriginal = notes?.form !== 'json' && original?.equals(whole) === true;
+    if (isOriginal && notes?.decoded === undefined) return undefined;
+    const mayBeEncoded = !isOriginal && notes?.form !== 'json' && !(header && original && notes?.form === 'string');
+    const encoded = mayBeEncoded ? await this.#decoder.read(whole) : undefined;
+    const [id, ...fallbacks] = this.#idsFor(
+      part,
+      notes?.schemaId ?? (header && (await this.#decoder.read(header))?.schemaId),
     );
-  }
-
-  /** Encodes the text of a key. It stays as it is when keys have no schema. Throws Error when it does not fit. */
-  async key(content: Buffer | null): Promise<Buffer | null> {
-    return this.#keySchemaId === undefined ? content : this.#encode('key', this.#keySchemaId, content);
-  }
-
-  /** Encodes the JSON text of a value. Throws Error, with the path in the value, when it does not fit. */
-  async value(content: Buffer | null): Promise<Buffer | null> {
-    return this.#encode('value', this.#valueSchemaId, content);
-  }
-
-  async #encode(part: 'key' | 'value', schemaId: number, content: Buffer | null): Promise<Buffer | null> {
-    if (content === null || hasSchema(content)) return content;
-    const text = content.toString();
+    if (id === undefined && encoded?.json === undefined) {
+      if (part === 'key' && original === undefined && this.#options.keyMessage === undefined) return undefined;
+      throw noSubject(this.#topic, part);
+    }
     try {
-      return await this.#decoder.encode(schemaId, text);
+      if (encoded?.json !== undefined) {
+        // Reading JSON does not compare it with its schema.
+        if (encoded.type === 'JSON') await this.#decoder.encode(encoded.schemaId, encoded.json);
+        return undefined;
+      }
+      const shapes = await this.#decoder.shapesOf(id ?? 0);
+      if (hasSchema(content) && !header && !isOriginal && !shapes.has('bytes') && notes?.form !== 'json') {
+        throw new Error(encoded?.error ?? 'its bytes begin with the id of a schema that does not exist');
+      }
+      let text = isOriginal ? (notes?.decoded ?? '') : this.#jsonOf(given, shapes, source?.json);
+      if (source?.json !== undefined) text = restored(text, source.json, notes?.decoded);
+      const isSameMessage = (notes?.message ?? source?.message) === source?.message;
+      if (isOriginal && text === source?.json && isSameMessage) return undefined;
+      return await this.#write([id ?? 0, ...fallbacks], text, given, source);
     } catch (error) {
-      // A plain text needs no quotes when the schema is that of a string.
-      const asString = await this.#decoder.encode(schemaId, JSON.stringify(text)).catch(() => undefined);
-      if (asString !== undefined) return asString;
       throw new Error(`the ${part} does not fit its schema: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
+
+  /** The schema that wrote a record comes first, if it is a version of the subject. An edit may need the newest one. */
+  #idsFor(part: Part, ownId: number | undefined): number[] {
+    const ids = this.#ids[part];
+    const isAllowed = ownId !== undefined && (ids.length === 0 || ids.includes(ownId));
+    return [...new Set([...(isAllowed ? [ownId] : []), ...ids.slice(-1)])];
+  }
+
+  async #write(ids: readonly number[], text: string, given: Given, source: DecodedRecord | undefined): Promise<Buffer> {
+    const { part, notes, header } = given;
+    const named = part === 'key' ? this.#options.keyMessage : this.#options.message;
+    const example = notes?.original ?? header;
+    let failure: unknown;
+    for (const id of ids) {
+      const isProtobuf = named !== undefined || (await this.#decoder.typeOf(id)) === 'PROTOBUF';
+      const message = named ?? (isProtobuf ? (notes?.message ?? source?.message) : undefined);
+      try {
+        return await this.#decoder.encode(id, text, example, { message, isAvroJson: this.#options.avroJson });
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    throw failure;
+  }
+
+  /** The content as JSON. A plain text needs no quotes when the schema speaks of strings; broken JSON is never taken for one. */
+  #jsonOf({ content, notes }: Given, shapes: ReadonlySet<ValueShape>, original: string | undefined): string {
+    const form = notes?.form ?? (this.#options.isFromJson ? 'string' : 'text');
+    const isForBytes = shapes.has('bytes') && !shapes.has('string');
+    const isOnlyText = [...shapes].every((shape) => shape === 'string' || shape === 'bytes' || shape === 'null');
+    if (isForBytes && (form === 'base64' || (isOnlyText && !isUtf8(content))))
+      return JSON.stringify(content.toString('latin1'));
+    if (!isUtf8(content)) throw new Error('it is not UTF-8; if it is Latin-1, add --encoding latin1');
+    const text = content.toString();
+    if (form === 'json' || text === original) return text;
+    if (form === 'string' && original?.trimStart().startsWith('"')) return JSON.stringify(text);
+    if (!shapes.has('string') && !shapes.has('bytes')) return text;
+    if (form === 'string') {
+      const isString = isOnlyText || (original === undefined ? !/^\s*[[{]/.test(text) : isPlainText(text));
+      return isString ? JSON.stringify(text) : text;
+    }
+    const value = isOnlyText ? tryParseJson(text) : undefined;
+    const isJson = isOnlyText
+      ? typeof value === 'string' || (value === null && shapes.has('null'))
+      : !isPlainText(text);
+    return isJson ? text : JSON.stringify(isForBytes ? content.toString('latin1') : text);
+  }
+}
+
+function isPlainText(text: string): boolean {
+  return !/^\s*[[{"]/.test(text) && tryParseJson(text) === undefined;
+}
+
+function restored(text: string, original: string, witness: string | undefined): string {
+  const result = restoreUnedited(text, original, witness);
+  // The restored text would hide a member that is there twice.
+  if (result !== text && result !== original) parseRecordJson(text);
+  return result;
+}
+
+function noSubject(topic: string, part: Part): Error {
+  return new Error(`${topic} has no schema${part === 'key' ? ' for keys' : ''}: there is no subject ${topic}-${part}`);
 }

@@ -49,7 +49,7 @@ export interface ParsedSchema {
 }
 
 /** `bytes` is a string with one character for each byte. `other` is a number, true or false. */
-export type ValueShape = 'object' | 'array' | 'string' | 'bytes' | 'other';
+export type ValueShape = 'object' | 'array' | 'string' | 'bytes' | 'null' | 'other';
 
 /** The user's answers to questions that JSON text leaves open. */
 export interface EncodingChoices {

@@ -26,6 +26,7 @@ export interface RecordToWrite {
 export interface RecordToProduce extends ProducerRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
+  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
   readonly needsSchema: boolean;
 }
 
@@ -63,7 +64,7 @@ function bytesOf(content: Content | undefined): Buffer | null {
 
 /** Converts a test's record to the producer's form. Throws KafkaError INVALID_RECORD for an invalid record. */
 export function recordToProduce(record: string | RecordToWrite): RecordToProduce {
-  if (typeof record === 'string') return { key: null, value: Buffer.from(record), needsSchema: false };
+  if (typeof record === 'string') return { key: null, value: Buffer.from(record), headers: [], needsSchema: false };
   if (typeof record !== 'object' || record === null) {
     throw new KafkaError(
       'INVALID_RECORD',

@@ -24,9 +24,7 @@ export async function encodeRecords(
     const encoder = await TopicEncoder.create(decoder, topic);
     const encoded: RecordToProduce[] = [];
     for (const record of records) {
-      const { key, value, needsSchema } = record;
-      if (needsSchema) encoded.push({ ...record, key: await encoder.key(key), value: await encoder.value(value) });
-      else encoded.push(record);
+      encoded.push(record.needsSchema ? await encoder.encode(record) : record);
     }
     return encoded;
   } catch (error) {

@@ -38,7 +38,7 @@ describe('a round trip keeps', () => {
     const line = recordToJson(record(parts));
     expect(line).not.toContain('\n');
     const { offset, timestampType, ...sent } = record(parts);
-    expect(recordFromJson(line)).toEqual(sent);
+    expect(recordFromJson(line)).toMatchObject(sent);
   });
 });
 
@@ -52,6 +52,18 @@ test('JSON written by hand is accepted: only a value, headers as an object, JSON
   expect(read).toMatchObject({ topic: undefined, partition: undefined, timestampMs: undefined, key: null });
 });
 
+test('JSON as the value keeps its numbers, escapes and order', () => {
+  const value = '{"b":1.10,"2":[202601180000000014,1e999,-0.0],"s":"\\u00e9 \\\\"}';
+  expect(recordFromJson(`{"value": ${value.replaceAll(',', ' ,\n')}}`).value?.toString()).toBe(value);
+  expect(() => recordFromJson(`{"value":${'['.repeat(20_000)}${']'.repeat(20_000)}}`)).toThrow('more than 500 levels');
+});
+
+test('an unknown field is reported', () => {
+  const names: string[] = [];
+  recordFromJson('{"value":"a","comment":"x","offset":7,"id":1}', (name) => names.push(name));
+  expect(names).toEqual(['comment', 'id']);
+});
+
 test.each([
   ['{"value": ', /^it is not valid JSON: /],
   ['[1]', /^it is not a JSON object$/],
@@ -60,7 +72,15 @@ test.each([
   ['{"value": "a", "timestamp": "now"}', /^"timestamp" must be a number of ms since 1970, received "now"$/],
   ['{"value": "a", "valueEncoding": "hex"}', /^"valueEncoding" must be "base64", received "hex"$/],
   ['{"value": "*", "valueEncoding": "base64"}', /^"value" is not valid base64/],
-  ['{"value": {"id": [12345678901234567890]}}', /more than 15 digits/],
+  ['{"Key": "k", "value": "a"}', /^the field "Key" is not known; did you mean "key"\?$/],
+  ['{"value": "a", "header": {}}', /did you mean "headers"/],
+  ['{"value": "a", "kye": "k"}', /did you mean "key"/],
+  ['{"value": "a", "value_encoding": "base64"}', /did you mean "valueEncoding"/],
+  ['{"value": "a", "timestampMs": 5}', /did you mean "timestamp"/],
+  ['{"Value": "a"}', /did you mean "value"/],
+  ['{"value": "a", "headers": [{"key": "h", "Value": "x"}]}', /did you mean "value"/],
+  ['{"value": "a", "value": "b"}', /^it has the field "value" twice$/],
+  ['{"value": "\\ud800"}', /half a surrogate pair/],
   ['{"value": "a", "headers": [1]}', /^a header must be/],
 ])('%s is refused', (line, message) => {
   expect(() => recordFromJson(line)).toThrow(message);

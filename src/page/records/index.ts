@@ -158,7 +158,7 @@ class RecordRoutes {
       findOriginal: async ({ topic, partition, offset }) => {
         return (await this.#find(String(topic), Number(partition), Number(offset))).record;
       },
-      encode: async (...content) => (await this.#context.registry()).decoder.encode(...content),
+      decoder: async () => (await this.#context.registry()).decoder,
     });
     return { json: await sendRecord(this.#context, toSend) };
   }

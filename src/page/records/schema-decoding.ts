@@ -1,4 +1,5 @@
 import type { DecodedRecord, RecordHeader } from '../../registry/index.ts';
+import { schemaHeader } from '../../registry/schema-marks.ts';
 import type { ContentFormat } from '../api.ts';
 import type { PageContext } from '../context.ts';
 
@@ -25,11 +26,6 @@ interface EncodedRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
-}
-
-/** The header in which some serializers name the schema of a key or value. */
-export function schemaHeader(part: 'key' | 'value'): string {
-  return `__${part}_schema_id`;
 }
 
 const FORMATS: Readonly<Record<string, ContentFormat>> = { AVRO: 'avro', PROTOBUF: 'protobuf', JSON: 'json-schema' };

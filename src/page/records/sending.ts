@@ -1,11 +1,12 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer.ts';
 import { errorOf } from '../../network/errors.ts';
+import type { RecordDecoder } from '../../registry/index.ts';
+import { schemaHeader, withSchemaHeader } from '../../registry/schema-marks.ts';
 import type { RecordPlace } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { HttpError } from '../http/answer.ts';
 import type { LogRecord } from './log-record.ts';
-import { schemaHeader } from './schema-decoding.ts';
 
 /** Waiting for longer than this helps nobody who looks at a dialog. */
 const TIME_LIMITS: ReadonlyMap<string, string> = new Map([
@@ -30,8 +31,8 @@ export interface RecordToSend {
 export interface RecordSources {
   /** Finds the record that unchanged contents come from. */
   findOriginal(original: Fields): Promise<LogRecord>;
-  /** Encodes JSON with a schema of the registry. */
-  encode(schemaId: number, text: string, example: Buffer | undefined): Promise<Buffer>;
+  /** Loads the code that encodes JSON with a schema of the registry. */
+  decoder(): Promise<RecordDecoder>;
 }
 
 /** Reads a `NewRecord`. Throws {@link HttpError} when a field is missing or wrong. */
@@ -63,9 +64,16 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
     }),
     partition: partition === null ? undefined : Number(partition),
   };
-  // The schema of an encoded part is named in front of its bytes. Consumers would read an old header first.
-  const isOutdated = (name: string): boolean => PARTS.some((part) => encoded[part] && name === schemaHeader(part));
-  return { topic, record: { ...record, headers: record.headers.filter((header) => !isOutdated(header.key)) } };
+  for (const part of PARTS) {
+    const named = encoded[part];
+    const header = record.headers.findLast(({ key: name }) => name === schemaHeader(part))?.value;
+    if (!named || !header) continue;
+    // The schema is named in the header or in front of the bytes, never in both.
+    const { name, payload } = (await sources.decoder()).apart(named, header);
+    record[part] = payload;
+    record.headers = withSchemaHeader(record.headers, part, name);
+  }
+  return { topic, record };
 }
 
 /** Returns undefined for a content without a schema. */
@@ -73,10 +81,12 @@ async function encodedPart(
   part: 'key' | 'value',
   content: unknown,
   original: LogRecord | undefined,
-  { encode }: RecordSources,
+  sources: RecordSources,
 ): Promise<Buffer | undefined> {
   if (!isFields(content) || content['schemaId'] === undefined) return undefined;
-  const { text, schemaId } = content;
+  const { text, schemaId, message } = content;
+  if (message !== undefined && typeof message !== 'string')
+    throw wrong(`${part}.message`, 'the name of a Protobuf message', message);
   if (typeof text !== 'string') throw wrong(`${part}.text`, 'the JSON to encode with the schema', text);
   if (!Number.isInteger(schemaId) || Number(schemaId) < 1 || Number(schemaId) > MAX_SCHEMA_ID) {
     throw wrong(`${part}.schemaId`, 'the id of a schema', schemaId);
@@ -84,7 +94,8 @@ async function encodedPart(
   const header = original?.headers.findLast(({ key }) => key === schemaHeader(part))?.value;
   const bytes = original?.[part] ?? undefined;
   try {
-    return await encode(Number(schemaId), text, bytes && header ? Buffer.concat([header, bytes]) : bytes);
+    const example = bytes && header ? Buffer.concat([header, bytes]) : bytes;
+    return await (await sources.decoder()).encode(Number(schemaId), text, example, { message });
   } catch (error) {
     if (error instanceof KafkaError) throw error;
     throw new HttpError(400, `the ${part} does not fit its schema: ${error instanceof Error ? error.message : error}`);
@@ -106,8 +117,9 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
   if (content === null) return null;
   if (isFields(content)) {
     const { text, base64, isUnchanged } = content;
-    if (typeof text === 'string') return Buffer.from(text);
-    if (typeof base64 === 'string') return Buffer.from(base64, 'base64');
+    // Node would replace half a surrogate pair, and pass over characters that are not base64.
+    if (typeof text === 'string' && !/\p{Surrogate}/u.test(text)) return Buffer.from(text);
+    if (typeof base64 === 'string' && /^[\w+/\s-]*={0,2}\s*$/.test(base64)) return Buffer.from(base64, 'base64');
     if (isUnchanged === true && unchanged !== undefined) return unchanged;
   }
   throw wrong(name, 'null, { "text" }, { "base64" }, or { "isUnchanged": true } with an original record', content);

@@ -4,7 +4,7 @@ import { exceptionName } from '../../network/errors.ts';
 import { JavaException } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
 import { allowLargeBatches } from '../shared/records/large-batches.ts';
-import { LineScanner } from '../shared/records/line-scanner.ts';
+import { LineError, LineScanner, maxLineBytes } from '../shared/records/line-scanner.ts';
 import { printAdvice } from '../shared/refusals/advice.ts';
 import type { Progress } from '../shared/terminal/progress.ts';
 import type { ToolIo } from '../shared/tool.ts';
@@ -63,10 +63,20 @@ export class LineProducer {
    */
   async run(): Promise<void> {
     if (this.#isTyped) return this.#runTyped();
-    const scanner = new LineScanner((source, start, end) => this.#sendOrHold(source, start, end));
+    const scanner = new LineScanner(
+      (source, start, end) => this.#sendOrHold(source, start, end),
+      false,
+      maxLineBytes(this.#producer.config.maxRequestSize),
+    );
     for await (const chunk of this.#io.stdin) {
       this.#nowMs = this.#io.clock.nowMs();
-      scanner.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk)));
+      try {
+        scanner.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk)));
+      } catch (error) {
+        if (!(error instanceof LineError)) throw error;
+        await this.#sendHeld();
+        throw new JavaException('org.apache.kafka.common.errors.RecordTooLargeException', error.message);
+      }
       await this.#sendHeld();
     }
     scanner.end();

@@ -1,7 +1,8 @@
 import type { ReadRecord } from '../../client/record-json.ts';
-import type { TopicDecoder } from '../../registry/index.ts';
+import type { DecodedRecord, TopicDecoder } from '../../registry/index.ts';
 import { mayHaveSchema } from '../../registry/schema-marks.ts';
 import { copyOf } from './newest.ts';
+import { safeLine } from './safe-text.ts';
 import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
 
 /** The records of one poll. After so many, the output is written. */
@@ -57,30 +58,40 @@ export class SchemaDecoding {
   async #decode(record: ReadRecord): Promise<ShownRecord> {
     const [key, value] = await Promise.all([this.#decodePart(record, 'key'), this.#decodePart(record, 'value')]);
     if (key === undefined && value === undefined) return record;
-    const encoded = {
-      key: key && (record.key ?? undefined),
-      value: value && (record.value ?? undefined),
+    const encodedOf = (bytes: Buffer | null, schema: DecodedRecord | undefined) =>
+      bytes && schema ? { bytes, schema } : undefined;
+    return {
+      ...record,
+      key: key ? Buffer.from(key.json ?? '') : record.key,
+      value: value ? Buffer.from(value.json ?? '') : record.value,
+      encoded: { key: encodedOf(record.key, key), value: encodedOf(record.value, value) },
     };
-    return { ...record, key: key ?? record.key, value: value ?? record.value, encoded };
   }
 
-  /** The JSON of a key or value; undefined when it has no schema, or does not fit it. */
-  async #decodePart(record: ReadRecord, part: 'key' | 'value'): Promise<Buffer | undefined> {
+  /** Undefined when a key or value has no schema, or does not fit it. */
+  async #decodePart(record: ReadRecord, part: 'key' | 'value'): Promise<DecodedRecord | undefined> {
     this.#decoder ??= this.#openDecoder();
     const decoder = await this.#decoder;
     const decoded = await decoder.decode(record.topic, part, record[part], record.headers);
-    if (decoded?.json !== undefined) return Buffer.from(decoded.json);
+    if (decoded?.mayBeNumber) {
+      const text = `${part}s of 8 bytes are read with schema ${decoded.schemaId} of ${decoded.subject}; if they are numbers, use --raw`;
+      this.#warnOnce(`number ${decoded.schemaId}`, text);
+    }
+    if (decoded?.json !== undefined) return decoded;
     const missingId = decoded === undefined ? decoder.missingId(record[part]) : undefined;
     const why = decoder.isRefused ? 'cannot be looked up: this user may not read _schemas' : 'is not in _schemas';
-    if (missingId !== undefined) this.#warnOnce(missingId, why);
-    if (decoded !== undefined) this.#warnOnce(decoded.schemaId, `does not fit a ${part}: ${decoded.error}`);
+    if (missingId !== undefined) this.#warnOfBytes(missingId, why);
+    if (decoded !== undefined) this.#warnOfBytes(decoded.schemaId, `does not fit a ${part}: ${decoded.error}`);
     return undefined;
   }
 
-  #warnOnce(schemaId: number, problem: string): void {
-    const schema = `schema ${schemaId}`;
-    if (this.#warnings.has(schema)) return;
-    this.#warnings.add(schema);
-    this.#warn(`${schema} ${problem}; its records are shown as bytes`);
+  #warnOfBytes(schemaId: number, problem: string): void {
+    this.#warnOnce(`bytes ${schemaId}`, `schema ${schemaId} ${problem}; its records are shown as bytes`);
+  }
+
+  #warnOnce(kind: string, text: string): void {
+    if (this.#warnings.has(kind)) return;
+    this.#warnings.add(kind);
+    this.#warn(safeLine(text));
   }
 }

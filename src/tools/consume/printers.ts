@@ -1,6 +1,7 @@
 import type { ChalkInstance } from 'chalk';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { recordToJson } from '../../client/record-json.ts';
+import { schemaHeader } from '../../registry/schema-marks.ts';
 import type { OutputBuffer } from '../shared/records/output-buffer.ts';
 import { prettyJson } from './pretty-json.ts';
 import { safeBytes } from './safe-text.ts';
@@ -30,16 +31,26 @@ const LINE_ENDS = /[\r\n]+/g;
 
 /**
  * Prints each record as a line of JSON, which `ottla produce --input json` can read. It has the bytes of all keys and values. The
- * content of those with a schema follows in fields of its own, because encoding it again may give other bytes.
+ * content of those with a schema follows in fields of its own, because encoding it again may give other bytes. The bytes are there once more beside the
+ * schema, where they outlast an edit: they tell all that JSON does not.
  */
 export const jsonPrinter: RecordPrinter = {
   print(record, output) {
     const { encoded } = record;
-    let line = recordToJson({ ...record, key: encoded?.key ?? record.key, value: encoded?.value ?? record.value });
+    let line = recordToJson({
+      ...record,
+      key: encoded?.key?.bytes ?? record.key,
+      value: encoded?.value?.bytes ?? record.value,
+    });
     for (const [part, name] of DECODED_FIELDS) {
+      const found = encoded?.[part];
+      if (found === undefined) continue;
+      const { json = '', schemaId: id, type, message } = found.schema;
+      const header = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value;
+      const original = (header ? Buffer.concat([header, found.bytes]) : found.bytes).toString('base64');
+      const schema = JSON.stringify({ id, type, message, original });
       // The JSON stays a text, because JavaScript would round large numbers. Line ends in it are only space between values.
-      const json = encoded?.[part] && record[part]?.toString().replace(LINE_ENDS, ' ');
-      if (json !== undefined) line = `${line.slice(0, -1)},"${name}":${json}}`;
+      line = `${line.slice(0, -1)},"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}}`;
     }
     output.text(`${safeText(line)}\n`);
   },
@@ -88,6 +99,8 @@ export class TerminalPrinter implements RecordPrinter {
       parts.push(chalk.dim(`${safeLine(header.key)}=${value}`));
     }
     if (key !== null) parts.push(chalk.cyan(key.length === 0 ? '""' : safeBytes(key, safeLine)));
+    const message = record.encoded?.value?.schema.message;
+    if (message !== undefined) parts.push(chalk.dim(safeLine(message)));
     const value = this.#valueText(record.value);
     output.text(`${parts.join('  ')}${value.includes('\n') ? '\n' : '  '}${value}\n`);
   }

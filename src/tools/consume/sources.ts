@@ -2,12 +2,19 @@ import type { Fetcher, RecordCursor } from '../../client/fetcher.ts';
 import type { GroupConsumer } from '../../client/group-consumer.ts';
 import { partitionName } from '../../client/index.ts';
 import type { ReadRecord } from '../../client/record-json.ts';
+import type { DecodedRecord } from '../../registry/index.ts';
 import type { OffsetRange } from './ranges.ts';
 
 /** A record to show. When its key or value was written with a schema, that part is decoded to JSON. */
 export interface ShownRecord extends ReadRecord {
-  /** The bytes of the parts that were decoded. */
-  readonly encoded?: { readonly key: Buffer | undefined; readonly value: Buffer | undefined };
+  /** The parts that were decoded. */
+  readonly encoded?: { readonly key: EncodedPart | undefined; readonly value: EncodedPart | undefined };
+}
+
+/** A key or value as it is in the topic, and its schema. */
+export interface EncodedPart {
+  readonly bytes: Buffer;
+  readonly schema: DecodedRecord;
 }
 
 /** Receives a record. Returns false to stop the current poll. */

@@ -8,6 +8,7 @@ import {
   runOwnCommand,
 } from '../shared/options/own-command.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
+import type { InputEncoding } from './input.ts';
 import type { ProduceOptions } from './produce.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -32,6 +33,11 @@ function partition(text: string): number | 'any' {
   return Number(text);
 }
 
+function encoding(text: string): InputEncoding {
+  if (text === 'auto' || text === 'latin1' || text === 'binary') return text;
+  throw new InvalidArgumentError('It must be auto (UTF-8 and UTF-16), latin1 or binary.');
+}
+
 function partitionCount(text: string): number {
   if (/^[1-9]\d{0,4}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('It must be a number of partitions; the topic stands before the options.');
@@ -49,6 +55,12 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   program
     .argument('[topic]', 'the topic to write to; with --input json each record may name its own')
     .option('--input <format>', 'text, or json: lines as ottla consume --output json writes them', outputFormat, 'text')
+    .option(
+      '--encoding <name>',
+      'auto (UTF-8 or UTF-16), latin1, or binary: every byte but \\n is sent',
+      encoding,
+      'auto',
+    )
     .option('--key-separator <text>', 'the text between key and value in each line; \\t is a tab', separator)
     .option('--key <key>', 'the key of all records')
     .option('--header <name=value>', 'a header of all records; repeatable', header, [])
@@ -58,6 +70,9 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       "encode lines of JSON with a schema (default: the topic's newest one)",
       notEmpty,
     )
+    .option('--message <name>', 'with --schema: the Protobuf message of the values (default: the first one)', notEmpty)
+    .option('--key-message <name>', 'with --schema: the Protobuf message of the keys', notEmpty)
+    .option('--avro-json', "with --schema: the lines are in Avro's own JSON form, where decimals are bytes")
     .option('--create [partitions]', 'create the topic if it is not there', partitionCount)
     .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)

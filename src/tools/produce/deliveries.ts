@@ -41,9 +41,9 @@ export class Deliveries {
   }
 
   /** Counts a record that the producer refused. */
-  refused(error: KafkaError): void {
+  refused(error: KafkaError, lineNumber: number): void {
     this.lost++;
-    this.reason ||= error.message;
+    this.reason ||= `line ${lineNumber}: ${error.message}`;
   }
 
   /**

@@ -1,10 +1,13 @@
+import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { TextError } from '../../base/text/decode.ts';
 import { Producer } from '../../client/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../client/record-json.ts';
-import { hasSchema } from '../../registry/schema-marks.ts';
+import { mayHaveSchema } from '../../registry/schema-marks.ts';
+import { safeLine } from '../consume/safe-text.ts';
 import { connectionNews } from '../shared/records/connection-news.ts';
 import { allowLargeBatches } from '../shared/records/large-batches.ts';
-import { LineScanner } from '../shared/records/line-scanner.ts';
+import { LineError, maxLineBytes } from '../shared/records/line-scanner.ts';
 import {
   type ClusterOptions,
   chooseTopic,
@@ -18,6 +21,7 @@ import { NO_PROGRESS, type Progress, startProgress } from '../shared/terminal/pr
 import { loadChalk } from '../shared/terminal/terminal.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../shared/tool.ts';
 import { Deliveries } from './deliveries.ts';
+import { Input, type InputSettings } from './input.ts';
 import { type LineOptions, type LineReader, lineReader } from './line-reader.ts';
 import { Schemas } from './schemas.ts';
 
@@ -27,6 +31,9 @@ export interface ProduceOptions extends ClusterOptions, LineOptions {
   readonly partition?: number | 'any';
   /** The number of partitions for a topic that does not exist yet; true uses the broker's default. */
   readonly create?: number | true;
+  readonly message?: string;
+  readonly keyMessage?: string;
+  readonly avroJson?: boolean;
 }
 
 const COMMAND = 'ottla produce';
@@ -34,18 +41,30 @@ const COMMAND = 'ottla produce';
 const CLOSE_MS = 1500;
 /** The time limit for finding out that a topic has a schema. */
 const HINT_MS = 1000;
+/** A line of `ottla consume` has a record twice in base64, and once decoded. */
+const JSON_BYTES_A_BYTE = 16;
+const MAX_NAMED_FIELDS = 20;
+
+/** Describes the contradiction between options; undefined when there is none. */
+function contradiction(topic: string | undefined, options: ProduceOptions): string | undefined {
+  const { key, keySeparator, schema, input, message, keyMessage, avroJson } = options;
+  if (key !== undefined && keySeparator !== undefined) {
+    return '--key gives all records one key, --key-separator reads it from each line; give one of them';
+  }
+  if (keySeparator !== undefined && input === 'json')
+    return 'lines of JSON have their keys in the field "key"; leave out --key-separator';
+  if (schema === undefined && (message ?? keyMessage ?? avroJson) !== undefined)
+    return '--message, --key-message and --avro-json need --schema';
+  if (topic === undefined && typeof schema === 'string' && input === 'text') {
+    return `name the topic before the options: ${COMMAND} TOPIC --schema`;
+  }
+  return undefined;
+}
 
 /** Sends the lines of the input to a topic, or each record to the topic that it names. Returns the exit code. */
 export async function produce(given: string | undefined, options: ProduceOptions, io: ToolIo): Promise<number> {
-  if (options.key !== undefined && options.keySeparator !== undefined) {
-    throw refusal(
-      COMMAND,
-      '--key gives all records one key, --key-separator reads it from each line; give one of them',
-    );
-  }
-  if (given === undefined && typeof options.schema === 'string' && options.input === 'text') {
-    throw refusal(COMMAND, `name the topic before the options: ${COMMAND} TOPIC --schema`);
-  }
+  const problem = contradiction(given, options);
+  if (problem !== undefined) throw refusal(COMMAND, problem);
   const properties = await clientProperties(COMMAND, options, io);
   const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
   const isTyped = io.terminal.stdin && io.terminal.stdout;
@@ -55,7 +74,11 @@ export async function produce(given: string | undefined, options: ProduceOptions
   let producer: Producer | undefined;
   let sending: Sending | undefined;
   const logger = connectionNews(COMMAND, io);
-  const schemas = new Schemas(properties, io, logger, options.schema === true ? undefined : options.schema);
+  const schemas = new Schemas(properties, io, logger, {
+    ...options,
+    schema: options.schema === true ? undefined : options.schema,
+    isFromJson: options.input === 'json',
+  });
   let stop = (): void => {};
   const stopped = new Promise<void>((resolve) => {
     stop = resolve;
@@ -113,7 +136,9 @@ class Sending {
   readonly #read: LineReader;
   /** The partition counts of the topics that have received records. */
   readonly #partitionCounts = new Map<string, number>();
+  readonly #unknownFields = new Set<string>();
   #lineNumber = 0;
+  #emptyCount = 0;
   #typed: TypedLines | undefined;
   /** Tells about `--schema`. It is started with the first record that could need it. */
   #hint: Promise<void> | undefined;
@@ -132,7 +157,18 @@ class Sending {
     this.#deliveries = deliveries;
     this.#schemas = schemas;
     this.#io = io;
-    this.#read = lineReader(options);
+    this.#read = lineReader(options, (name) => {
+      if (this.#unknownFields.has(name) || this.#unknownFields.size >= MAX_NAMED_FIELDS) return;
+      this.#unknownFields.add(name);
+      this.#remark(
+        `line ${this.#lineNumber}: the field ${JSON.stringify(name.slice(0, 100))} is not known and is not sent`,
+      );
+    });
+  }
+
+  #remark(text: string): void {
+    if (this.#typed === undefined) this.#io.stderr.write(`${COMMAND}: ${safeLine(text)}\n`);
+    else this.#typed.print(safeLine(text));
   }
 
   /** Gives up the typed lines that still wait for the line before them. */
@@ -142,28 +178,58 @@ class Sending {
 
   async pipedLines(): Promise<void> {
     if (this.#topic !== undefined) await this.#connect(this.#topic);
-    let lines: Buffer[] = [];
-    const scanner = new LineScanner((source, start, end) => void lines.push(source.subarray(start, end)), true);
-    const send = async (): Promise<void> => {
-      const batch = lines;
-      lines = [];
+    const entries: Buffer[] = [];
+    const lineNumbers: number[] = [];
+    const input = new Input(await this.#inputSettings(), (entry, lineNumber) => {
+      entries.push(entry);
+      lineNumbers.push(lineNumber);
+    });
+    const send = async (read: () => void): Promise<void> => {
       try {
-        for (const line of batch) {
-          const wait = this.#send(line);
+        read();
+      } finally {
+        // The entries before a broken line are sent, too.
+        for (let index = 0; index < entries.length; index++) {
+          this.#lineNumber = lineNumbers[index] ?? 0;
+          const wait = this.#send(entries[index] ?? EMPTY_BUFFER);
           if (wait !== undefined) await wait;
         }
-      } catch (error) {
-        if (!(error instanceof RecordFormatError)) throw error;
-        throw refusal(COMMAND, `line ${this.#lineNumber}: ${error.message}`);
+        entries.length = 0;
+        lineNumbers.length = 0;
       }
     };
-    for await (const chunk of this.#io.stdin) {
-      scanner.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk)));
-      await send();
+    try {
+      for await (const chunk of this.#io.stdin) {
+        await send(() => input.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk))));
+      }
+      await send(() => input.end());
+    } catch (error) {
+      if (error instanceof RecordFormatError)
+        throw refusal(COMMAND, safeLine(`line ${this.#lineNumber}: ${error.message}`));
+      if (error instanceof TextError)
+        throw refusal(COMMAND, `${error.message} (--encoding binary sends bytes as they are)`);
+      throw error instanceof LineError ? refusal(COMMAND, error.message) : error;
     }
-    scanner.end();
-    await send();
+    const count = this.#emptyCount;
+    if (count > 0)
+      this.#remark(count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`);
     await this.#hint;
+  }
+
+  async #inputSettings(): Promise<InputSettings> {
+    const { input, encoding, schema, keySeparator } = this.#options;
+    const isJson = input === 'json' || schema !== undefined;
+    const hasValues = schema !== undefined && keySeparator === undefined;
+    const onNotUtf8 = (lineNumber: number): void =>
+      this.#remark(
+        `line ${lineNumber} is not UTF-8, and its bytes are sent as they are; --encoding latin1 converts them, --encoding binary keeps them`,
+      );
+    return {
+      encoding,
+      entries: input === 'json' ? 'items' : hasValues ? await this.#schemas.entriesOf(this.#topic ?? '') : 'lines',
+      maxBytes: maxLineBytes(this.#producer.config.maxRequestSize * (isJson ? JSON_BYTES_A_BYTE : 1)),
+      onNotUtf8: isJson ? undefined : onNotUtf8,
+    };
   }
 
   /**
@@ -189,10 +255,11 @@ class Sending {
       const lostBefore = this.#deliveries.lost;
       for (const line of lines) {
         try {
+          this.#lineNumber++;
           await this.#send(Buffer.from(line));
         } catch (error) {
           if (!(error instanceof RecordFormatError)) throw error;
-          typed.print(chalk.yellow(`not sent: ${error.message}`));
+          typed.print(chalk.yellow(`not sent: ${safeLine(error.message)}`));
         }
       }
       await this.#producer.flush();
@@ -224,9 +291,9 @@ class Sending {
    * would take more time than the line.
    */
   #send(line: Buffer): Promise<void> | undefined {
-    this.#lineNumber++;
     const record = this.#read(line);
     if (record === undefined) return undefined;
+    if (line.length === 0) this.#emptyCount++;
     const topic = this.#topic ?? record.topic;
     if (topic === undefined) throw new RecordFormatError('it names no topic; give one: ottla produce TOPIC');
     const count = this.#partitionCounts.get(topic);
@@ -255,16 +322,20 @@ class Sending {
   #sendTo(topic: string, partitionCount: number, record: RecordFromJson): Promise<void> | undefined {
     const { key, value, headers, timestampMs } = record;
     const partition = this.#partitionOf(record.partition, topic, partitionCount);
-    if (this.#hint === undefined && value !== null && !hasSchema(value)) this.#hint = this.#suggestSchema(topic);
+    if (this.#hint === undefined && value !== null && !this.#hasSchema(record)) this.#hint = this.#suggestSchema(topic);
     try {
       const hasRoom = this.#producer.send(topic, { key, value, headers, timestampMs, partition });
       return hasRoom ? undefined : this.#producer.drained();
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       // The record is too large. The other records can still be sent.
-      this.#deliveries.refused(error);
+      this.#deliveries.refused(error, this.#lineNumber);
       return undefined;
     }
+  }
+
+  #hasSchema({ value, headers }: RecordFromJson): boolean {
+    return this.#options.schema !== undefined || mayHaveSchema({ key: null, value, headers });
   }
 
   #partitionOf(recordPartition: number | undefined, topic: string, count: number): number | undefined {

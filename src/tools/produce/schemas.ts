@@ -4,8 +4,9 @@ import type { KafkaClient } from '../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../client/record-json.ts';
 import { allowedTo } from '../../client/refusals/allowed.ts';
 import type { Properties } from '../../configs/properties.ts';
-import type { TopicDecoder, TopicEncoder } from '../../registry/index.ts';
+import type { EncoderOptions, TopicDecoder, TopicEncoder } from '../../registry/index.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import type { InputSettings } from './input.ts';
 
 const SCHEMAS_TOPIC = '_schemas';
 
@@ -14,22 +15,28 @@ export class Schemas {
   readonly #properties: Properties;
   readonly #io: ToolIo;
   readonly #logger: Logger;
-  /** The subject or id that the user gave. */
-  readonly #schema: string | undefined;
+  readonly #options: EncoderOptions;
   readonly #encoders = new Map<string, TopicEncoder>();
   #decoder: Promise<TopicDecoder> | undefined;
 
-  constructor(properties: Properties, io: ToolIo, logger: Logger, schema: string | undefined) {
+  constructor(properties: Properties, io: ToolIo, logger: Logger, options: EncoderOptions) {
     this.#properties = properties;
     this.#io = io;
     this.#logger = logger;
-    this.#schema = schema;
+    this.#options = options;
   }
 
   /** Finds the schemas of a topic, before its records are encoded. Throws Error when there are none. */
   async prepare(topic: string): Promise<void> {
     const { TopicEncoder: Encoder } = await import('../../registry/index.ts');
-    this.#encoders.set(topic, await Encoder.create(await this.#open(), topic, this.#schema));
+    this.#encoders.set(topic, await Encoder.create(await this.#open(), topic, this.#options));
+  }
+
+  /** The way to cut the input into values of a prepared topic. An array is a list of values, unless the schema speaks of arrays. */
+  async entriesOf(topic: string): Promise<InputSettings['entries']> {
+    const shapes = (await this.#encoders.get(topic)?.valueShapes()) ?? new Set();
+    if (shapes.has('array')) return 'value';
+    return shapes.has('object') || !(shapes.has('string') || shapes.has('bytes')) ? 'items' : 'lines';
   }
 
   /** Encodes the key and value of a record. Throws RecordFormatError when they do not fit. */
@@ -37,7 +44,7 @@ export class Schemas {
     const encoder = this.#encoders.get(topic);
     if (encoder === undefined) return record;
     try {
-      return { ...record, key: await encoder.key(record.key), value: await encoder.value(record.value) };
+      return await encoder.encode(record);
     } catch (error) {
       throw new RecordFormatError(error instanceof Error ? error.message : String(error));
     }
@@ -48,7 +55,7 @@ export class Schemas {
     if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return false;
     const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
     if (found === undefined || found instanceof Error) return false;
-    return (await (await this.#open()).idOf(`${topic}-value`)) !== undefined;
+    return (await (await this.#open()).idsOf(`${topic}-value`)).length > 0;
   }
 
   close(): void {

@@ -28,7 +28,7 @@ function shapesOfBranch(type: AvroType): ValueShape[] {
   const logicalName = logicalTypeOf(type)?.name;
   switch (type.kind) {
     case 'null':
-      return [];
+      return ['null'];
     case 'record':
     case 'map':
       return ['object'];

@@ -233,7 +233,7 @@ export class Rule {
     const values = constant !== undefined ? [constant] : Array.isArray(list) ? list : [];
     const types = values.length > 0 ? values.map(typeOf) : this.#types();
     if (types.length > 0) {
-      return types.flatMap((type) => (type === 'null' ? [] : (SHAPES.find((shape) => shape === type) ?? 'other')));
+      return types.map((type) => (type === 'null' ? type : (SHAPES.find((shape) => shape === type) ?? 'other')));
     }
     const parts = ['allOf', 'anyOf', 'oneOf'].flatMap((keyword) => this.list(keyword));
     const target = typeof reference === 'string' ? this.target(reference) : undefined;

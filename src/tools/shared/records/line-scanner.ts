@@ -6,6 +6,29 @@ export type LineHandler = (source: Buffer, start: number, end: number) => void;
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
+const MIB = 1024 * 1024;
+/** JavaScript's strings end at 512 MiB. */
+const HIGHEST_LIMIT = 500 * MIB;
+
+/** The longest line that a producer reads. A shorter one that is too large for a record is refused alone, and the next is read. */
+export function maxLineBytes(maxRecordBytes: number): number {
+  return Math.min(Math.max(32 * MIB, maxRecordBytes), HIGHEST_LIMIT);
+}
+
+/** A line that ends the reading of an input. */
+export class LineError extends Error {
+  constructor(lineNumber: number, reason: string) {
+    super(`line ${lineNumber}: ${reason}`);
+  }
+
+  static tooLong(lineNumber: number, maxBytes: number, subject = 'it'): LineError {
+    const limit = `${Math.floor(maxBytes / MIB)} MiB`;
+    return new LineError(
+      lineNumber,
+      `${subject} is longer than the limit of ${limit}; a record must fit max.request.size`,
+    );
+  }
+}
 
 /**
  * Splits a byte stream into lines like Java's BufferedReader does for UTF-8. `\n`, `\r\n` and `\r` end a line, the last line
@@ -16,16 +39,24 @@ const CARRIAGE_RETURN = 0x0d;
 export class LineScanner {
   readonly #onLine: LineHandler;
   readonly #isExact: boolean;
+  readonly #maxBytes: number;
   #pieces: Buffer[] = [];
+  #piecesBytes = 0;
+  /** The number of lines that were passed on, with the one that is being passed on. */
+  lineCount = 0;
   /** True when the last chunk ended with `\r`. A `\n` at the start of the next chunk then belongs to the same line end. */
   #skipLineFeed = false;
 
-  constructor(onLine: LineHandler, isExact = false) {
+  constructor(onLine: LineHandler, isExact = false, maxBytes = HIGHEST_LIMIT) {
+    this.#maxBytes = maxBytes;
     this.#onLine = onLine;
     this.#isExact = isExact;
   }
 
-  /** Reads the next bytes. The caller may reuse `chunk` afterwards, because an unfinished line is copied. */
+  /**
+   * Reads the next bytes. The caller may reuse `chunk` afterwards, because an unfinished line is copied. Throws LineError when that
+   * line grows past the limit.
+   */
   push(chunk: Buffer): void {
     let start = 0;
     if (this.#skipLineFeed && chunk.length > 0) {
@@ -36,7 +67,13 @@ export class LineScanner {
     if (this.#pieces.length > 0) start = this.#finishPieces(chunk, start, hasCarriageReturn);
     if (start < 0) return;
     const end = hasCarriageReturn ? this.#scanBoth(chunk, start) : this.#scan(chunk, start);
-    if (end < chunk.length) this.#pieces.push(Buffer.from(chunk.subarray(end)));
+    if (end < chunk.length) this.#keep(chunk.subarray(end));
+  }
+
+  #keep(piece: Buffer): void {
+    this.#piecesBytes += piece.length;
+    if (this.#piecesBytes > this.#maxBytes) throw LineError.tooLong(this.lineCount + 1, this.#maxBytes);
+    this.#pieces.push(Buffer.from(piece));
   }
 
   /** Ends the stream and passes on a last line without an end. */
@@ -51,7 +88,7 @@ export class LineScanner {
     const isCarriageReturn = carriageReturn >= 0 && (lineFeed < 0 || carriageReturn < lineFeed);
     const end = isCarriageReturn ? carriageReturn : lineFeed;
     if (end < 0) {
-      if (from < chunk.length) this.#pieces.push(Buffer.from(chunk.subarray(from)));
+      if (from < chunk.length) this.#keep(chunk.subarray(from));
       return -1;
     }
     this.#pieces.push(chunk.subarray(from, end));
@@ -63,6 +100,8 @@ export class LineScanner {
     const bytes = this.#pieces.length === 1 ? (this.#pieces[0] ?? EMPTY_BUFFER) : Buffer.concat(this.#pieces);
     const line = this.#isExact ? bytes : validUtf8(bytes);
     this.#pieces = [];
+    this.#piecesBytes = 0;
+    this.lineCount++;
     this.#onLine(line, 0, line.length);
   }
 
@@ -83,6 +122,7 @@ export class LineScanner {
     const onLine = this.#onLine;
     for (let from = 0; from < text.length; ) {
       const lineEnd = text.indexOf('\n', from);
+      this.lineCount++;
       onLine(region, base + from, base + lineEnd);
       from = lineEnd + 1;
     }
@@ -95,6 +135,7 @@ export class LineScanner {
       const byte = chunk[at];
       if (byte !== LINE_FEED && byte !== CARRIAGE_RETURN) continue;
       const line = validUtf8(chunk.subarray(start, at));
+      this.lineCount++;
       this.#onLine(line, 0, line.length);
       start = byte === LINE_FEED ? at + 1 : this.#afterCarriageReturn(chunk, at);
       at = start - 1;

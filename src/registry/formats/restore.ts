@@ -1,0 +1,103 @@
+/**
+ * Programs that edit JSON change parts that nobody asked them to: jq 1.6 and JavaScript round 202601180000000014, write 1.10 as 1.1,
+ * and can move members. The text before the edit tells what these parts were.
+ */
+
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { canonicalNumber } from './decimal.ts';
+import { AS_WRITTEN, type Json, JsonNumber, printJson, tryParseJson } from './json-text.ts';
+import { type Place, pathOf } from './misfit.ts';
+
+/**
+ * Returns `original` itself when nothing else has changed, and otherwise the edited text with the original's numbers and order.
+ * `witness` is a copy of the original that went through the same program; a number that is whole there was not rounded by it.
+ * Throws Error when a rounded number could be one of several.
+ */
+export function restoreUnedited(edited: string, original: string, witness: string | undefined): string {
+  if (edited === original) return original;
+  const [value, before] = [tryParseJson(edited), tryParseJson(original)];
+  if (value === undefined || before === undefined) return edited;
+  const [valueText, beforeText] = [print(value), print(before)];
+  if (valueText === beforeText) return original;
+  const copy = witness === undefined ? undefined : tryParseJson(witness);
+  if (copy !== undefined && print(copy) === beforeText) return edited;
+  const restored = print(new Restorer(before, copy).restore(value, before, true, undefined));
+  return restored === beforeText ? original : restored === valueText ? edited : restored;
+}
+
+const print = (value: Json): string => printJson(value, AS_WRITTEN);
+
+/** The same text for values that differ only as such programs change them. */
+const printRoughly = (value: Json): string =>
+  printJson(value, {
+    number: (text) => String(Math.max(-Number.MAX_VALUE, Math.min(Number(text), Number.MAX_VALUE))),
+    sorted: true,
+  });
+
+function numbersIn(value: Json | undefined, found = new Set<string>()): Set<string> {
+  if (value instanceof JsonNumber) found.add(value.text);
+  else if (value instanceof Map || Array.isArray(value)) for (const part of value.values()) numbersIn(part, found);
+  return found;
+}
+
+/** The numbers that a program with doubles writes for a number, in canonical form. */
+function roundedForms(text: string): string[] {
+  const double = Math.max(-Number.MAX_VALUE, Math.min(Number(text), Number.MAX_VALUE));
+  return [String(double), double.toPrecision(17)].map(canonicalNumber);
+}
+
+class Restorer {
+  /** The original numbers that the program is known to keep. */
+  readonly #kept: ReadonlySet<string>;
+  /** The original numbers by the forms that they may have become. */
+  readonly #sources = new Map<string, Map<string, string>>();
+
+  constructor(original: Json, witness: Json | undefined) {
+    this.#kept = numbersIn(witness);
+    for (const text of numbersIn(original)) {
+      const own = canonicalNumber(text);
+      // A number that doubles hold is its own source. It is listed because a long one can be rounded to it.
+      for (const form of this.#kept.has(text) ? [own] : roundedForms(text)) {
+        getOrInsert(this.#sources, form, () => new Map()).set(own, text);
+      }
+    }
+  }
+
+  /** `isInPlace` is false within a list that was changed, because its items may have moved. */
+  restore(value: Json, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
+    if (value instanceof JsonNumber) return this.#number(value, original, isInPlace, place);
+    // JavaScript writes a number that is too large for it as null.
+    if (value === null && original instanceof JsonNumber && !Number.isFinite(Number(original.text))) {
+      return this.#kept.has(original.text) ? value : original;
+    }
+    if (Array.isArray(value)) {
+      const items = Array.isArray(original) ? original : [];
+      const isSame = isInPlace && items.length === value.length && printRoughly(items) === printRoughly(value);
+      return value.map((item, name) => this.restore(item, items[name], isSame, { parent: place, name }));
+    }
+    if (!(value instanceof Map)) return value;
+    const members = original instanceof Map ? original : new Map<string, Json>();
+    const names = new Set([...members.keys(), ...value.keys()].filter((name) => value.has(name)));
+    return new Map(
+      [...names].map((name) => [
+        name,
+        this.restore(value.get(name) ?? null, members.get(name), isInPlace, { parent: place, name }),
+      ]),
+    );
+  }
+
+  #number(value: JsonNumber, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
+    const own = canonicalNumber(value.text);
+    const sources = this.#sources.get(own);
+    if (sources === undefined) return value;
+    const isFromHere = original instanceof JsonNumber && sources.has(canonicalNumber(original.text));
+    if (isFromHere && (isInPlace || sources.size === 1)) return this.#kept.has(original.text) ? value : original;
+    // A short number in another place was typed there, even if a long one is rounded to it.
+    const [first = value.text, second] = sources.values();
+    if (!isFromHere && own.replace(/^-|e.*$/g, '').length < 10 && Math.abs(Number(value.text)) < 2 ** 53) return value;
+    if (second === undefined) return sources.has(own) ? value : new JsonNumber(first);
+    throw new Error(
+      `${pathOf(place)}: ${value.text} was rounded from ${first} or ${second}; edit with a program that keeps long numbers, such as jq 1.7`,
+    );
+  }
+}
