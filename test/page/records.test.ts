@@ -313,8 +313,10 @@ describe('sending', () => {
       });
       const sent = await json<RecordDetail>(broker, `/orders/0/${place.offset}`);
       expect(sent.value).toMatchObject({ text: '{"total":9007199254740993}', schema: { id: 1 } });
-      expect(Buffer.from(sent.value?.base64 ?? '', 'base64').subarray(0, 6)).toEqual(Buffer.from([0, 0, 0, 0, 1, 2]));
-      expect(sent.headers.map(({ name }) => name)).toEqual(offset === 0 ? [] : ['trace']);
+      // The schema stays named where it was: in front of the bytes, or in the header.
+      const bytes = Buffer.from(sent.value?.base64 ?? '', 'base64');
+      expect(bytes.toString('hex')).toBe(`${offset === 0 ? '0000000001' : ''}028280808080808020`);
+      expect(sent.headers).toEqual(headers);
     }
     const refused = await send(broker, { topic: 'orders', value: { text: '{"total":"x"}', schemaId: 1 } });
     expect([refused.status, await refused.json()]).toMatchObject([

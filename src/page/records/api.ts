@@ -95,6 +95,8 @@ export interface Content {
   /** True when `text` or `base64` is shorter than the content. */
   readonly isCut: boolean;
   readonly schema: { readonly id: number; readonly subject: string | null; readonly version: number | null } | null;
+  /** The full name of a Protobuf message. */
+  readonly message?: string | undefined;
   /** The reason why a content with a schema could not be decoded. */
   readonly problem: string | null;
 }
@@ -166,10 +168,10 @@ export interface NewRecord {
 
 /**
  * A text, bytes, or the bytes of the original record, which a browser may not have completely. With `schemaId`, the text is JSON that is
- * encoded with this schema; only keys and values can have one.
+ * encoded with this schema; only keys and values can have one. `message` names a Protobuf message.
  */
 export type NewContent =
-  | { readonly text: string; readonly schemaId?: number }
+  | { readonly text: string; readonly schemaId?: number; readonly message?: string }
   | { readonly base64: string }
   | UnchangedContent;
 

@@ -133,7 +133,13 @@ function contentOf(bytes: Buffer | null, decoded: Decoded | undefined): Content 
   const rest = { sizeBytes: bytes.length, base64, schema: decoded?.schema ?? null, problem: decoded?.problem ?? null };
   if (decoded?.json !== undefined) {
     const isCut = decoded.json.length > MAX_TEXT_BYTES;
-    return { ...rest, format: decoded.format, text: decoded.json.slice(0, MAX_TEXT_BYTES), isCut };
+    return {
+      ...rest,
+      format: decoded.format,
+      message: decoded.message,
+      text: decoded.json.slice(0, MAX_TEXT_BYTES),
+      isCut,
+    };
   }
   const head = wholeCharacters(bytes, MAX_TEXT_BYTES);
   const isCut = head.length < bytes.length;

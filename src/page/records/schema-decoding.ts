@@ -10,6 +10,7 @@ export interface Decoded {
   readonly json: string | undefined;
   /** The reason when there is no `json`. */
   readonly problem: string | undefined;
+  readonly message?: string | undefined;
   readonly schema: { readonly id: number; readonly subject: string; readonly version: number };
 }
 
@@ -62,6 +63,6 @@ export function registryDecoding({ registry }: Pick<PageContext, 'registry'>): D
 
 function decodedOf(found: DecodedRecord | undefined): Decoded | undefined {
   if (found === undefined) return undefined;
-  const { json, error, schemaId, type, subject, version } = found;
-  return { format: FORMATS[type] ?? 'json', json, problem: error, schema: { id: schemaId, subject, version } };
+  const { json, error, schemaId, type, subject, version, message } = found;
+  return { format: FORMATS[type] ?? 'json', json, problem: error, message, schema: { id: schemaId, subject, version } };
 }

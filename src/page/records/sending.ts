@@ -67,7 +67,14 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
   for (const part of PARTS) {
     const named = encoded[part];
     const header = record.headers.findLast(({ key: name }) => name === schemaHeader(part))?.value;
-    if (!named || !header) continue;
+    if (!header) continue;
+    if (!named) {
+      // A plain text in place of the original would be misread with the original's header.
+      const isReplaced = isFields(body[part]) && body[part]['text'] !== undefined;
+      const isInherited = source?.headers.some((one) => one.value?.equals(header));
+      if (isReplaced && isInherited) record.headers = record.headers.filter((one) => one.key !== schemaHeader(part));
+      continue;
+    }
     // The schema is named in the header or in front of the bytes, never in both.
     const { name, payload } = (await sources.decoder()).apart(named, header);
     record[part] = payload;

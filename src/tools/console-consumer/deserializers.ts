@@ -62,11 +62,90 @@ const DESERIALIZERS: Readonly<Record<string, Deserializer>> = {
   BooleanDeserializer: readBoolean,
   // Java prints the identity of the array, which is useless. The bytes themselves are printed instead.
   ByteArrayDeserializer: (bytes) => bytes,
+  BytesDeserializer: (bytes) =>
+    asBuffer(bytes)
+      .toString('latin1')
+      .replace(/[^ -[\]-~]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`),
+  ByteBufferDeserializer: ({ length }) => `java.nio.HeapByteBuffer[pos=0 lim=${length} cap=${length}]`,
+  VoidDeserializer: () => {
+    throw new SerializationError('Data should be null for a VoidDeserializer.');
+  },
 };
 
-/** Finds the deserializer for a Java class name; undefined when there is none. */
-export function findDeserializer(className: string): Deserializer | undefined {
+const STREAMS_PACKAGE = 'org.apache.kafka.streams.kstream.';
+const TIME_BYTES = 8;
+const MAX_LONG = 2n ** 63n - 1n;
+/** The sizes of the items that Kafka's ListSerializer writes without a length. */
+const ITEM_SIZES: Readonly<Record<string, number>> = { Short: 2, Integer: 4, Float: 4, Long: 8, Double: 8, UUID: 36 };
+
+/** Looks up a setting of a deserializer. */
+export type Settings = (name: string) => string | undefined;
+
+/** An error for a deserializer that lacks a setting. */
+export class DeserializerSettingError extends Error {}
+
+/** Finds the deserializer for a Java class name; undefined when there is none. Throws DeserializerSettingError. */
+export function findDeserializer(
+  className: string,
+  settings: Settings = () => undefined,
+  isKey = false,
+): Deserializer | undefined {
+  if (className === `${STREAMS_PACKAGE}TimeWindowedDeserializer`) return windowed(settings, false);
+  if (className === `${STREAMS_PACKAGE}SessionWindowedDeserializer`) return windowed(settings, true);
   if (!className.startsWith(PACKAGE)) return undefined;
   const name = className.slice(PACKAGE.length);
+  if (name === 'ListDeserializer') return list(settings, `default.list.${isKey ? 'key' : 'value'}.serde.inner`);
   return Object.hasOwn(DESERIALIZERS, name) ? DESERIALIZERS[name] : undefined;
+}
+
+/** The deserializer that a setting names, by its own class or by that of its serde. */
+function innerOf(settings: Settings, ...names: string[]): { read: (bytes: Uint8Array) => string; type: string } {
+  const className = names.map(settings).find((value) => value !== undefined) ?? '';
+  const type =
+    /^(?:Serdes[$.](\w+)Serde|(\w+)Deserializer)$/.exec(className.slice(PACKAGE.length))?.slice(1).join('') ?? '';
+  const inner = className.startsWith(PACKAGE) ? findDeserializer(`${PACKAGE}${type}Deserializer`) : undefined;
+  if (inner === undefined) throw new DeserializerSettingError(`${names[0]} must name one of Kafka's own classes`);
+  return { read: (bytes) => Buffer.from(inner(bytes)).toString(), type };
+}
+
+/** A key of Kafka Streams: the inner key, then the start of its window. A session has its end before the start. */
+function windowed(settings: Settings, isSession: boolean): Deserializer {
+  const { read } = innerOf(settings, 'windowed.inner.deserializer.class', 'windowed.inner.class.serde');
+  const size = isSession ? '0' : (settings('window.size.ms') ?? '');
+  if (!/^\d+$/.test(size)) throw new DeserializerSettingError('window.size.ms must be a number');
+  return (data) => {
+    if (data.length === 0) return 'null';
+    const bytes = asBuffer(data);
+    const keyBytes = bytes.length - (isSession ? 2 : 1) * TIME_BYTES;
+    if (keyBytes < 0) throw new SerializationError(`A windowed key cannot have only ${bytes.length} bytes`);
+    const start = bytes.readBigInt64BE(bytes.length - TIME_BYTES);
+    const end = isSession ? bytes.readBigInt64BE(keyBytes) : start + BigInt(size);
+    return `[${read(bytes.subarray(0, keyBytes))}@${start}/${end > MAX_LONG ? MAX_LONG : end}]`;
+  };
+}
+
+/** A flag, then the places of nulls when items have one size, then the count and the items. */
+function list(settings: Settings, innerSetting: string): Deserializer {
+  const { read, type } = innerOf(settings, innerSetting);
+  return (data) => {
+    const bytes = asBuffer(data);
+    let at = 0;
+    const take = (length: number): Buffer => {
+      if (length < 0 || at + length > bytes.length)
+        throw new SerializationError('End of the stream was reached prematurely');
+      at += length;
+      return bytes.subarray(at - length, at);
+    };
+    const int = (): number => take(4).readInt32BE();
+    const flag = take(1).readInt8();
+    if (flag !== 0 && flag !== 1) throw new SerializationError('Invalid serialization strategy flag value');
+    const nulls = new Set<number>();
+    for (let left = flag === 0 ? int() : 0; left > 0; left--) nulls.add(int());
+    const items: string[] = [];
+    for (const count = int(); items.length < count; ) {
+      const size = flag === 1 ? int() : nulls.has(items.length) ? -1 : (ITEM_SIZES[type] ?? -2);
+      items.push(size === -1 ? 'null' : read(take(size)));
+    }
+    return `[${items.join(', ')}]`;
+  };
 }

@@ -1,6 +1,6 @@
 import type { OutputBuffer } from '../shared/records/output-buffer.ts';
 import type { Deserializer } from './deserializers.ts';
-import { findDeserializer } from './deserializers.ts';
+import { DeserializerSettingError, findDeserializer } from './deserializers.ts';
 
 /** A record as formatters see it. Positions refer to `buffer`. The cursor over a fetched batch has this shape. */
 export interface RecordView {
@@ -81,9 +81,9 @@ export class DefaultMessageFormatter implements MessageFormatter {
     this.#lineSeparator = bytes('line.separator', '\n');
     this.#headersSeparator = bytes('headers.separator', ',');
     this.#nullLiteral = bytes('null.literal', 'null');
-    this.#keyDeserializer = deserializerOf(properties.get('key.deserializer'), reportError);
-    this.#valueDeserializer = deserializerOf(properties.get('value.deserializer'), reportError);
-    this.#headersDeserializer = deserializerOf(properties.get('headers.deserializer'), reportError);
+    this.#keyDeserializer = deserializerOf(properties, 'key', reportError);
+    this.#valueDeserializer = deserializerOf(properties, 'value', reportError);
+    this.#headersDeserializer = deserializerOf(properties, 'headers', reportError);
     this.#isPlain =
       this.#printValue &&
       !this.#printsBefore('value') &&
@@ -171,14 +171,27 @@ export class DefaultMessageFormatter implements MessageFormatter {
 }
 
 /** Finds the deserializer that a property names. An unknown one is reported, and the bytes are then printed unchanged. */
-export function deserializerOf(className: string | undefined, reportError: ReportError): Deserializer | undefined {
+export function deserializerOf(
+  properties: ReadonlyMap<string, string>,
+  part: 'key' | 'value' | 'headers',
+  reportError: ReportError,
+): Deserializer | undefined {
+  const className = properties.get(`${part}.deserializer`);
   if (className === undefined) return undefined;
-  const deserializer = findDeserializer(className);
-  if (deserializer === undefined) {
-    const exception = `java.lang.ClassNotFoundException: ${className}`;
-    reportError(`Unable to instantiate a deserializer from ${className}`, FORMATTER_LOGGER, exception);
+  let exception = `java.lang.ClassNotFoundException: ${className}`;
+  try {
+    const deserializer = findDeserializer(
+      className,
+      (name) => properties.get(`${part}.deserializer.${name}`),
+      part === 'key',
+    );
+    if (deserializer !== undefined) return deserializer;
+  } catch (error) {
+    if (!(error instanceof DeserializerSettingError)) throw error;
+    exception = `java.lang.IllegalArgumentException: ${part}.deserializer.${error.message}`;
   }
-  return deserializer;
+  reportError(`Unable to instantiate a deserializer from ${className}`, FORMATTER_LOGGER, exception);
+  return undefined;
 }
 
 /** Prints nothing, but the records are still counted. */

@@ -20,9 +20,9 @@ export class JsonMessageFormatter implements MessageFormatter {
 
   /** @param properties those of the default formatter; only the three deserializers are used */
   constructor(properties: ReadonlyMap<string, string>, reportError: ReportError) {
-    this.#key = deserializerOf(properties.get('key.deserializer'), reportError);
-    this.#value = deserializerOf(properties.get('value.deserializer'), reportError);
-    this.#headers = deserializerOf(properties.get('headers.deserializer'), reportError);
+    this.#key = deserializerOf(properties, 'key', reportError);
+    this.#value = deserializerOf(properties, 'value', reportError);
+    this.#headers = deserializerOf(properties, 'headers', reportError);
   }
 
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {

@@ -1,8 +1,8 @@
+import { safeLine } from '../../base/text/escape.ts';
 import type { ReadRecord } from '../../client/record-json.ts';
 import type { DecodedRecord, TopicDecoder } from '../../registry/index.ts';
 import { mayHaveSchema } from '../../registry/schema-marks.ts';
 import { copyOf } from './newest.ts';
-import { safeLine } from './safe-text.ts';
 import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
 
 /** The records of one poll. After so many, the output is written. */

@@ -105,7 +105,7 @@ function viewsOf({ text, format }: Content): readonly string[] {
 
 /** The value of a record as a tree, as text, or as bytes. */
 export function ContentView({ content }: { readonly content: Content }): JSX.Element {
-  const { text, base64, format, sizeBytes, isCut, schema, problem } = content;
+  const { text, base64, format, sizeBytes, isCut, schema, problem, message } = content;
   const views = viewsOf(content);
   const asked = query.value.get('view') ?? '';
   const view = views.includes(asked) ? asked : views[0];
@@ -114,7 +114,8 @@ export function ContentView({ content }: { readonly content: Content }): JSX.Ele
       <div class="tools">
         <h2>Value</h2>
         <span class="faint">
-          {NAMES[format] ?? format}, {bytes(sizeBytes)}
+          {NAMES[format] ?? format}
+          {message !== undefined && ` ${message}`}, {bytes(sizeBytes)}
         </span>
         {schema !== null && (
           <a href={`${to('schema-registry', schema.subject ?? '')}?version=${schema.version}`}>

@@ -17,9 +17,11 @@ interface Draft {
   readonly isUnchanged: boolean;
   /** True when the text is sent as it is, although there is a schema. */
   readonly isPlain: boolean;
+  /** The name of a Protobuf message; by default that of the original, or the first one. */
+  readonly message?: string | undefined;
 }
 
-type Schema = NonNullable<Content['schema']>;
+type Schema = NonNullable<Content['schema']> & { readonly schemaType?: string };
 
 /** The newest schemas of a topic, by the usual names of their subjects. */
 interface TopicSchemas {
@@ -56,10 +58,13 @@ function schemaFor(original: Content | null | undefined, newest: Schema | undefi
   return original?.schema != null && original.problem === null ? original.schema : newest;
 }
 
-function contentOf({ text, isNull, isUnchanged, isPlain }: Draft, schema: Schema | undefined): NewContent | null {
+function contentOf(
+  { text, isNull, isUnchanged, isPlain, message }: Draft,
+  schema: Schema | undefined,
+): NewContent | null {
   if (isNull) return null;
   if (isUnchanged) return { isUnchanged };
-  return schema === undefined || isPlain ? { text } : { text, schemaId: schema.id };
+  return schema === undefined || isPlain ? { text } : { text, schemaId: schema.id, ...(message ? { message } : {}) };
 }
 
 function headerContentOf({ value, originalIndex }: HeaderDraft): NewContent | null {
@@ -234,7 +239,8 @@ interface ContentFieldProps {
 }
 
 function ContentField({ label, draft, original, schema, rows }: ContentFieldProps): JSX.Element {
-  const { text, isNull, isUnchanged, isPlain } = draft.value;
+  const { text, isNull, isUnchanged, isPlain, message } = draft.value;
+  const isProtobuf = schema?.schemaType === 'PROTOBUF' || original?.message !== undefined;
   const isFixed = isUnchanged && !isEditable(original);
   return (
     <div class="field">
@@ -276,9 +282,12 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
           placeholder={isNull ? 'null' : ''}
           value={text}
           onInput={(event) => {
-            draft.value = { ...EMPTY, text: event.currentTarget.value, isPlain };
+            draft.value = { ...EMPTY, text: event.currentTarget.value, isPlain, message };
           }}
         />
+      )}
+      {isProtobuf && !isNull && !isUnchanged && !isPlain && (
+        <MessageField label={label} draft={draft} original={original} />
       )}
       {schema !== undefined && !isNull && !isUnchanged && (
         <p class="faint">
@@ -295,6 +304,23 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
         </p>
       )}
     </div>
+  );
+}
+
+function MessageField({
+  label,
+  draft,
+  original,
+}: Pick<ContentFieldProps, 'label' | 'draft' | 'original'>): JSX.Element {
+  return (
+    <input
+      aria-label={`Protobuf message of the ${label.toLowerCase()}`}
+      placeholder={`message: ${original?.message ?? 'the first one of the schema'}`}
+      value={draft.value.message ?? ''}
+      onInput={({ currentTarget }) => {
+        draft.value = { ...draft.value, message: currentTarget.value.trim() };
+      }}
+    />
   );
 }
 
