@@ -5,6 +5,7 @@ import { type Random, systemRandom } from '../base/random.ts';
 import { type FileSystem, nodeFileSystem } from '../base/system/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { type Connector, tcpConnector } from '../network/connector.ts';
+import type { UserChanges } from '../security/setup/user-changes.ts';
 import type { BrokerServer } from './broker-server.ts';
 import { type ListenFunction, tcpListen } from './listeners/tcp-server.ts';
 import type { TopicDefinition } from './partitions/topic-creation.ts';
@@ -79,8 +80,12 @@ export interface BrokerServerOptions {
    * for a quorum.
    */
   readonly onOpened?: (broker: BrokerServer) => void;
-  /** Called when the node has the metadata. Clients are served when the work is done; a failure ends the start. */
-  readonly beforeServing?: (broker: BrokerServer) => Promise<void>;
+  /** Users who are stored or removed before the first client is served. */
+  readonly userChanges?: UserChanges | undefined;
+  /** Called when the folder is locked, before any listener is open. A failure ends the start. */
+  readonly beforeOpening?: (broker: BrokerServer) => void;
+  /** Called when the node has the metadata and the users, before clients are served. A failure ends the start. */
+  readonly beforeServing?: (broker: BrokerServer) => void;
   /** Called when the broker has failed, e.g. because of its metadata log. It no longer serves requests then. */
   readonly onFatal?: (error: unknown) => void;
 }

@@ -5,6 +5,8 @@ import { disabledFeaturesAdvice } from '../configs/features.ts';
 import { Loggers } from '../configs/loggers.ts';
 import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
+import type { ScramUsers } from '../security/sasl/scram.ts';
+import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
 import { type BrokerServerOptions, systemEnvironment } from './broker-options.ts';
 import { controlledShutdown } from './controller-link/controlled-shutdown.ts';
 import { findMetadataLogDir, openDataDirs } from './data-dir.ts';
@@ -39,6 +41,8 @@ export class BrokerServer {
   readonly #context: NodeContext;
   readonly #parts: NodeParts;
   readonly #life: NodeLife;
+  /** The changes of users that the metadata does not have yet. */
+  #userChanges: UserChanges | undefined;
   #isClosing: Promise<void> | undefined;
 
   /**
@@ -57,7 +61,11 @@ export class BrokerServer {
     const tls =
       tlsListeners.size === 0 ? undefined : new (await import('./node-tls.ts')).NodeTls(tlsListeners, listening);
     const loader = new MetadataLoader();
-    const users = () => loader.image.security;
+    let server: BrokerServer | undefined;
+    const users = (): ScramUsers => {
+      const changes = server === undefined ? undefined : server.#userChanges;
+      return changes === undefined ? loader.image.security : withoutChanging(loader.image.security, changes);
+    };
     const logins = await openLogins({ ...environment, node, config, javaOptions: options.javaOptions, users });
     const warning =
       node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, logins.atControllers);
@@ -65,7 +73,6 @@ export class BrokerServer {
     const listeners = new Listeners({ ...listening, logins: logins.ofListeners, tlsDoors: tls?.doors });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();
-    let server: BrokerServer;
     try {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
       const metadataLogDir = findMetadataLogDir(environment, resolve(node.metadataLogDir), logDirs);
@@ -76,6 +83,7 @@ export class BrokerServer {
       throw error;
     }
     try {
+      options.beforeOpening?.(server);
       options.onOpened?.(server);
       await server.#start();
     } catch (error) {
@@ -101,6 +109,7 @@ export class BrokerServer {
       newQuorum: newQuorum(node, options.initialControllers, (name) => listeners.portOf(name)),
     });
     this.#options = options;
+    this.#userChanges = options.userChanges;
     this.#life = new NodeLife({
       logger,
       stopServing: () => void listeners.close(0),
@@ -136,8 +145,14 @@ export class BrokerServer {
     raft.start();
     listeners.open('controller');
     await this.#life.startedWithin(this.config.number('server.max.startup.time.ms'), this.#context.clock);
-    if (this.#options.beforeServing !== undefined) await this.#options.beforeServing(this);
-    if (this.#isClosing !== undefined) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');
+    const isStopped = (): boolean => this.#isClosing !== undefined || this.#life.hasFailed;
+    if (this.#userChanges !== undefined) {
+      const { storeUserChanges } = await import('./security/store-users.ts');
+      await storeUserChanges(this.#userChanges, this.#context, this.#parts, isStopped);
+    }
+    if (isStopped()) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');
+    this.#userChanges = undefined;
+    this.#options.beforeServing?.(this);
     logManager.start();
     listeners.open('broker');
     const advice = this.node.roles.has('broker') ? disabledFeaturesAdvice(this.#context.image.features) : undefined;

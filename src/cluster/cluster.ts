@@ -6,6 +6,8 @@ import { SLOWER_TEXT } from '../base/system/native-packages.ts';
 import { OWNER_ONLY } from '../base/system/own-files.ts';
 import { unregisterBroker } from '../client/admin/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
+import { passwordResetText } from '../security/setup/choice.ts';
+import type { UserChanges } from '../security/setup/user-changes.ts';
 import { absentNodes, wayBack } from './absence.ts';
 import { changeSpec, movedPort } from './changes.ts';
 import { clientOf } from './cluster-client.ts';
@@ -138,8 +140,9 @@ export class Cluster {
    * ClusterError when a port is in use, a node ended, no majority of the controllers can communicate, a minute has passed, or
    * `isCancelled` returns true. In these cases the started nodes are stopped again. Returns the users whose changed
    * passwords were reset.
+   * @param fileUsers the changes of the users of a compose file
    */
-  async start(isCancelled: () => boolean = () => false): Promise<string[]> {
+  async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.#cuts.forget(this.#ids);
@@ -148,13 +151,14 @@ export class Cluster {
     await this.#moveControllers(stopped);
     await claimPorts(stopped.flatMap(portsOf));
     try {
-      for (const node of stopped) await this.#startNode(node);
+      const changes = fileUsers ?? this.#userChanges();
+      for (const node of stopped) await this.#startNode(node, changes);
       await waitUntilReady(
         this,
         this.#ids.filter((id) => !absent.has(id)),
         isCancelled,
       );
-      return stopped.length > 0 || this.#resetsPasswords ? await this.#storeUsers() : [];
+      return await this.#finishUserChanges(stopped.filter(({ id }) => !absent.has(id)));
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
@@ -162,18 +166,37 @@ export class Cluster {
     }
   }
 
-  async #storeUsers(): Promise<string[]> {
+  /** The changes of users that the metadata log may lack. A node makes them before it serves clients. */
+  #userChanges(): UserChanges | undefined {
+    const { users = [], droppedNames = [], storedNames = [] } = this.#spec.security ?? {};
+    const toStore = users.filter(({ name }) => this.#resetsPasswords || !storedNames.includes(name));
+    const toDrop = droppedNames.filter((name) => users.every((user) => user.name !== name));
+    return users.length === 0 || toStore.length + toDrop.length === 0
+      ? undefined
+      : { users: toStore, droppedNames: toDrop, storedNames };
+  }
+
+  /** Notes that the changes of users are made, or makes them in a running cluster. Returns the users whose passwords were reset. */
+  async #finishUserChanges(started: readonly NodeSpec[]): Promise<string[]> {
     const { security } = this.#spec;
-    if (security === undefined || security.users.length === 0) return [];
-    const { users, droppedNames, storedNames = [] } = security;
-    const stored = users.filter(({ name }) => storedNames.includes(name));
-    const resetNames = this.#resetsPasswords ? await usersWithOtherPassword(this, stored) : [];
+    const changes = this.#userChanges();
+    if (security === undefined || changes === undefined) return [];
+    const stored = changes.users.filter(({ name }) => changes.storedNames.includes(name));
+    let resetNames: string[];
+    if (started.some(({ port }) => port !== undefined)) {
+      const isReset = (name: string): boolean =>
+        started.some(({ id }) =>
+          this.process(id).startWarnings(passwordResetText(name)).includes(passwordResetText(name)),
+        );
+      resetNames = stored.map(({ name }) => name).filter(isReset);
+    } else {
+      resetNames = await usersWithOtherPassword(this, stored);
+      const missing = changes.users.filter((user) => !stored.includes(user) || resetNames.includes(user.name));
+      if (!(await storeUsers(this, missing, [...security.droppedNames, ...resetNames]))) return [];
+    }
     this.#resetsPasswords = false;
-    const missing = users.filter((user) => !stored.includes(user) || resetNames.includes(user.name));
-    if (missing.length + droppedNames.length === 0) return [];
-    if (!(await storeUsers(this, missing, [...droppedNames, ...resetNames]))) return [];
-    const names = users.map(({ name }) => name);
-    this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [], storedNames: names } });
+    const storedNames = security.users.map(({ name }) => name);
+    this.#writeSpec({ ...this.#spec, security: { ...security, droppedNames: [], storedNames } });
     return resetNames;
   }
 
@@ -216,7 +239,7 @@ export class Cluster {
     this.#writeSpec({ ...this.#spec, nodes });
   }
 
-  async #startNode(node: NodeSpec): Promise<void> {
+  async #startNode(node: NodeSpec, userChanges: UserChanges | undefined): Promise<void> {
     const { fileSystem, command, endsWithUs = false } = this.#environment;
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
     const open = nodeProperties(this.#spec, node, this.layout.dataDir(node.id));
@@ -237,15 +260,17 @@ export class Cluster {
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(hasPage ? [] : ['--no-page']),
     ];
-    await this.process(node.id).start(command, args, endsWithUs);
+    await this.process(node.id).start(command, args, endsWithUs, userChanges);
   }
 
   /** Starts one node. Resolves when it is ready; a node that is cut off from the controllers is not waited for. */
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
-    await this.#startNode(node);
-    if (!absentNodes(this).has(id)) await waitUntilReady(this, [id], () => false);
+    await this.#startNode(node, this.#userChanges());
+    if (absentNodes(this).has(id)) return;
+    await waitUntilReady(this, [id], () => false);
+    await this.#finishUserChanges([node]);
   }
 
   /** Stops one node cleanly. */

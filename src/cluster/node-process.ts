@@ -9,6 +9,7 @@ import { holdsLock } from '../base/system/lock-proof.ts';
 import { printsTo } from '../base/system/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../base/system/process-identity.ts';
 import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../base/system/signals.ts';
+import { type UserChanges, userChangesVariable } from '../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from './layout.ts';
 
 /** The state of a node's process, seen from outside. */
@@ -60,7 +61,12 @@ export class NodeProcess {
    * Starts the node in its own session, with its output in its log file. With `endsWithUs` the node stops when this process
    * ends for any reason, because its stdin ends then. Throws ClusterError when the node runs already or cannot be started.
    */
-  async start(command: OttlaCommand, args: readonly string[], endsWithUs = false): Promise<void> {
+  async start(
+    command: OttlaCommand,
+    args: readonly string[],
+    endsWithUs = false,
+    userChanges?: UserChanges,
+  ): Promise<void> {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
     const log = openSync(this.#layout.logPath(this.id), 'a');
     this.#note(log, `node ${this.id} starts`);
@@ -69,7 +75,12 @@ export class NodeProcess {
     // Node.js reads all root certificates at start when NODE_EXTRA_CA_CERTS is set. This takes longer than the rest of a node's
     // start, and only an identity provider needs them. The users of a node are in its properties.
     const extraCertificates = this.#asksOverHttps() ? process.env['NODE_EXTRA_CA_CERTS'] : undefined;
-    const env = { ...process.env, NODE_EXTRA_CA_CERTS: extraCertificates, OTTLA_USERS: undefined };
+    const env = {
+      ...process.env,
+      NODE_EXTRA_CA_CERTS: extraCertificates,
+      OTTLA_USERS: undefined,
+      ...userChangesVariable(userChanges),
+    };
     try {
       const { child, identity } = startDetached(command.program, all, { stdin, output: log, env });
       if (identity !== undefined) this.#writeFile({ ...identity, isPaused: false, config: this.#configPath() });

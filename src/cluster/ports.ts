@@ -3,7 +3,8 @@ import { ClusterError, PortError } from './layout.ts';
 
 function listen(port: number): Promise<Server> {
   return new Promise((resolve, reject) => {
-    const server = createServer();
+    // A client that waits for the cluster connects to this port, too. Its connection would keep `close` from ending.
+    const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${error.code})`;
       reject(new PortError(port, why));

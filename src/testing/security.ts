@@ -31,6 +31,8 @@ export interface SecurityOptions {
    * SCRAM-SHA-512. By default there is no login.
    */
   readonly users?: Readonly<Record<string, string>>;
+  /** True to let everybody in although the data folder had users. The default is false. */
+  readonly noUsers?: boolean;
   /** True to encrypt all traffic, with a certificate that ottla makes. The default is false. */
   readonly tls?: boolean;
   /**
@@ -58,7 +60,10 @@ export interface ClientOptions {
 }
 
 /** An error text for the first option of a wrong type; undefined when there is none. It never has a password. */
-export function wrongSecurity({ users, tls, acls }: SecurityOptions): string | undefined {
+export function wrongSecurity({ users, noUsers, tls, acls }: SecurityOptions): string | undefined {
+  if (noUsers !== undefined && typeof noUsers !== 'boolean')
+    return `noUsers must be true or false, received a value of the type ${typeof noUsers}`;
+  if (noUsers === true && users !== undefined) return 'noUsers cannot be used with users';
   if (tls !== undefined && typeof tls !== 'boolean')
     return `tls must be true or false, received a value of the type ${typeof tls}`;
   return wrongAcls(acls) ?? wrongUsers(users);
@@ -87,8 +92,9 @@ function wrongUsers(users: SecurityOptions['users']): string | undefined {
 }
 
 /** The options that are set. */
-export function choiceOf({ users, tls, acls }: SecurityOptions): Partial<SecurityChoice> {
+export function choiceOf({ users, noUsers, tls, acls }: SecurityOptions): Partial<SecurityChoice> {
   return {
+    ...(noUsers === true && { users: [] }),
     ...(users && { users: Object.entries(users).map(([name, password]) => ({ name, password })) }),
     ...(tls === undefined ? {} : { tls }),
     ...(acls === undefined ? {} : { acls: acls !== false }),

@@ -10,10 +10,11 @@ import { makeBrokerFolder } from '../base/system/temporary-folder.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
-import type { SecuredBroker } from '../broker/own-security.ts';
+import type { SecuredBroker } from '../broker/security/secure-broker.ts';
+import { prepareSecurity } from '../broker/security/start-security.ts';
 import { ownName } from '../cluster/own-name.ts';
 import { PageDoor } from '../page/door.ts';
-import { isSecured, NO_SECURITY } from '../security/setup/choice.ts';
+import { NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
 import { type FaultOptions, Faults } from './faults.ts';
@@ -83,6 +84,7 @@ const OPTION_NAMES: readonly (keyof StartBrokerOptions)[] = [
   'config',
   'topics',
   'users',
+  'noUsers',
   'tls',
   'acls',
   'page',
@@ -157,7 +159,7 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
     const isAllRemoved = isEphemeral && properties.get('log.dirs') === dataDir && !properties.has('metadata.log.dir');
     server = await BrokerServer.start({
       properties,
-      ...secured,
+      ...secured?.options,
       clusterId: options.clusterId,
       topics: topicDefinitions(options.topics),
       environment: {
@@ -168,10 +170,8 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
       onFatal: options.onFatal ?? warnOfEnd,
     });
     const door = hasPage ? pageDoor(server, environmentOf(options, logger)) : undefined;
-    if (options.dataDir !== undefined) {
-      const warning = (await import('../broker/own-security.ts')).lostProtection(server, systemEnvironment);
-      if (warning !== undefined) server.logger.warn(warning);
-    }
+    const warning = secured?.warning();
+    if (warning !== undefined) server.logger.warn(warning);
     const access = secured?.accessOf(server) ?? OPEN_ACCESS;
     const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
     await createRules(broker, options.acls);
@@ -196,14 +196,19 @@ function isInTestRunner(): boolean {
   return ['describe', 'it'].every((name) => typeof Reflect.get(globalThis, name) === 'function');
 }
 
-async function securityOf(
+function securityOf(
   options: StartBrokerOptions,
   properties: ReadonlyMap<string, string>,
 ): Promise<SecuredBroker | undefined> {
-  const choice = { ...NO_SECURITY, ...choiceOf(options) };
-  if (!isSecured(choice)) return undefined;
-  const { secureBroker } = await import('../broker/own-security.ts');
-  return secureBroker(properties, choice, systemEnvironment);
+  const { noUsers = false, tls, acls, config = {} } = options;
+  const waiver = {
+    noUsers,
+    noTls: tls === false,
+    noAcls: acls === false,
+    hasConfigFile: 'listeners' in config,
+    front: 'library',
+  } as const;
+  return prepareSecurity(properties, { choice: { ...NO_SECURITY, ...choiceOf(options) }, waiver }, systemEnvironment);
 }
 
 /** An error text for the first option with a value of a wrong type; undefined when there is none. */

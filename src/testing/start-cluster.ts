@@ -31,6 +31,7 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
   'dataDir',
   'ephemeral',
   'users',
+  'noUsers',
   'tls',
   'acls',
 ];

@@ -7,7 +7,13 @@ import type { Tool, ToolIo } from './shared/tool.ts';
 export async function withProcessIo(act: (io: ToolIo) => Promise<number>): Promise<number> {
   hideSecretsOfProcess();
   const io = processIo();
-  const exitCode = await act(io);
+  // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
+  const endTooEarly = (): void => {
+    process.stderr.write('ottla: the command ended before its work was done. This is a fault in ottla\n');
+    process.exitCode = 1;
+  };
+  process.once('beforeExit', endTooEarly);
+  const exitCode = await act(io).finally(() => process.off('beforeExit', endTooEarly));
   io.showStatus?.('');
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
   endSoon(io, exitCode);

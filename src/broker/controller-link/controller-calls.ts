@@ -50,7 +50,7 @@ function controllerReply<P>(reply: Callback<P>, errorCodeOf: (response: P) => nu
 }
 
 /** Defines a call whose response has one error code for the whole request. */
-function controllerCall<Q extends Fields, P extends Fields>(
+export function controllerCall<Q extends Fields, P extends Fields>(
   request: MessageSchema<Q>,
   response: MessageSchema<P>,
   local: (controller: ControllerApi, request: DecodedFields<Q>, reply: Callback<InputFields<P>>) => void,

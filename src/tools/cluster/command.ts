@@ -12,7 +12,7 @@ import {
   systemFailureOf,
   wholeNumber,
 } from '../shared/options/own-command.ts';
-import { addSecurityOptions } from '../shared/options/security-options.ts';
+import { addOpeningOptions, addSecurityOptions } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -133,10 +133,8 @@ class ClusterProgram {
       )
       .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {});
     addSecurityOptions(start);
+    addOpeningOptions(start);
     start
-      .option('--no-users', 'let everybody in again; a cluster keeps its users, TLS and ACLs until you change them')
-      .option('--no-tls', 'stop encrypting')
-      .option('--no-acls', 'stop checking ACLs')
       .option('--page', 'serve the page again after --no-page')
       .option('--no-page', 'serve no page, no schema registry and no metrics')
       .option('--detach', 'leave the cluster running in the background')

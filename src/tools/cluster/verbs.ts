@@ -21,8 +21,6 @@ import { clientsText, startedJson, startedText, statusJson, statusTable } from '
 import { NODES_TO_STOP, superviseInForeground } from './supervise.ts';
 
 interface StartOptions extends SecurityOptions {
-  /** False after `--no-users`. */
-  readonly users?: boolean;
   readonly brokers?: number;
   readonly controllers?: number;
   readonly port?: number;
@@ -90,11 +88,10 @@ function printWarnings(cluster: Cluster, io: ToolIo): void {
 
 /** The parts of the protection that the user has named. */
 async function securityOf(options: StartOptions, io: ToolIo): Promise<Partial<SecurityChoice>> {
-  const { tls, acls, user = [] } = options;
+  const { tls, acls } = options;
   const isOpen = options.users === false;
-  if (isOpen && user.length > 0) throw new ClusterError('--no-users cannot be used with --user');
   try {
-    const users = isOpen ? [] : await usersOf(options, io);
+    const users = await usersOf(options, io);
     return {
       ...(isOpen || users.length > 0 ? { users } : {}),
       ...(tls === undefined ? {} : { tls }),

@@ -8,6 +8,8 @@ import { ottlaCommand } from '../../cluster/ottla-command.ts';
 import { launcherServers } from '../../cluster/security.ts';
 import { storeUsers } from '../../cluster/users.ts';
 import { clientFilesIn } from '../../security/setup/client-settings.ts';
+import type { ScramUser } from '../../security/setup/scram-users.ts';
+import type { UserChanges } from '../../security/setup/user-changes.ts';
 import { addressHere, type ProjectCluster, writeNotes } from './project.ts';
 
 /** Stores the users, then the ACLs and quotas. Returns a text about removed users, and one for each command that failed. */
@@ -23,9 +25,7 @@ export async function createGrants(
   const texts: string[] = [];
   for (const found of running) {
     const { cluster } = found;
-    const own = grants.filter(
-      ({ bootstrapServer }) => (addressHere(bootstrapServer, running) ?? running[0])?.cluster === cluster,
-    );
+    const own = grantsOf(cluster, grants, running);
     const removed = await replaceUsers(found, own, grantors, file);
     if (removed.length > 0) texts.push(`users removed, because the file no longer has them: ${removed.join(', ')}`);
     for (const { command } of own) {
@@ -36,13 +36,49 @@ export async function createGrants(
   return texts;
 }
 
+function grantsOf(
+  cluster: Cluster,
+  grants: readonly WantedGrant[],
+  clusters: readonly ProjectCluster[],
+): WantedGrant[] {
+  return grants.filter(
+    ({ bootstrapServer }) =>
+      (addressHere(bootstrapServer, clusters) ?? clusters[0])?.cluster.layout.directory === cluster.layout.directory,
+  );
+}
+
+/** The removed users and the passwords of those who stay. They must count before a restarted broker serves its first client. */
+export function formerUserChanges(
+  found: ProjectCluster,
+  { grants, grantors }: ComposePlan,
+  file: ComposeFile,
+  clusters: readonly ProjectCluster[],
+): UserChanges | undefined {
+  const formerNames = (found.notes.users ?? []).map(({ name }) => name);
+  if (formerNames.length === 0) return undefined;
+  const { users, removed } = usersOfFile(found, grantsOf(found.cluster, grants, clusters), grantors, file);
+  return { users: users.filter(({ name }) => formerNames.includes(name)), droppedNames: removed, storedNames: [] };
+}
+
 /** Stores the users of the file, and removes those that it had before. Returns the names of the removed ones. */
 async function replaceUsers(
-  { cluster, notes }: ProjectCluster,
+  found: ProjectCluster,
+  grants: readonly WantedGrant[],
+  grantors: readonly string[],
+  file: ComposeFile,
+): Promise<string[]> {
+  const { users, removed, now } = usersOfFile(found, grants, grantors, file);
+  if (users.length + removed.length === 0 || !(await storeUsers(found.cluster, users, removed))) return [];
+  writeNotes(found.cluster, { ...found.notes, users: now });
+  return removed;
+}
+
+function usersOfFile(
+  { notes }: ProjectCluster,
   grants: readonly WantedGrant[],
   grantors: readonly string[],
   { path, services }: ComposeFile,
-): Promise<string[]> {
+): { users: ScramUser[]; removed: string[]; now: NonNullable<ProjectCluster['notes']['users']> } {
   const before = notes.users ?? [];
   // A service keeps its users when this `up` leaves it out, or when it belongs to another file of the project.
   const kept = before.filter((user) =>
@@ -52,10 +88,7 @@ async function replaceUsers(
   const removed = [...new Set(before.map(({ name }) => name))].filter((name) =>
     now.every((user) => user.name !== name),
   );
-  const users = grants.flatMap((grant) => grant.users);
-  if (users.length + removed.length === 0 || !(await storeUsers(cluster, users, removed))) return [];
-  writeNotes(cluster, { ...notes, users: now });
-  return removed;
+  return { users: grants.flatMap((grant) => grant.users), removed, now };
 }
 
 /** Runs a tool as the launcher. Resolves to the reason of a failure. */

@@ -6,11 +6,12 @@ import { type PlannedCluster, planCompose } from '../../cluster/compose/plan.ts'
 import { selectServices } from '../../cluster/compose/selection.ts';
 import { withLauncherLock } from '../../cluster/launcher-lock.ts';
 import { ClusterError } from '../../cluster/layout.ts';
+import type { UserChanges } from '../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
 import { allNodes, type ComposeContext, holderOf, nodesOf, orphansOf, portsInUse, registriesOf } from './context.ts';
-import { createGrants } from './grants.ts';
+import { createGrants, formerUserChanges } from './grants.ts';
 import { followUntilInterrupted } from './logs.ts';
 import { startedLines } from './print.ts';
 import type { ProjectCluster } from './project.ts';
@@ -96,7 +97,10 @@ async function startAll(
   for (const note of notesOnOldData(context, plan.clusters)) warn(note);
   await removeClusters(orphans, false);
   const started: Started[] = [];
-  for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled));
+  const { file: wholeFile } = context;
+  const usersOf = (found: ProjectCluster): UserChanges | undefined =>
+    formerUserChanges(found, plan, wholeFile, project.clusters());
+  for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
   if (isCancelled()) return started;
   const grants = options.start === false ? [] : await createGrants(plan, context.file, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
@@ -147,6 +151,7 @@ async function startOne(
   planned: PlannedCluster<ProjectCluster>,
   options: UpOptions,
   isCancelled: () => boolean,
+  usersOf: (found: ProjectCluster) => UserChanges | undefined,
 ): Promise<Started> {
   const { former, spec } = planned;
   const isNew = former === undefined || JSON.stringify(former.spec) !== JSON.stringify(spec);
@@ -174,7 +179,7 @@ async function startOne(
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
   try {
-    await found.cluster.start(isCancelled);
+    await found.cluster.start(isCancelled, usersOf(found));
   } catch (error) {
     // A new cluster that failed to start holds no data.
     if (former === undefined) await found.cluster.purge();

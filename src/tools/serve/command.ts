@@ -10,7 +10,7 @@ import {
   runOwnCommand,
   wholeNumber,
 } from '../shared/options/own-command.ts';
-import { addSecurityOptions } from '../shared/options/security-options.ts';
+import { addOpeningOptions, addSecurityOptions } from '../shared/options/security-options.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
 import { initialControllers } from './initial-controllers.ts';
 import type { ServeOptions } from './properties.ts';
@@ -46,6 +46,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       [],
     );
   addSecurityOptions(program);
+  addOpeningOptions(program);
   program
     .option('--cluster-id <id>', 'cluster id of a new folder (default: random)', notEmpty)
     .option(

@@ -72,20 +72,26 @@ export function brokerProperties(
   }
   if (options.port !== undefined || options.host !== undefined || !properties.has('listeners')) {
     const host = options.host ?? DEFAULT_HOST;
-    const listener = `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;
-    properties.set('listeners', withBrokerListener(properties, listener));
+    const address = `${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;
+    properties.set('listeners', withBrokerAddress(properties, address));
   }
   return properties;
 }
 
-/** Adds the broker listener before the controller listeners in the properties. */
-function withBrokerListener(properties: ReadonlyMap<string, string>, listener: string): string {
-  const controllers = new Set(
-    (properties.get('controller.listener.names') ?? '').split(',').map((name) => name.trim()),
-  );
-  const others = (properties.get('listeners') ?? '')
-    .split(',')
-    .map((text) => text.trim())
-    .filter((text) => text !== '' && controllers.has(text.split('://')[0] ?? ''));
-  return [listener, ...others].join(',');
+/** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or a login, and so its protection. */
+function withBrokerAddress(properties: ReadonlyMap<string, string>, address: string): string {
+  const listOf = (name: string): string[] =>
+    (properties.get(name) ?? '').split(',').flatMap((text) => text.trim() || []);
+  const nameOf = (listener: string): string => listener.replace(/\s*:.*/s, '').toUpperCase();
+  const controllers = new Set(listOf('controller.listener.names').map(nameOf));
+  const others = listOf('listeners').filter((text) => controllers.has(nameOf(text)));
+  const first =
+    listOf('listeners')
+      .map(nameOf)
+      .find((name) => !controllers.has(name)) ?? 'PLAINTEXT';
+  const protocol =
+    listOf('listener.security.protocol.map')
+      .find((pair) => nameOf(pair) === first)
+      ?.replace(/.*:/, '') ?? first;
+  return [`${/SASL|SSL/i.test(protocol) ? first : 'PLAINTEXT'}://${address}`, ...others].join(',');
 }

@@ -12,6 +12,7 @@ import { isTextError } from '../../base/text/decode.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
+import { userChangesIn } from '../../security/setup/user-changes.ts';
 import { announceFlagsChange } from '../flags-change.ts';
 import { systemFailure, systemFailureOf } from '../shared/options/own-command.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
@@ -19,7 +20,7 @@ import { announce } from './announcement.ts';
 import { FaultFile } from './fault-file.ts';
 import { ServedPage } from './page.ts';
 import { brokerProperties, type ServeOptions } from './properties.ts';
-import { checkProtection, securityOf } from './security.ts';
+import { securityOf } from './security.ts';
 import { parseTopicSpec, type TopicSpec } from './topic-spec.ts';
 import { withAllLevels } from './verbose.ts';
 
@@ -153,7 +154,8 @@ async function runBroker(options: ServeOptions, temporary: TemporaryDir | undefi
   try {
     const broker = await BrokerServer.start({
       properties,
-      ...secured,
+      ...secured?.options,
+      userChanges: secured?.options.userChanges ?? userChangesIn(io.env),
       clusterId: options.clusterId,
       directoryId: options.directoryId,
       initialControllers: options.initialControllers,
@@ -164,7 +166,7 @@ async function runBroker(options: ServeOptions, temporary: TemporaryDir | undefi
       onOpened,
     });
     try {
-      const warning = await checkProtection(broker, io);
+      const warning = secured?.warning();
       await page?.openRegistryPorts();
       await announce(broker, { page, access: secured?.accessOf(broker) }, options, io);
       // The warning comes last, where the user looks.

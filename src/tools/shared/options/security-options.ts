@@ -8,6 +8,8 @@ import { collect } from './own-command.ts';
 export interface SecurityOptions {
   /** Each is `name:password`, or a name. */
   readonly user?: readonly string[];
+  /** False after `--no-users`. */
+  readonly users?: boolean;
   readonly tls?: boolean;
   readonly acls?: boolean;
 }
@@ -26,8 +28,19 @@ export function addSecurityOptions(command: Command): void {
     .option('--acls', 'the first user may do everything, the others what kafka-acls allows them');
 }
 
+/** Adds the options that take protection away from a folder that has it. */
+export function addOpeningOptions(command: Command): void {
+  command
+    .option('--no-users', 'let everybody in again, although the data had users')
+    .option('--no-tls', 'stop encrypting')
+    .option('--no-acls', 'stop checking ACLs');
+}
+
 /** The users of `--user`, or else of OTTLA_USERS. Throws KafkaError INVALID_CONFIG. */
-export async function usersOf({ user: given = [] }: SecurityOptions, io: ToolIo): Promise<User[]> {
+export async function usersOf({ user: given = [], users: hasUsers }: SecurityOptions, io: ToolIo): Promise<User[]> {
+  if (hasUsers === false && given.length > 0)
+    throw new KafkaError('INVALID_CONFIG', '--no-users cannot be used with --user');
+  if (hasUsers === false) return [];
   const listed = (io.env[USERS_VARIABLE] ?? '').trim();
   // Users on separate lines may have commas in their passwords.
   const inVariable = listed === '' ? [] : listed.split(listed.includes('\n') ? /\r?\n/ : ',');

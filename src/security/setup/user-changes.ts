@@ -1,0 +1,34 @@
+/** Changes of users that must be in force before a node serves its first client. */
+import type { ScramUsers } from '../sasl/scram.ts';
+import type { ScramUser } from './scram-users.ts';
+
+export interface UserChanges {
+  /** Users who must have exactly these passwords. */
+  readonly users: readonly ScramUser[];
+  /** Users who must not get in. Their credentials and delegation tokens are removed. */
+  readonly droppedNames: readonly string[];
+  /** Users whose passwords were stored before. A warning says when one of them is replaced. */
+  readonly storedNames: readonly string[];
+}
+
+/** The users without those who are about to change. The controller listener is open before the changes can be made. */
+export function withoutChanging(all: ScramUsers, { users, droppedNames }: UserChanges): ScramUsers {
+  const names = new Set([...droppedNames, ...users.map(({ name }) => name)]);
+  const owners = new Set(droppedNames.map((name) => `User:${name}`));
+  return {
+    scramCredential: (name, mechanism) => (names.has(name) ? undefined : all.scramCredential(name, mechanism)),
+    delegationTokens: new Map([...all.delegationTokens].filter(([, { owner }]) => !owners.has(owner))),
+  };
+}
+
+/** The launcher of a cluster gives the changes to its nodes in this variable, because a command line would show the passwords. */
+const VARIABLE = 'OTTLA_NODE_USER_CHANGES';
+
+export function userChangesVariable(changes: UserChanges | undefined): Record<string, string | undefined> {
+  return { [VARIABLE]: changes && JSON.stringify(changes) };
+}
+
+export function userChangesIn(env: Readonly<Record<string, string | undefined>>): UserChanges | undefined {
+  const text = env[VARIABLE];
+  return text === undefined ? undefined : (JSON.parse(text) as UserChanges);
+}
