@@ -3,6 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { randomUuid } from '../base/random.ts';
 import { disabledFeaturesAdvice } from '../configs/features.ts';
 import { Loggers } from '../configs/loggers.ts';
+import { DiskReserves } from '../log/disk-reserve.ts';
 import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';
@@ -77,7 +78,13 @@ export class BrokerServer {
       const logDirs = node.logDirs.map((directory) => resolve(directory));
       const metadataLogDir = findMetadataLogDir(environment, resolve(node.metadataLogDir), logDirs);
       const absolute = { ...node, logDirs, metadataLogDir };
-      server = new BrokerServer(options, { ...environment, config, node: absolute, loader, tls, logins }, listeners);
+      const reserves = new DiskReserves(allDataDirs(absolute), environment);
+      const { fileSystem } = reserves;
+      server = new BrokerServer(
+        options,
+        { ...environment, fileSystem, reserves, config, node: absolute, loader, tls, logins },
+        listeners,
+      );
     } catch (error) {
       await listeners.close(0);
       throw error;
@@ -154,6 +161,7 @@ export class BrokerServer {
     this.#userChanges = undefined;
     this.#options.beforeServing?.(this);
     logManager.start();
+    this.#context.reserves.start();
     listeners.open('broker');
     const advice = this.node.roles.has('broker') ? disabledFeaturesAdvice(this.#context.image.features) : undefined;
     if (advice !== undefined) this.#context.logger.warn(advice);
@@ -242,6 +250,7 @@ export class BrokerServer {
 
   /** Unlocks the folder without writing anything more, like a killed process. For simulated crashes. */
   abandon(): void {
+    this.#context.reserves.close();
     this.#parts.logManager.abandon();
   }
 
@@ -265,6 +274,7 @@ export class BrokerServer {
   async #abort(): Promise<void> {
     const parts = this.#parts;
     const { brokerEpoch } = parts.lifecycle;
+    this.#context.reserves.close();
     parts.stopCoordinators();
     parts.replicaManager.shutdown();
     await parts.listeners.close(undefined, 'broker');

@@ -1,5 +1,6 @@
 import { randomUuid } from '../base/random.ts';
 import type { Loggers, LoggingPart } from '../configs/loggers.ts';
+import type { DiskReserves } from '../log/disk-reserve.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
@@ -52,6 +53,7 @@ export interface NodeContext extends BrokerEnvironment {
   /** Undefined when the node does not use TLS. */
   readonly tls: NodeTls | undefined;
   readonly logins: NodeLogins;
+  readonly reserves: DiskReserves;
   readonly nodeId: number;
   readonly clusterId: string;
   /** A random id for each start of the process. */

@@ -32,7 +32,7 @@ function open(
   offlineDirectories: ReadonlySet<string>,
   onDirectoryFailed: (directory: FailedDirectory) => void,
 ): LogManager {
-  const { fileSystem, clock, random, logger, config, image, node } = context;
+  const { fileSystem, clock, random, logger, config, image, node, reserves } = context;
   return LogManager.open({
     directories: allDataDirs(node),
     isFirstForMetadataOnly: !node.logDirs.includes(node.metadataLogDir),
@@ -40,7 +40,14 @@ function open(
     offlineDirectories,
     onDirectoryFailed,
     configOf: (topic) => topicLogConfig(topic, image, config),
-    environment: { fileSystem, clock, random, logger, filePool: new FilePool(fileSystem) },
+    environment: {
+      fileSystem,
+      clock,
+      random,
+      logger,
+      filePool: new FilePool(fileSystem),
+      scheduleRemoval: reserves.scheduleRemoval,
+    },
     producerIdCheckIntervalMs: config.number('producer.id.expiration.check.interval.ms'),
     producerIdExpirationMs: () => config.number('producer.id.expiration.ms'),
     verifyTransactions: () => config.boolean('transaction.partition.verification.enable'),

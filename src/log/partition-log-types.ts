@@ -105,6 +105,8 @@ export interface LogEnvironment {
   readonly logger: Logger;
   /** Limits the open files of all logs. */
   readonly filePool: FilePool;
+  /** Schedules the removal of deleted files. Default: a background timer. */
+  readonly scheduleRemoval?: (delayMs: number, remove: () => void) => void;
 }
 
 /** The options for opening one log. */

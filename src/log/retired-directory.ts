@@ -6,7 +6,7 @@ import { PartitionMetadata } from './partition-metadata.ts';
 
 /** Removes the directory of a deleted partition after `delayMs`. If this process ends before, the next start does it. */
 export function removeLater(environment: LogEnvironment, directory: string, delayMs: number): void {
-  const { clock, fileSystem, logger } = environment;
+  const { fileSystem, logger } = environment;
   const remove = (): void => {
     try {
       // A link may lead to a partition on another disk. Only the link is removed.
@@ -20,7 +20,12 @@ export function removeLater(environment: LogEnvironment, directory: string, dela
       logger.warn(`${directory} could not be removed: ${String(error)}`);
     }
   };
-  clock.schedule(delayMs, remove, true);
+  scheduleRemoval(environment, delayMs, remove);
+}
+
+export function scheduleRemoval(environment: LogEnvironment, delayMs: number, remove: () => void): void {
+  if (environment.scheduleRemoval === undefined) environment.clock.schedule(delayMs, remove, true);
+  else environment.scheduleRemoval(delayMs, remove);
 }
 
 /**

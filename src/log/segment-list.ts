@@ -11,6 +11,7 @@ import {
 import { createSegment } from './log-loader.ts';
 import type { LogSegment } from './log-segment.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
+import { scheduleRemoval } from './retired-directory.ts';
 import type { DamagedStretch } from './segment-health.ts';
 
 /** The segments of a log, sorted by base offset; the last one is active. Manages files, not the meaning of offsets. */
@@ -152,19 +153,15 @@ export class SegmentList {
 
   /** Removes files after `delayMs`. */
   removeLater(paths: readonly string[], delayMs: number): void {
-    const { clock, fileSystem, logger } = this.#environment;
+    const { fileSystem, logger } = this.#environment;
     if (paths.length === 0) return;
-    clock.schedule(
-      delayMs,
-      () => {
-        try {
-          for (const path of paths) fileSystem.remove(path);
-        } catch (error) {
-          logger.warn(`${paths.join(', ')} could not be removed: ${String(error)}`);
-        }
-      },
-      true,
-    );
+    scheduleRemoval(this.#environment, delayMs, () => {
+      try {
+        for (const path of paths) fileSystem.remove(path);
+      } catch (error) {
+        logger.warn(`${paths.join(', ')} could not be removed: ${String(error)}`);
+      }
+    });
   }
 
   /** Replaces segments with a compacted one, whose files end with `.cleaned`. */

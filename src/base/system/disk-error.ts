@@ -13,3 +13,8 @@ export function systemErrorOf(error: unknown): SystemError | undefined {
   if ('code' in error && typeof error.code === 'string' && SYSTEM_CODE.test(error.code)) return error as SystemError;
   return systemErrorOf(error.cause);
 }
+
+/** True when the disk, or the user's quota on it, is full. */
+export function isDiskFull(error: unknown): boolean {
+  return ['ENOSPC', 'EDQUOT'].includes(systemErrorOf(error)?.code ?? '');
+}

@@ -44,7 +44,7 @@ const FILES_BESIDE_LOCK: OwnFiles = [
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES],
   [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint(\.tmp)?$/],
   ...SECURITY_FILES,
-  [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|nul\.ottla-probe)$/],
+  [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
 ];
 
 export const DATA_DIR_FILES: OwnFiles = [...FILES_BESIDE_LOCK, [/^\.lock$/]];

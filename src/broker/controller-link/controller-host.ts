@@ -18,6 +18,7 @@ export interface ControllerHostOptions {
   readonly config: BrokerConfig;
   readonly raft: RaftNode;
   readonly loader: MetadataLoader;
+  readonly reserves: { readonly isFull: boolean };
   readonly logManager: { readonly disks: DiskLimits };
   /** The incarnation id of the broker in this process. */
   readonly incarnationId: string;
@@ -42,7 +43,8 @@ export class ControllerHost {
   }
 
   #create(): ControllerApi {
-    const { nodeId, clusterId, clock, random, logger, config, raft, incarnationId, logManager } = this.#options;
+    const { nodeId, clusterId, clock, random, logger, config, raft, incarnationId, logManager, reserves } =
+      this.#options;
     const controller = new ControllerApi({
       nodeId,
       clusterId,
@@ -51,6 +53,7 @@ export class ControllerHost {
       logger,
       config,
       disks: logManager.disks,
+      isDiskFull: () => reserves.isFull,
       append: (epoch, values) => raft.append(epoch, values),
       logEndOffset: () => raft.logEndOffset,
       quorumNodeIds: () => raft.status.voters.map(({ id }) => id),

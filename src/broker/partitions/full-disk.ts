@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { systemErrorOf } from '../../base/system/disk-error.ts';
+import { isDiskFull } from '../../base/system/disk-error.ts';
 import type { FileSystem } from '../../base/system/file-system.ts';
 
 export interface FullDiskOptions {
@@ -15,7 +15,6 @@ export interface FullDiskOptions {
   fence(isFenced: boolean): void;
 }
 
-const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 /** The time between two checks of a full disk. */
 const CHECK_INTERVAL_MS = 2000;
 /** The free space that a disk needs before the broker continues. With less, it would be full again at once. */
@@ -36,8 +35,7 @@ export class FullDisk {
 
   /** Called when the disk could not store records of a partition that this broker leads. */
   refused(error: unknown): void {
-    const code = systemErrorOf(error)?.code;
-    if (this.#timer !== undefined || code === undefined || !FULL.has(code)) return;
+    if (this.#timer !== undefined || !isDiskFull(error)) return;
     // The broker keeps its partitions while another data dir has free space.
     if (!this.#options.canOthersLead() || this.#hasRoom()) return;
     this.#options.logger.error('the disk is full: other brokers lead its partitions until there is free space');

@@ -105,7 +105,10 @@ export async function storeUserChanges(
       const outdated = users.filter(isOutdated);
       const dropped = changes.droppedNames.filter((name) => hasCredential(known(), name));
       const tokens = [...known().delegationTokens.values()].filter(
-        ({ owner, expirationTimestamp, maxTimestamp }) => secretKey !== '' && Math.min(expirationTimestamp, maxTimestamp) > clock.nowMs() && changes.droppedNames.some((name) => owner === `User:${name}`),
+        ({ owner, expirationTimestamp, maxTimestamp }) =>
+          secretKey !== '' &&
+          Math.min(expirationTimestamp, maxTimestamp) > clock.nowMs() &&
+          changes.droppedNames.some((name) => owner === `User:${name}`),
       );
       if (outdated.length + dropped.length + tokens.length === 0) return;
       if (clock.monotonicMs() < sendAtMs) continue;

@@ -30,6 +30,8 @@ export interface ControllerOptions {
   readonly config: BrokerConfig;
   /** Default: disks that can store every valid topic. */
   readonly disks?: DiskLimits;
+  /** True while the log must not grow without need. Default: never. */
+  readonly isDiskFull?: () => boolean;
   /**
    * Appends record values to the metadata log as one atomic batch and returns the offset of the last one. Does not wait
    * for the commit. Throws KafkaError when this node does not lead in `epoch`.
@@ -71,9 +73,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#sessions = new BrokerSessions(options.clock, options.config.number('broker.session.timeout.ms'));
-    this.#tasks = new PeriodicTasks(options.clock, options.config, this.#sessions, (name, decide) =>
-      this.#runTask(name, decide),
-    );
+    this.#tasks = new PeriodicTasks(options, this.#sessions, (name, decide) => this.#runTask(name, decide));
   }
 
   get isActive(): boolean {

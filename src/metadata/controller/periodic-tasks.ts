@@ -8,6 +8,12 @@ import { balanceLeaders, electUncleanLeaders } from './elections.ts';
 import { fenceBroker } from './partition-updates.ts';
 import { compactSchemasTopic } from './schemas-topic.ts';
 
+interface TaskOptions {
+  readonly clock: Clock;
+  readonly config: BrokerConfig;
+  readonly isDiskFull?: () => boolean;
+}
+
 type RunTask = (name: string, decide: (state: ControllerState) => readonly MetadataRecord[]) => void;
 
 /** Maximum number of elections in one run of a task. */
@@ -19,14 +25,16 @@ const LATE_MS = 50;
 export class PeriodicTasks {
   readonly #clock: Clock;
   readonly #config: BrokerConfig;
+  readonly #isDiskFull: () => boolean;
   readonly #sessions: BrokerSessions;
   readonly #run: RunTask;
   readonly #timers = new Map<string, Timer>();
   #offsetAtLastCheck = -1;
 
-  constructor(clock: Clock, config: BrokerConfig, sessions: BrokerSessions, run: RunTask) {
+  constructor({ clock, config, isDiskFull = () => false }: TaskOptions, sessions: BrokerSessions, run: RunTask) {
     this.#clock = clock;
     this.#config = config;
+    this.#isDiskFull = isDiskFull;
     this.#sessions = sessions;
     this.#run = run;
   }
@@ -65,7 +73,7 @@ export class PeriodicTasks {
   // The log must grow even when nothing happens, to distinguish a lagging node from an idle cluster (KIP-835).
   #noOp(state: ControllerState): MetadataRecord[] {
     const offset = state.nextOffset();
-    const isIdle = offset === this.#offsetAtLastCheck;
+    const isIdle = offset === this.#offsetAtLastCheck && !this.#isDiskFull();
     this.#offsetAtLastCheck = isIdle ? offset + 1 : offset;
     return isIdle ? [metadataRecord('NoOpRecord', {})] : [];
   }
