@@ -154,7 +154,7 @@ export class BrokerServer {
     await this.#life.startedWithin(this.config.number('server.max.startup.time.ms'), this.#context.clock);
     const isStopped = (): boolean => this.#isClosing !== undefined || this.#life.hasFailed;
     if (this.#userChanges !== undefined) {
-      const { storeUserChanges } = await import('./security/store-users.ts');
+      const { storeUserChanges } = await import('./node-users.ts');
       await storeUserChanges(this.#userChanges, this.#context, this.#parts, isStopped);
     }
     if (isStopped()) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');

@@ -1,6 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { FetchTarget } from '../network/fetch-session.ts';
+import { hasLegacyMessages, withoutLegacyMessages } from '../records/legacy-messages.ts';
 import * as batch from '../records/record-batch.ts';
 import { RecordCursor } from '../records/record-cursor.ts';
 import { partitionName, type TopicPartition } from './types.ts';
@@ -225,8 +226,26 @@ export class FetchChunk {
   }
 }
 
+/** Returns fetched records as batches of the present format with the offset after them, or the error CORRUPT_MESSAGE. */
+export function wholeBatches(
+  { name, fetchOffset }: FetchPartition,
+  fetched: Buffer,
+  checkCrcs: boolean,
+): { readonly records: Buffer; readonly nextOffset: number } | KafkaError {
+  try {
+    const records = hasLegacyMessages(fetched) ? withoutLegacyMessages(name, fetched, checkCrcs) : fetched;
+    const nextOffset = nextOffsetAfter(records);
+    if (nextOffset !== undefined) return { records, nextOffset };
+  } catch (error) {
+    if (error instanceof KafkaError) return error;
+    throw error;
+  }
+  const text = `Failed to make progress reading messages at ${name}=${fetchOffset}. Received a non-empty fetch response from the server, but no complete records were found.`;
+  return new KafkaError('CORRUPT_MESSAGE', text);
+}
+
 /** The offset after the last complete batch of `records`; undefined when there is none. */
-export function nextOffsetAfter(records: Buffer): number | undefined {
+function nextOffsetAfter(records: Buffer): number | undefined {
   let next: number | undefined;
   for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
     const size = batch.batchSizeBytes(records, at);
@@ -244,7 +263,7 @@ export function checkBatch(name: string, records: Buffer, at: number, checkCrcs:
   if (magic !== batch.CURRENT_MAGIC) {
     throw new KafkaError(
       'UNSUPPORTED_FOR_MESSAGE_FORMAT',
-      `${name} has records in message format ${magic}; only format 2 (Kafka 0.11 and newer) can be read`,
+      `${name} has records in message format ${magic}; ottla knows only the formats up to 2`,
     );
   }
   if (!checkCrcs || (size >= batch.BATCH_HEADER_SIZE && batch.hasValidCrc(records, at))) return;

@@ -12,9 +12,9 @@ import {
   type Assignment,
   FetchChunk,
   FetchPartition,
-  nextOffsetAfter,
   type RecordVisitor,
   type StartOffset,
+  wholeBatches,
 } from './fetch-partition.ts';
 import { type FetcherConfig, type FetcherOptions, fetcherConfig, fetcherDefinitions } from './fetcher-config.ts';
 import { PositionLookup } from './position-lookup.ts';
@@ -352,14 +352,13 @@ export class Fetcher {
       partition.preferredReplica = data.preferredReadReplica;
       partition.preferredUntilMs = this.#monotonicMs() + this.client.config.metadataMaxAgeMs;
     }
-    const records = data.records;
-    if (records === null || records.length === 0) return;
-    const next = nextOffsetAfter(records);
-    if (next === undefined) {
-      const text = `Failed to make progress reading messages at ${partition.name}=${partition.fetchOffset}. Received a non-empty fetch response from the server, but no complete records were found.`;
-      this.#fail(new KafkaError('CORRUPT_MESSAGE', text));
+    if (data.records === null || data.records.length === 0) return;
+    const fetched = wholeBatches(partition, data.records, this.config.checkCrcs);
+    if (fetched instanceof KafkaError) {
+      this.#fail(fetched);
       return;
     }
+    const { records, nextOffset: next } = fetched;
     partition.fetchOffset = Math.max(next, partition.fetchOffset);
     partition.chunkCount++;
     const aborted = this.config.isReadCommitted ? (data.abortedTransactions ?? []) : undefined;

@@ -77,6 +77,7 @@ export const INSIDE_RULES: ReadonlySet<string> = new Set([
   ...Object.keys(CLIENT_RULES),
   'member-does-not-fetch',
   'member-crashes',
+  groupRules.READS_WITH_ASSIGN,
   'dead-letters-refused',
   'record-comes-back',
 ]);
@@ -284,7 +285,9 @@ function findingsOf(group: GroupFacts, facts: Facts, untrue = new Set<string>())
 
 /** Adds the findings that only brokers know. Several brokers may tell the same. */
 export function withInsideFindings(findings: readonly Finding[], ofBrokers: readonly Finding[]): Finding[] {
-  const all = [...findings];
+  const hasReader = ({ about }: Finding): boolean =>
+    ofBrokers.some((other) => other.rule === groupRules.READS_WITH_ASSIGN && other.about.group === about.group);
+  const all = findings.filter((finding) => finding.rule !== groupRules.WITHOUT_MEMBERS || !hasReader(finding));
   for (const finding of ofBrokers) {
     if (INSIDE_RULES.has(finding.rule) && !all.some(({ sentence }) => sentence === finding.sentence)) all.push(finding);
   }

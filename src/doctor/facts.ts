@@ -142,6 +142,8 @@ export interface InsideFacts {
   processes(): ProcessFacts | undefined;
   /** The time since a member last asked this broker for records; undefined when it never did. */
   sinceFetchMs(member: GroupMember): number | undefined;
+  /** The ids of the connected clients that have committed offsets of a group without being its members. */
+  committersOutside(groupId: string): readonly string[];
   /** The members of a group that were lost in the last minutes, by client id. */
   lostMembers(groupId: string): ReadonlyMap<string, LossFacts>;
   /** The troubles of clients that the broker remembers and that may still last. */
@@ -193,6 +195,10 @@ export interface ClientTroubleFacts {
     readonly topic?: string;
     readonly group?: string;
     readonly quota?: QuotaFacts;
+    /** True when the client was told an address that works from this machine. */
+    readonly isAddressLocal?: boolean;
+    /** True when a healthy client could behave in the same way. */
+    readonly isGuess?: boolean;
     /** The name of the request that was refused. */
     readonly request?: string;
     /** The permission that the client lacks, by the names in `protocol/acls.ts`. */

@@ -131,10 +131,14 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
       (info) => info.clientId === clientId && info.remoteAddress === address,
     );
   /** A client that cannot reach the address that it was told looks around again and again, or is silent. */
-  const isLost = ({ clientId, address, count, lastMs }: ClientTrouble): boolean => {
+  const isLost = ({ clientId, address, count, lastMs, subject }: ClientTrouble): boolean => {
     const connections = connectionsOf(clientId, address);
     if (connections.some(({ hasWorked }) => hasWorked)) return false;
-    return count >= LOOP_COUNT || (connections.length > 0 && clock.nowMs() - lastMs >= SILENCE_MS);
+    return (
+      subject.isGuess === true ||
+      count >= LOOP_COUNT ||
+      (connections.length > 0 && clock.nowMs() - lastMs >= SILENCE_MS)
+    );
   };
   /** A quota that was changed or removed since then no longer explains anything. */
   const isQuotaGone = ({ subject: { quota } }: ClientTrouble): boolean =>
@@ -171,6 +175,13 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
       const lastMs = Math.max(-1, ...fetchedMs);
       return lastMs < 0 ? undefined : clock.monotonicMs() - lastMs;
     },
+    committersOutside: (groupId) => [
+      ...new Set(
+        Array.from(listeners.connections(), ({ info }) =>
+          info.committedGroupId === groupId ? [info.clientId] : [],
+        ).flat(),
+      ),
+    ],
     lostMembers(groupId) {
       const lost = new Map<string, LossFacts>();
       for (const { kind, clientId, timeMs } of groups.events.ofGroup(groupId)) {

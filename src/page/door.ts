@@ -6,6 +6,9 @@ import type { Area } from './access/rules.ts';
 import { isLoopback, PAGE_IS_OFF } from './http/security.ts';
 import type { Page, PageOptions } from './index.ts';
 
+const REGISTRY_IS_LOCAL =
+  'The schema registry and the metrics answer only this machine; --schema-registry PORT opens them without the page.';
+
 export interface DoorOptions extends Omit<PageOptions, 'broker' | 'clientProperties' | 'version' | 'command'> {
   readonly version: () => string;
   readonly command: () => string;
@@ -28,13 +31,12 @@ export class PageDoor {
 
   /**
    * Serves the HTTP clients of a broker's listeners, unless other machines can reach the listener. Programs on this machine can
-   * always ask for health and metrics, because container health checks need them.
+   * always use the schema registry, and ask for health and metrics.
    */
   readonly accept = (connection: Duplex, info: ConnectionInfo): void => {
     if (this.serves(info.listener)) this.#serve(connection, info, []);
-    else if (this.#otherPorts.has(info.localPort)) this.#serve(connection, info, ['page']);
-    else if (isLoopback(info.remoteAddress)) this.#serve(connection, info, ['page', 'registry']);
-    else refuse(connection, PAGE_IS_OFF);
+    else if (this.#otherPorts.has(info.localPort) || isFromThisMachine(info)) this.#serve(connection, info, ['page']);
+    else refuse(connection, `${PAGE_IS_OFF} ${REGISTRY_IS_LOCAL}`);
   };
 
   /** True when HTTP clients of a listener get the page. With SASL_SSL each of them logs in, and nobody else can read the password. */
@@ -108,6 +110,10 @@ export class PageDoor {
     });
     return this.#page;
   }
+}
+
+function isFromThisMachine({ remoteAddress, localAddress }: ConnectionInfo): boolean {
+  return isLoopback(remoteAddress) || remoteAddress === localAddress;
 }
 
 function refuse(connection: Duplex, reason: string): void {

@@ -9,7 +9,7 @@ export async function withProcessIo(act: (io: ToolIo) => Promise<number>): Promi
   const io = processIo();
   // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
   const endTooEarly = (): void => {
-    process.stderr.write('ottla: the command ended before its work was done. This is a fault in ottla\n');
+    io.stderr.write('ottla: the command ended before its work was done. This is a fault in ottla\n');
     process.exitCode = 1;
   };
   process.once('beforeExit', endTooEarly);

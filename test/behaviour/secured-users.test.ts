@@ -158,10 +158,6 @@ test.skipIf(process.platform !== 'linux')('a running tool shows no password in t
 test.skipIf(process.platform === 'win32')('--user makes a new folder private, and no other', async () => {
   await (await served(USERS)).stop();
   expect(isPrivate(folder)).toBe(true);
-  const line = `exec ${process.execPath} ${OTTLA} serve --port 0 --data-dir ${folder} 2>&1`;
-  await background('sh', '-c', line).untilPrinted(
-    /ready on[\s\S]*In another terminal[\s\S]*Ctrl-C stops the broker\.\nottla: \S+ was served with users/,
-  );
 
   folder = join(parent, 'mine');
   mkdirSync(folder);

@@ -70,13 +70,16 @@ test('the ready lines of serve lead in, and a later start without users is warne
   expect(broker.stdout + broker.stderr).not.toContain('hunter2');
   if (!IS_WINDOWS) expect(readableFilesWith('hunter2')).toEqual([]);
 
-  const open = await serve([], { dataDir: folder });
+  const refused = await ottla('ottla', ['serve', '--port', '0', '--data-dir', folder]);
+  expect(refused).toMatchObject({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringContaining('Add --user alice --tls --acls, or --no-users'),
+  });
+  const open = await serve(['--no-users'], { dataDir: folder });
   const withOldExport = () => ottla('ottla', ['topics', '--list'], { env: { OTTLA_COMMAND_CONFIG: file } });
   expect((await withOldExport()).stdout).toBe('orders\n');
   await open.stop();
-  expect(open.process.stderr).toContain(
-    'was served with users, and now everybody who reaches the port may do everything. Add --user alice --tls --acls,',
-  );
   const down = await ottla('ottla', ['topics'], { env: { OTTLA_COMMAND_CONFIG: file } });
   expect(down.stderr).toContain('starts one (add the --user, --tls and --acls that it had)');
 });

@@ -5,6 +5,8 @@ import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { KafkaClient } from '../../src/client/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker, StartBrokerOptions } from '../../src/index.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
@@ -19,7 +21,7 @@ import {
 } from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
-import { connectTo } from '../support/raw-client.ts';
+import { connectTo, produceBatch } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 import { barrier, practice } from './harness.ts';
 
@@ -282,4 +284,44 @@ test('a member that is alive and does not fetch', async () => {
     await server.close();
     removeFolder(folder);
   }
+});
+
+test.each(['topic', 'coordinator'])(
+  'a client behind a forwarded port, which asks for a %s again and again',
+  async (what) => {
+    const { broker } = await startWithLog({ host: '127.0.0.1' });
+    const connection = await connect(broker);
+    const ask = () =>
+      what === 'topic'
+        ? connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: 'orders' }] })
+        : connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g', keyType: 0 });
+    const findings = async () => ((await (await fetch(`${broker.url}/_/doctor?now`)).json()) as Diagnosis).findings;
+    for (let i = 0; i < 3; i++) await ask();
+    expect(await findings()).toEqual([]);
+    for (let i = 0; i < 5; i++) await ask();
+    const [finding] = await findings();
+    expect(finding).toMatchObject({ rule: 'unreachable-address', severity: 'warning', about: { client: 'raw' } });
+    expect(finding?.command).toContain('CONTAINERS://host.docker.internal:9094');
+    await produceBatch(await connect(broker), 'orders', 0, ['it has come']);
+    expect(await findings()).toEqual([]);
+  },
+);
+
+test('a reader with assign() is at work while it is connected', async () => {
+  const { broker } = await startWithLog({ topics: [{ name: 'orders', records: ['a', 'b', 'c'] }] });
+  const client = await KafkaClient.create(
+    'admin',
+    new Map([
+      ['bootstrap.servers', broker.bootstrapServers],
+      ['client.id', 'flink'],
+    ]),
+  );
+  const findings = async () =>
+    ((await (await fetch(`${broker.url}/_/doctor/groups/job`)).json()) as Diagnosis).findings;
+  await alterConsumerGroupOffsets(client, 'job', [{ topic: 'orders', partition: 0, offset: 1 }]);
+  const sentence =
+    'Group job has no members, but flink commits for it, as a reader with assign() does. 2 records are not committed yet.';
+  expect(await findings()).toMatchObject([{ rule: 'group-reads-with-assign', severity: 'note', sentence }]);
+  client.close();
+  await until('it has gone', async () => (await findings()).find(({ rule }) => rule === 'group-without-members'));
 });

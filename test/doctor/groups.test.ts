@@ -39,7 +39,7 @@ test('a group without members', async () => {
   const [finding] = await doctor.examineGroup('invoices');
   expect(finding).toMatchObject({ rule: 'group-without-members', severity: 'warning', about: { group: 'invoices' } });
   expect(finding?.sentence).toBe(
-    'Nobody reads for group invoices: its application does not run. 2 records wait for it.',
+    'Group invoices has no members, and 2 records wait for it. Its application is stopped, or it reads with assign() and commits later.',
   );
 });
 
@@ -170,6 +170,7 @@ test('an application that crashed until it was mended', async () => {
     controllers: () => [1],
     processes: () => undefined,
     sinceFetchMs: () => 0,
+    committersOutside: () => [],
     lostMembers: () => new Map([['billing', { count: 4, lastMs: facts.nowMs }]]),
     troubles: () => [],
     deliveries: () => [],

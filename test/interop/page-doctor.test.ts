@@ -34,10 +34,10 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       client.close();
 
       await page.getByText(/^A client at 127\.0\.0\.1 speaks TLS/).waitFor();
-      await page.getByText('Nobody reads for group invoices').waitFor();
+      await page.getByText('Group invoices has no members').waitFor();
       await page.getByRole('link', { name: 'group invoices' }).click();
       await page.getByRole('heading', { name: 'invoices' }).waitFor();
-      await page.getByText('Nobody reads for group invoices').waitFor();
+      await page.getByText('Group invoices has no members').waitFor();
       expect(page.errors).toEqual([]);
     });
   },

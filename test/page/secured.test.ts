@@ -1,6 +1,7 @@
 /** Goal: nobody gets by HTTP what the logins and ACLs of a broker would refuse, and those who are let in get a page that works. */
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
 import { alterUserScramCredentials } from '../../src/client/admin/scram.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
@@ -90,6 +91,19 @@ describe('a listener with TLS, logins and ACLs', () => {
     await allow(admin, 'bob', 'DESCRIBE', 'CLUSTER', 'kafka-cluster');
     await until('bob gets metrics', async () => (await statusOf('/metrics', { user: 'bob' })) === 200);
     expect(await statusOf('/_/hello', { user: 'bob' })).toBe(403);
+  });
+
+  test('metrics leave out the topics and groups that a user may not describe', async () => {
+    await alterConsumerGroupOffsets(admin, 'a "b"', [{ topic: 'orders', partition: 0, offset: 1 }]);
+    const metrics = async (user: string): Promise<string> => (await ask('/metrics', { user })).text;
+    const ofGroup = 'kafka_consumergroup_current_offset{consumergroup="a \\"b\\"",topic="orders",partition="0"} 1';
+    expect(await metrics('admin')).toContain(ofGroup);
+    expect(await metrics('bob')).not.toMatch(/topic=|consumergroup=/);
+    await allow(admin, 'bob', 'DESCRIBE', 'TOPIC', 'orders');
+    await until('bob sees the topic', async () => (await metrics('bob')).includes('topic="orders"'));
+    expect(await metrics('bob')).not.toMatch(/topic="_|consumergroup=/);
+    await allow(admin, 'bob', 'DESCRIBE', 'GROUP', 'a "b"');
+    await until('bob sees the group', async () => (await metrics('bob')).includes(ofGroup));
   });
 
   test('schemas need READ on _schemas, and changes also WRITE', async () => {

@@ -75,8 +75,10 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'configs',
     'base',
   ],
+  node: ['broker', 'security', 'configs', 'base'],
   tools: ['page', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
   testing: [
+    'node',
     'security',
     'page',
     'registry',
@@ -105,6 +107,7 @@ const BROKER_LAYERS = ['listeners', 'controller-link', 'partitions', 'delivery',
 /** Tools that may import the broker's code: they run a broker, read its files, or print the records of its internal topics. */
 const TOOLS_WITH_BROKER = /^tools\/(?:(?:serve|storage|dump-log)\/|console-consumer\/coordinator-formatters\.ts$)/;
 const BROKER_FOLDERS = [
+  'node',
   'broker',
   'log',
   'metadata',
@@ -270,7 +273,7 @@ describe('bans', () => {
   const READERS_OF_OWN_FILES = new RegExp(
     `^(?:${[
       'base/(?:system/|package-version)',
-      'log/|raft/|records/zstd|page/assets|broker/own-security|security/certificates/|testing/security',
+      'log/|raft/|records/zstd|page/assets|node/folder-protection|security/certificates/|testing/security',
       'cluster/(?:compose/|launcher-lock|cuts|layout|node-process)',
       'tools/(?:dump-log/|load-bundle|serve/fault-file|compose/(?:project|up)|shared/admin/running-nodes)',
     ].join('|')})`,

@@ -50,7 +50,7 @@ describe('a broker that answers', () => {
     const { code, stdout } = await run(broker.bootstrapServers, ['--group', 'invoices']);
     expect(code).toBe(0);
     expect(stdout).toBe(
-      'Warning\n  Nobody reads for group invoices: its application does not run. 2 records wait for it.\n  in orders-0\n\n',
+      'Warning\n  Group invoices has no members, and 2 records wait for it. Its application is stopped, or it reads\n  with assign() and commits later.\n  in orders-0\n\n',
     );
     expect((await run(broker.bootstrapServers, ['--topic', 'payments'])).stdout).toMatch(/^All is well/);
     expect((await run(broker.bootstrapServers, ['--topic', 'orders'])).stdout).toContain('invoices');
@@ -69,7 +69,7 @@ describe('a broker that answers', () => {
 
   test('kafka-consumer-groups adds the sentence for a person at a terminal, and nothing in a pipe', async () => {
     const argv = ['--bootstrap-server', broker.bootstrapServers, '--describe', '--group', 'invoices'];
-    const sentence = 'Nobody reads for group invoices: its application does not run.';
+    const sentence = 'Group invoices has no members, and 2 records wait for it.';
     expect((await runCaptured(consumerGroups, argv, { terminal: true })).stdout).toContain(`  ${sentence}`);
     const { stdout } = await runCaptured(consumerGroups, argv);
     expect(stdout).toContain('orders');
@@ -86,7 +86,7 @@ describe('a broker that answers', () => {
     const { stdout } = await runCaptured(consumerGroups, argv, { env, terminal: true });
     forget();
     frozen.close();
-    expect(stdout).toContain('Nobody reads for group invoices');
+    expect(stdout).toContain('Group invoices has no members');
   });
 
   test('a mistake that only the broker saw is a problem: exit code 1, also as JSON', async () => {
@@ -143,4 +143,16 @@ describe('no broker answers: exit code 2, and the reason', () => {
     });
     expect((await run('no-such-host.invalid:9092')).stdout).toContain('There is no host named no-such-host.invalid.');
   });
+});
+
+test.each([
+  ['nobody.invalid:9092', 'the name nobody.invalid does not resolve here'],
+  ['127.0.0.1:1', 'this address cannot be reached from here'],
+])('a broker that advertises %s is not called silent', async (address, why) => {
+  await using broker = await startBroker({ config: { 'advertised.listeners': `PLAINTEXT://${address}` } });
+  const { code, stdout } = await run(`127.0.0.1:${broker.port}`, ['--output', 'json']);
+  expect(code).toBe(1);
+  expect(JSON.parse(stdout).findings).toMatchObject([
+    { sentence: expect.stringContaining(`Broker 1 tells its clients to come to ${address}, but ${why}.`) },
+  ]);
 });

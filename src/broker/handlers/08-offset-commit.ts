@@ -15,7 +15,10 @@ export const offsetCommit = defineHandler({
   response: offsetCommitResponse,
   listeners: ['broker'],
   needs: [onGroup('READ'), checked('READ', 'TOPIC')],
-  handle: (services, request, context, reply) => services.groups.commitOffsets(request, context, reply),
+  handle(services, request, context, reply) {
+    if (request.generationIdOrMemberEpoch < 0) context.connection.committedGroupId = request.groupId;
+    services.groups.commitOffsets(request, context, reply);
+  },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name, topicId, partitions }) => ({
       name,

@@ -21,6 +21,7 @@ import {
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
+import { noteAddress } from './metadata-troubles.ts';
 
 const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;
@@ -93,6 +94,9 @@ function coordinatorOf(
   const leader = partitions?.[coordinatorPartition(key, partitions.length)]?.leader ?? -1;
   const node = leader === -1 ? undefined : services.cluster.aliveBroker(leader, context);
   if (node === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  const isOneKey = request.coordinatorKeys.length <= 1;
+  if (leader === services.nodeId && isOneKey && !context.clientId.startsWith('ottla-'))
+    noteAddress(services, context, node, false);
   return { errorCode: ErrorCode.NONE, nodeId: node.nodeId, host: node.host, port: node.port };
 }
 

@@ -17,12 +17,15 @@ export function noteTroubles(services: BrokerServices, context: RequestContext, 
   const { topics } = response;
   if (!topics || topics.length === 0 || topics.length > MAX_TOPICS || context.clientId.startsWith('ottla-')) return;
   let isAllHere = true;
+  let isAnyHere = false;
   for (const { errorCode = 0, name, partitions = [] } of topics) {
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && name) noteUnknownTopic(services, context, name);
     isAllHere &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
+    isAnyHere ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
   }
   // A client that works with this broker has to come to the address that it gets now.
-  if (isAllHere) noteAddress(services, context, response);
+  const told = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
+  if (isAnyHere && told !== undefined) noteAddress(services, context, told, isAllHere);
 }
 
 function noteUnknownTopic({ troubles, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
@@ -38,17 +41,22 @@ function noteUnknownTopic({ troubles, image, logger }: BrokerServices, context: 
   logger.warn(`${trouble.sentence}${similar === undefined ? '' : `; ${similar} exists`}`);
 }
 
-function noteAddress(
-  { troubles, nodeId }: BrokerServices,
-  context: RequestContext,
-  response: MetadataResponseInput,
+/** @param mustCome true when the client can do nothing without coming to this address */
+export function noteAddress(
+  { troubles }: BrokerServices,
+  { connection, clientId }: RequestContext,
+  told: { readonly host?: string | undefined; readonly port?: number | undefined },
+  mustCome: boolean,
 ): void {
-  const { connection, clientId } = context;
-  const told = response.brokers?.find((broker) => broker.nodeId === nodeId);
-  if (told === undefined || isSameAddress(told.host ?? '', told.port ?? 0, connection)) return;
+  // A client behind a forwarded port seems to use the right address already. Only its endless questions give it away.
+  const isGuess = !mustCome || isSameAddress(told.host ?? '', told.port ?? 0, connection);
+  if (isGuess && (connection.hasWorked || !troubles.isLookingAround(connection))) return;
   const describe = (): string =>
     `asks for the addresses of the brokers and then never comes: it was told ${told.host}:${told.port} and probably cannot reach that address from there`;
-  troubles.note('unreachable-address', connection, clientId, describe);
+  troubles.note('unreachable-address', connection, clientId, describe, {
+    isGuess,
+    isAddressLocal: /^(?:localhost|::1|127\..*)$/.test(told.host ?? '') && told.port === connection.localPort,
+  });
 }
 
 /** True when the client already uses the address that it is told. */

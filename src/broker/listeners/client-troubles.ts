@@ -33,6 +33,10 @@ export interface TroubleSubject {
   readonly topic?: string;
   readonly group?: string;
   readonly instance?: string;
+  /** True when the client was told an address that works from this machine. */
+  readonly isAddressLocal?: boolean;
+  /** True when a healthy client could behave in the same way. */
+  readonly isGuess?: boolean;
   /** The quota that holds the client back. */
   readonly quota?: Quota;
   /** The reason for which a TLS handshake failed. */
@@ -70,6 +74,10 @@ const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 /** A client that fails this many times is in a loop, and does not only start too early. */
 export const LOOP_COUNT = 3;
+/** A client that waits for nothing asks for metadata every few minutes. Questions within this time of each other are a series. */
+const LOOKUP_PAUSE_MS = 20_000;
+/** A healthy client asks up to three times at its start. */
+const MAX_HEALTHY_LOOKUPS = 4;
 
 /**
  * Remembers the troubles of clients for the doctor. It is written only where a request is refused or unusual, never while all
@@ -79,6 +87,8 @@ export class ClientTroubles {
   readonly #clock: Clock;
   /** The trouble that happened last is the last entry. */
   readonly #troubles = new Map<string, ClientTrouble>();
+  /** The series of questions for metadata of clients that have done nothing else, by address and client id. */
+  readonly #lookups = new Map<string, { count: number; lastMs: number }>();
   readonly #warnings = new Map<ClientTroubleKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
@@ -149,8 +159,20 @@ export class ClientTroubles {
     return 1;
   }
 
+  /** Counts a question for metadata. True when the client has asked again and again, and has never read or written. */
+  isLookingAround({ remoteAddress, clientId }: ConnectionInfo): boolean {
+    const key = `${remoteAddress} ${cut(clientId)}`;
+    const nowMs = this.#clock.monotonicMs();
+    const known = this.#lookups.get(key);
+    const count = known === undefined || nowMs - known.lastMs > LOOKUP_PAUSE_MS ? 1 : known.count + 1;
+    if (known === undefined && this.#lookups.size >= MAX_TROUBLES) this.#lookups.clear();
+    this.#lookups.set(key, { count, lastMs: nowMs });
+    return count > MAX_HEALTHY_LOOKUPS;
+  }
+
   /** Called when a connection closes that did real work: its client can reach the address that it was told. */
   worked({ remoteAddress, clientId }: ConnectionInfo): void {
+    this.#lookups.delete(`${remoteAddress} ${cut(clientId)}`);
     if (this.#troubles.size > 0) this.#troubles.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
   }
 

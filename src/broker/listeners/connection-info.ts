@@ -44,6 +44,8 @@ export interface ConnectionInfo {
   lastFetchMs: number;
   /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
   fetched: readonly FetchedPartition[];
+  /** The group for which the client has last committed offsets without being a member. */
+  committedGroupId?: string;
   /** The time at which the client connected. */
   readonly connectedMs: number;
   /** The user: ANONYMOUS until a certificate or a login names another one. */

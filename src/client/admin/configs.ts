@@ -92,6 +92,8 @@ function resourceKey(resource: ConfigResource): string {
   return `${resource.type}:${resource.name}`;
 }
 
+const FIRST_VERSION_WITH_DOCUMENTATION = 3;
+
 interface DescribeConfigsOptions extends CallOptions {
   readonly includeSynonyms?: boolean;
   readonly includeDocumentation?: boolean;
@@ -139,14 +141,14 @@ async function describeAt(
     servedByControllers: true,
     request: describeConfigsRequest,
     response: describeConfigsResponse,
-    body: () => ({
+    body: (_timeoutMs, version) => ({
       resources: resources.map(({ type, name }) => ({
         resourceType: type,
         resourceName: name,
         configurationKeys: options.names ?? null,
       })),
       includeSynonyms: options.includeSynonyms ?? false,
-      includeDocumentation: options.includeDocumentation ?? false,
+      includeDocumentation: options.includeDocumentation === true && version >= FIRST_VERSION_WITH_DOCUMENTATION,
     }),
   });
   return response.results.map((result) => ({

@@ -14,6 +14,8 @@ import { type Membership, type MembershipListener, type MembershipSettings, Paus
 import type { Generation } from './offsets.ts';
 import type { Subscription } from './subscription.ts';
 
+const FIRST_VERSION_WITH_MEMBER_LIST = 3;
+
 const PROTOCOL_TYPE = 'consumer';
 /** Extra time for the response to a join after the rebalance timeout. */
 const JOIN_SLACK_MS = 5000;
@@ -91,8 +93,11 @@ export class ClassicMember implements Membership {
       .send(
         leaveGroupRequest,
         leaveGroupResponse,
-        { groupId, members: [member] },
-        { minVersion: 3, apart: wasJoining, timeoutMs: Math.min(5000, this.#client.config.requestTimeoutMs) },
+        (version) =>
+          version < FIRST_VERSION_WITH_MEMBER_LIST
+            ? { groupId, memberId: member.memberId }
+            : { groupId, members: [member] },
+        { apart: wasJoining, timeoutMs: Math.min(5000, this.#client.config.requestTimeoutMs) },
       )
       .catch(() => {});
   }

@@ -60,7 +60,7 @@ export class Coordinator {
   async send<Q extends Fields, P extends Fields>(
     request: MessageSchema<Q>,
     response: MessageSchema<P>,
-    body: InputFields<Q>,
+    body: InputFields<Q> | ((version: number) => InputFields<Q>),
     options: VersionBounds & { readonly timeoutMs?: number; readonly apart?: boolean } = {},
   ): Promise<DecodedFields<P>> {
     const connection = await this.#connect(options.apart === true);

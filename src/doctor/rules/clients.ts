@@ -13,6 +13,18 @@ const LOOP_COUNT = 3;
 /** The client id of `ottla doctor`. It asks for things that it may not see or that do not exist, and says so itself. */
 export const DOCTOR_CLIENT_ID = 'ottla-doctor';
 
+const CONTAINER_ADVICE =
+  ' In a container or behind a forwarded port, that address leads elsewhere. Give such clients a listener of their own, here host.docker.internal:9094.';
+
+function containerCommand({ command }: Terminal): string {
+  const properties = [
+    'listeners=PLAINTEXT://127.0.0.1:9092,CONTAINERS://0.0.0.0:9094',
+    'advertised.listeners=PLAINTEXT://127.0.0.1:9092,CONTAINERS://host.docker.internal:9094',
+    'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTAINERS:PLAINTEXT,CONTROLLER:PLAINTEXT',
+  ];
+  return `${command} serve --override ${properties.join(' --override ')}`;
+}
+
 /** Rules that need the broker's own memory, with their healthy state. */
 export const CLIENT_RULES: Readonly<Record<string, string>> = {
   'tls-client': 'clients and listeners agree on TLS',
@@ -52,20 +64,22 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
     const times = `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`;
     yield {
       rule: kind,
-      severity: kind === 'throttled' ? 'warning' : 'problem',
+      severity: kind === 'throttled' || subject.isGuess === true ? 'warning' : 'problem',
       about: {
         ...(topic === undefined ? {} : { topic }),
         ...(group === undefined ? {} : { group }),
         ...(clientId === '' ? {} : { client: clientId }),
       },
-      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}${remedy?.explanation ?? ''}`,
+      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}${remedy?.explanation ?? ''}${subject.isAddressLocal === true ? CONTAINER_ADVICE : ''}`,
       evidence: [count === 1 ? last : times],
       command:
         isSearch && !isInternal && similar === undefined
           ? commandLine(terminal, 'topics', '--create', '--topic', topic)
-          : quota === undefined
-            ? (remedy?.command ?? null)
-            : raiseQuotaCommand(terminal, quota),
+          : subject.isAddressLocal === true
+            ? containerCommand(terminal)
+            : quota === undefined
+              ? (remedy?.command ?? null)
+              : raiseQuotaCommand(terminal, quota),
     };
   }
 }

@@ -10,6 +10,8 @@ const LOW_SPACE_BYTES = 1_000_000_000;
 const LOW_SPACE_SHARE = 0.05;
 /** With less space, brokers cannot even write the next segment's index. */
 const NO_SPACE_BYTES = 20_000_000;
+/** ottla refuses records before the last bytes are used, see `log/disk-reserve.ts`. */
+const RESERVED_BYTES = 5_300_000;
 
 interface PlacedPartition {
   readonly topic: TopicFacts;
@@ -209,7 +211,11 @@ export function* disks({ cluster }: Facts): Generator<Finding> {
       yield { ...finding, rule: 'disk-failed', severity: 'problem', sentence, evidence: [] };
       continue;
     }
-    if (totalBytes <= 0 || usableBytes > Math.min(LOW_SPACE_BYTES, totalBytes * LOW_SPACE_SHARE)) continue;
+    const lowBytes = Math.max(
+      Math.min(LOW_SPACE_BYTES, totalBytes * LOW_SPACE_SHARE),
+      Math.min(RESERVED_BYTES, totalBytes / 6),
+    );
+    if (totalBytes <= 0 || usableBytes > lowBytes) continue;
     const isFull = usableBytes < NO_SPACE_BYTES;
     yield {
       ...finding,

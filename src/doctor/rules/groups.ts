@@ -6,6 +6,9 @@ import type { Finding } from '../types.ts';
 import { commandLine, count, counted, durationText, listed, nameText } from '../words.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
+export const WITHOUT_MEMBERS = 'group-without-members';
+export const READS_WITH_ASSIGN = 'group-reads-with-assign';
+
 const REBALANCING: ReadonlySet<string> = new Set([
   'PreparingRebalance',
   'CompletingRebalance',
@@ -187,18 +190,29 @@ export function* unreadablePartitions({ groupId, partitions }: GroupFacts, { clu
 }
 
 /** A group whose records wait because it has no members. */
-export function* withoutMembers(group: GroupFacts): Generator<Finding> {
+export function* withoutMembers(group: GroupFacts, { inside }: Facts): Generator<Finding> {
   const lag = totalLag(group);
   if (group.members.length > 0 || lag === 0) return;
   const waiting = group.partitions.filter((entry) => lagOf(entry) > 0);
-  yield {
-    rule: 'group-without-members',
-    severity: 'warning',
+  const finding = {
     about: { group: group.groupId },
-    sentence: `Nobody reads for group ${nameText(group.groupId)}: its application does not run. ${counted(lag, 'record')} wait${lag === 1 ? 's' : ''} for it.`,
     evidence: [`in ${listed(waiting, partitionText)}`],
     command: null,
   };
+  const name = nameText(group.groupId);
+  const readers = inside?.committersOutside(group.groupId) ?? [];
+  if (readers.length > 0) {
+    const sentence = `Group ${name} has no members, but ${listed(readers, nameText)} commits for it, as a reader with assign() does. ${counted(lag, 'record')} ${lag === 1 ? 'is' : 'are'} not committed yet.`;
+    yield { ...finding, rule: READS_WITH_ASSIGN, severity: 'note', sentence };
+    return;
+  }
+  const records = `${counted(lag, 'record')} wait${lag === 1 ? 's' : ''} for it`;
+  // Only a consumer group can be used without joining it.
+  const sentence =
+    group.groupType === 'classic' || group.groupType === 'consumer'
+      ? `Group ${name} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
+      : `Nobody reads for group ${name}: its application does not run. ${records}.`;
+  yield { ...finding, rule: WITHOUT_MEMBERS, severity: 'warning', sentence };
 }
 
 export function* rebalancing({ groupId, state, members }: GroupFacts): Generator<Finding> {

@@ -5,10 +5,11 @@ import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ClientTroubleKind, TroubledClient } from '../../broker/listeners/client-troubles.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import type { Terminal } from '../../doctor/words.ts';
+import type { Permissions } from '../../security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { Credentials } from '../../security/sasl/mechanism.ts';
 import { HttpError } from '../http/answer.ts';
-import { PAGE_IS_OFF, type RequestHead } from '../http/security.ts';
+import { isLoopback, PAGE_IS_OFF, type RequestHead } from '../http/security.ts';
 import type { Peer } from '../http/server.ts';
 import type { PageOptions } from '../index.ts';
 import { credentialsOf, type LoginPeer, Logins } from './logins.ts';
@@ -76,21 +77,24 @@ export class Guard {
     this.#logins = new Logins({ ...options, check: (...attempt) => this.#check(...attempt) });
   }
 
-  /** Resolves when a request may be answered. Throws HttpError 401, 403 or 429. */
-  async admit(request: RequestHead, peer: Peer | undefined): Promise<void> {
+  /** Resolves when a request may be answered, with the permissions of a limited user. Throws HttpError 401, 403 or 429. */
+  async admit(request: RequestHead, peer: Peer | undefined): Promise<Permissions | undefined> {
     const area = areaOf(request);
-    if (area === 'health') return;
-    if (peer === undefined || peer.closedAreas.includes(area)) throw new HttpError(403, PAGE_IS_OFF);
+    if (area === 'health') return undefined;
+    // The doctor of this machine must see the clients of a broker that listens on all addresses: they have the most troubles.
+    const isLocalDoctor = request.path.startsWith('/_/doctor') && isLoopback(peer?.remoteAddress ?? '');
+    if (peer === undefined || (peer.closedAreas.includes(area) && !isLocalDoctor))
+      throw new HttpError(403, PAGE_IS_OFF);
     const principal = peer.listener.securityProtocol.startsWith('SASL')
       ? await this.#logIn(request, peer)
       : peer.principal;
     const { authorizer, listeners } = this.#broker.internals;
-    if (authorizer === undefined) return;
+    if (authorizer === undefined || authorizer.isSuperUser(principal)) return undefined;
     const caller = { principal, address: peer.remoteAddress };
     // The advice for the page is for the refused user, whom the launcher's listener of a compose project does not know.
     const forUser = area === 'page' && { bootstrapServers: this.#broker.bootstrapServers };
     const denial = denialOf(request, caller, authorizer, { ...terminalOf(this.#options), ...forUser });
-    if (denial === undefined) return;
+    if (denial === undefined) return authorizer.permissionsOf(principal, peer.remoteAddress);
     for (const denied of denial.missing) {
       const trouble = listeners.troubles.noteDenial(httpClientAt(peer), '', denial.request, denied);
       listeners.troubles.log(this.#options.logger, trouble);

@@ -47,14 +47,13 @@ export interface Denial {
   readonly missing: readonly Denied[];
 }
 
-/** Returns undefined when a user may send a request. */
+/** Returns undefined when a user, who is no super user, may send a request. */
 export function denialOf(
   request: RequestHead,
   { principal, address }: Caller,
   authorizer: Authorizer,
   terminal: Terminal,
 ): Denial | undefined {
-  if (authorizer.isSuperUser(principal)) return undefined;
   const user = principalText(principal);
   const permissions = authorizer.permissionsOf(principal, address);
   const missingOn = (resourceType: ResourceType, name: string, operations: readonly Operation[]): Denied[] =>

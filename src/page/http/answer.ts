@@ -1,9 +1,13 @@
+import type { Permissions } from '../../security/acls/authorizer.ts';
+
 /** A request to a route of the page. */
 export interface PageRequest {
   readonly method: string;
   /** The parts of the path that the route names, decoded. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
+  /** The permissions of the user; undefined for one who may do everything. */
+  readonly permissions: Permissions | undefined;
   /** Reads the whole body. Throws {@link HttpError} when it is too large. */
   body(): Promise<Buffer>;
   /** Reads the body as JSON. Throws {@link HttpError} when it is not a JSON object. */

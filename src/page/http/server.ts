@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import type { Permissions } from '../../security/acls/authorizer.ts';
 import { RECHECK_MS } from '../access/logins.ts';
 import { type Area, areaOf } from '../access/rules.ts';
 import { type Answer, type Download, HttpError, type PageRequest, statusOf } from './answer.ts';
@@ -41,7 +42,7 @@ export interface HttpServerOptions {
   readonly logger: Logger;
   readonly allowedHosts: ReadonlySet<string>;
   /** Throws {@link HttpError} when a client may not send a request. Called again and again while a response lasts. */
-  readonly admit: (request: RequestHead, peer: Peer | undefined) => Promise<void> | undefined;
+  readonly admit: (request: RequestHead, peer: Peer | undefined) => Promise<Permissions | undefined> | undefined;
   readonly handle: RequestHandler;
 }
 
@@ -129,7 +130,7 @@ export class HttpServer {
     const peer = this.#peers.get(request.socket);
     const refusal = refusalOf(head, this.#options.allowedHosts, schemeOf(peer?.listener));
     if (refusal !== undefined) throw new HttpError(403, refusal);
-    await this.#options.admit(head, peer);
+    const permissions = await this.#options.admit(head, peer);
     // The client may have gone during its login. Then no event would end its work.
     if (request.socket.destroyed) return;
     if (areaOf(head) !== 'health') this.#strangers.delete(request.socket);
@@ -138,6 +139,7 @@ export class HttpServer {
       method,
       path,
       headers,
+      permissions,
       query: new URLSearchParams(queryAt < 0 ? '' : url.slice(queryAt + 1)),
       body: () => readBody(request, this.#options.clock),
       json: async () => jsonObject(await readBody(request, this.#options.clock)),

@@ -20,6 +20,7 @@ import { writeReplicas, writeTopics } from './partitions.ts';
 import { ProcessMetrics } from './process.ts';
 import { Reporters } from './reporters.ts';
 import { RequestMetrics } from './requests.ts';
+import { visibleMetrics } from './visible.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 
@@ -34,10 +35,13 @@ export const metrics: PagePart = (context) => {
     {
       method: 'GET',
       path: '/metrics',
-      handle: async () => {
+      handle: async ({ permissions }) => {
         if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
         collector ??= new Collector(context, broker);
-        return { content: await collector.collect(), contentType: 'text/plain; version=0.0.4; charset=utf-8' };
+        const all = await collector.collect();
+        const content =
+          permissions === undefined ? all : await visibleMetrics(all, permissions, new Slices(context.clock));
+        return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
       },
     },
   ];

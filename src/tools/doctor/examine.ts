@@ -14,6 +14,7 @@ import { printJson } from '../shared/json-output.ts';
 import { readCommandConfig } from '../shared/options/command-config.ts';
 import { principalOf } from '../shared/refusals/missing-permissions.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { AdvertisedAddresses } from './advertised.ts';
 import type { DoctorCommandOptions } from './command.ts';
 import { CLIENTS_NOT_EXAMINED, insideFindings } from './inside.ts';
 import { printFindings } from './print.ts';
@@ -38,12 +39,14 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
   }
   let client: KafkaClient | undefined;
   const hungUp = new Set<string>();
+  const advertised = new AdvertisedAddresses();
   try {
     // A client would go on trying for a while.
     if (!(await isAnyListening(addresses))) throw new KafkaError('NETWORK_EXCEPTION');
     const { clock, random } = io;
-    const nodeNews = ({ host, port, isBroker }: NodeNews): void => {
-      if (isBroker === true) hungUp.add(`${host}:${port}`);
+    const nodeNews = (news: NodeNews): void => {
+      advertised.hear(news);
+      if (news.isBroker === true) hungUp.add(`${news.host}:${news.port}`);
     };
     client = await KafkaClient.create('admin', properties, { clock, random, logger: { ...silentLogger, nodeNews } });
     const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
@@ -53,7 +56,10 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
       examineTwice(client, new Doctor(client, { terminal }), options.group, io),
       insideFindings(client, io),
     ]);
-    const findings = withInside(examination.findings, inside?.findings ?? []);
+    const findings = withInside(
+      examination.findings.map((finding) => advertised.explain(finding, examination.facts.cluster)),
+      inside?.findings ?? [],
+    );
     const shown = sorted([
       ...(await unknownGroup(client, options.group, examination.facts)),
       ...(await unknownTopic(client, options.topic, examination.facts)),

@@ -32,6 +32,8 @@ export async function insideFindings(
   const diagnoses = answers.map(({ json }) => json).filter(isDiagnosis);
   const refusal = answers.find(({ status, error }) => [401, 403, 429].includes(status) && error !== PAGE_IS_OFF);
   if (refusal !== undefined) diagnoses.push({ findings: [notExamined(refusal.error ?? '')], checked: [] });
+  else if (groupId === undefined && answers.length > 0 && diagnoses.length === 0)
+    diagnoses.push({ findings: [notExamined('no broker answers by HTTP; --no-page switches that off')], checked: [] });
   if (diagnoses.length === 0) return undefined;
   return {
     findings: diagnoses.flatMap(({ findings }) => findings),

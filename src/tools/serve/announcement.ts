@@ -75,6 +75,10 @@ export async function announce(
   io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
   if (wayIn !== undefined) io.stdout.write(`ottla: ${protectionText(wayIn)}\n`);
   if (page?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${page.url}\n`);
+  else if (page?.localUrl !== undefined)
+    io.stdout.write(
+      `ottla: schema registry on ${page.localUrl}, only for this machine; --page opens it and the page to all\n`,
+    );
   for (const url of page?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
   const { securityProtocol } = firstListener(broker.node.listeners);
   const settings = wayIn !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';

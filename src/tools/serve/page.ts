@@ -60,7 +60,15 @@ export class ServedPage {
 
   /** The address for a browser on this machine; undefined when no listener serves the page. */
   get url(): string | undefined {
-    const listener = this.#broker.node.listeners.find((candidate) => this.#door.serves(candidate));
+    return this.#urlOf(this.#broker.node.listeners.find((candidate) => this.#door.serves(candidate)));
+  }
+
+  /** The address at which programs on this machine find the schema registry. */
+  get localUrl(): string | undefined {
+    return this.#urlOf(this.#broker.node.listeners.find(({ type }) => type === 'broker'));
+  }
+
+  #urlOf(listener: ListenerInfo | undefined): string | undefined {
     if (listener === undefined) return undefined;
     const { boundHost, name } = listener;
     const isLocal = boundHost === '' || /^(?:0\.0\.0\.0|::1?|127\.\d+\.\d+\.\d+|localhost)$/.test(boundHost);

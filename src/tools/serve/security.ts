@@ -1,6 +1,6 @@
 import { nodeFileSystem } from '../../base/system/file-system.ts';
-import type { SecuredBroker } from '../../broker/security/secure-broker.ts';
-import { prepareSecurity } from '../../broker/security/start-security.ts';
+import type { SecuredBroker } from '../../node/secure-broker.ts';
+import { prepareSecurity } from '../../node/start-security.ts';
 import { usersOf } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { ServeOptions } from './properties.ts';

@@ -150,7 +150,7 @@ function codeOf(error: KafkaError | undefined): unknown {
   return cause instanceof Error && 'code' in cause ? cause.code : undefined;
 }
 
-function isUnknownHost(error: KafkaError | undefined): boolean {
+export function isUnknownHost(error: KafkaError | undefined): boolean {
   return ['ENOTFOUND', 'EAI_AGAIN'].includes(String(codeOf(error)));
 }
 

@@ -1,4 +1,6 @@
-import { type Logger, silentLogger } from '../../../base/logger.ts';
+import { silentLogger } from '../../../base/logger.ts';
+import type { ClientLogger, NodeNews } from '../../../client/environment.ts';
+import { isRetriable } from '../../../network/errors.ts';
 import { clientLogger } from '../admin/client-logger.ts';
 import type { ToolIo } from '../tool.ts';
 
@@ -9,15 +11,16 @@ const NEWS_PAUSE_MS = 5000;
  * The logger of ottla's own commands. It reports a lost broker once, while Kafka's clients log two warnings a second. At a
  * terminal it tells more.
  */
-export function connectionNews(command: string, io: ToolIo): Logger {
+export function connectionNews(command: string, io: ToolIo): ClientLogger {
   if (io.terminal.stderr) return clientLogger(io);
-  let lastMs = Number.NEGATIVE_INFINITY;
-  const warn = (message: string): void => {
-    if (!/could not be established|disconnected/.test(message)) return;
+  const lastFailureMs = new Map<string, number>();
+  const nodeNews = ({ state, host, port, error }: NodeNews): void => {
+    if (state !== 'failed' || !isRetriable(error)) return;
+    const address = `${host}:${port}`;
     const nowMs = io.clock.monotonicMs();
-    const isNews = nowMs - lastMs > NEWS_PAUSE_MS;
-    lastMs = nowMs;
-    if (isNews) io.stderr.write(`${command}: the broker does not answer; trying again until it does\n`);
+    const isNews = nowMs - (lastFailureMs.get(address) ?? Number.NEGATIVE_INFINITY) > NEWS_PAUSE_MS;
+    lastFailureMs.set(address, nowMs);
+    if (isNews) io.stderr.write(`${command}: the broker at ${address} does not answer; trying again until it does\n`);
   };
-  return { ...silentLogger, warn };
+  return { ...silentLogger, nodeNews };
 }

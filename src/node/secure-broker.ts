@@ -1,22 +1,22 @@
 /** `--user`, `--tls` and `--acls` for a single broker. It is loaded only for a broker that is protected, or was before. */
 import { join, resolve } from 'node:path';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
-import { propertiesText } from '../../configs/properties.ts';
-import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
-import { checkChoice, isSecured, makeNodePassword } from '../../security/setup/choice.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
+import type { BrokerServerOptions } from '../broker/broker-options.ts';
+import type { BrokerServer } from '../broker/broker-server.ts';
+import { storageError } from '../broker/data-dir.ts';
+import { firstListener } from '../broker/node-identity.ts';
+import { propertiesText } from '../configs/properties.ts';
+import { keepCertificates } from '../security/certificates/kept-certificates.ts';
+import { checkChoice, isSecured, makeNodePassword } from '../security/setup/choice.ts';
 import {
   type Access,
   checkClientFiles,
   clientFilesIn,
   OPEN_ACCESS,
   writeClientFiles,
-} from '../../security/setup/client-settings.ts';
-import { hostsOf, listOf, securedProperties } from '../../security/setup/node-properties.ts';
-import type { BrokerServerOptions } from '../broker-options.ts';
-import type { BrokerServer } from '../broker-server.ts';
-import { storageError } from '../data-dir.ts';
-import { firstListener } from '../node-identity.ts';
+} from '../security/setup/client-settings.ts';
+import { hostsOf, listOf, securedProperties } from '../security/setup/node-properties.ts';
 import { checkProtection, protectionOf, readState, type SecurityState, writeState } from './folder-protection.ts';
 import { dataDirsOf, type SecurityEnvironment, type SecurityRequest } from './start-security.ts';
 

@@ -1,24 +1,24 @@
 /** Puts {@link UserChanges} into the metadata log. Every node of a cluster does so; the first one leaves nothing to the others. */
-import type { Callback } from '../../base/callback.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { encodeRequest } from '../../protocol/header.ts';
-import { expireDelegationTokenRequest } from '../../protocol/messages/40-expire-delegation-token.ts';
+import type { Callback } from '../base/callback.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import type { ControllerApi } from '../metadata/controller/controller-api.ts';
+import { ErrorCode } from '../protocol/error-codes.ts';
+import { encodeRequest } from '../protocol/header.ts';
+import { expireDelegationTokenRequest } from '../protocol/messages/40-expire-delegation-token.ts';
 import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
-} from '../../protocol/messages/51-alter-user-scram-credentials.ts';
-import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
-import { recordedPrincipal, tokenHmac } from '../../security/delegation-tokens.ts';
-import type { ScramUsers } from '../../security/sasl/scram.ts';
-import { isCredentialOf, SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
-import { passwordResetText } from '../../security/setup/choice.ts';
-import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
-import type { UserChanges } from '../../security/setup/user-changes.ts';
-import { type ControllerCall, controllerCall } from '../controller-link/controller-calls.ts';
-import type { NodeContext, NodeParts } from '../node-parts.ts';
-import { encodePrincipal } from '../requests/forwarder.ts';
+} from '../protocol/messages/51-alter-user-scram-credentials.ts';
+import { envelopeRequest, envelopeResponse } from '../protocol/messages/58-envelope.ts';
+import { recordedPrincipal, tokenHmac } from '../security/delegation-tokens.ts';
+import type { ScramUsers } from '../security/sasl/scram.ts';
+import { isCredentialOf, SCRAM_HASHES } from '../security/sasl/scram-keys.ts';
+import { passwordResetText } from '../security/setup/choice.ts';
+import { type ScramUser, storeScramUsers } from '../security/setup/scram-users.ts';
+import type { UserChanges } from '../security/setup/user-changes.ts';
+import { type ControllerCall, controllerCall } from './controller-link/controller-calls.ts';
+import type { NodeContext, NodeParts } from './node-parts.ts';
+import { encodePrincipal } from './requests/forwarder.ts';
 
 const POLL_MS = 5;
 /** The changes are sent again when they have not arrived in this time. */
@@ -81,7 +81,7 @@ export async function storeUserChanges(
 ): Promise<void> {
   const known = (): ScramUsers => loader.image.security;
   const isOutdated = outdatedCheck(known);
-  // Of two passwords for one credential the last one counts.
+  // The last password for a credential counts.
   const users = [
     ...new Map(changes.users.flatMap(byMechanism).map((user) => [`${user.mechanism} ${user.name}`, user])).values(),
   ];

@@ -1,11 +1,11 @@
 /** A data folder remembers its protection, so that a start with forgotten options does not open it to everybody. */
 import { join } from 'node:path';
-import { KafkaError } from '../../base/kafka-error.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
-import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
-import type { BrokerServer } from '../broker-server.ts';
-import { storageError } from '../data-dir.ts';
-import { listenerSettings } from '../listeners/listener-settings.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import type { FileSystem } from '../base/system/file-system.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
+import type { BrokerServer } from '../broker/broker-server.ts';
+import { storageError } from '../broker/data-dir.ts';
+import { listenerSettings } from '../broker/listeners/listener-settings.ts';
 
 export interface Protection {
   /** True when clients log in, with SASL or with a certificate. */
@@ -23,7 +23,7 @@ export interface SecurityState extends Protection {
   readonly isByProperties: boolean;
 }
 
-/** What a start says about protection that it does not have. */
+/** The user's consent to a start with less protection. */
 export interface Waiver {
   readonly noUsers: boolean;
   readonly noTls: boolean;
