@@ -100,12 +100,19 @@ async function pasted(line: string, shell = 'bash'): Promise<{ stdin: string; wo
   return { stdin, words };
 }
 
+const joined = (answer: Promise<unknown>) => expect(answer).resolves.toMatchObject({ errorCode: 0 });
+
 beforeAll(async () => {
   const port = await freePort();
   const settings = {
     ...GUARDED,
     listeners: `PLAINTEXT://localhost:0,LOGIN://localhost:${port}`,
     'group.initial.rebalance.delay.ms': '0',
+    ...Object.fromEntries(
+      ['consumer', 'share', 'streams'].flatMap((kind) =>
+        ['session', 'max.session'].map((name) => [`group.${kind}.${name}.timeout.ms`, '900000']),
+      ),
+    ),
     'offsets.topic.num.partitions': '1',
     'share.coordinator.state.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '1',
@@ -132,23 +139,31 @@ beforeAll(async () => {
   await joinAlone(connection, { groupId: CLASSIC, protocolType: 'consumer', protocol: NAME, groupInstanceId: NAME });
   await joinAlone(connection, { groupId: 'odd', protocolType: NAME });
   const member = { memberId: NAME, memberEpoch: 0, rackId: NAME, subscribedTopicNames: ['t', NAME] };
-  await connection.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, {
-    ...member,
-    groupId: MODERN,
-    instanceId: NAME,
-    rebalanceTimeoutMs: 300_000,
-    topicPartitions: [],
-  });
-  await connection.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, 1, { ...member, groupId: SHARE });
+  await joined(
+    connection.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, {
+      ...member,
+      groupId: MODERN,
+      instanceId: NAME,
+      rebalanceTimeoutMs: 300_000,
+      topicPartitions: [],
+    }),
+  );
+  await joined(
+    connection.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, 1, {
+      ...member,
+      memberId: NAME.slice(0, 20),
+      groupId: SHARE,
+    }),
+  );
   const thread = new StreamThread(STREAMS, NAME, topologyOf({ subtopologyId: NAME, sourceTopics: ['t'] }), {
     rackId: NAME,
     clientTags: [{ key: NAME, value: NAME }],
   });
-  await connection.send(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse, 0, thread.request());
+  await joined(connection.send(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse, 0, thread.request()));
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 99 }] }];
   await untilAnswered(at, [8, 8, { groupId: IDLE, generationIdOrMemberEpoch: -1, topics }]);
   await shown('produce', ['t', '--input', 'json'], {
-    stdin: JSON.stringify({ key: NAME, value: NAME, headers: { [NAME]: NAME } }),
+    stdin: JSON.stringify({ key: NAME, value: NAME.replace('\n', ''), headers: { [NAME]: NAME } }),
   });
   await (await RawProducer.start(at, NAME)).untilWritten('t', 'open');
   const alter = (...words: string[]) => shown('kafka-configs', ['--alter', ...words]);
@@ -182,7 +197,7 @@ afterAll(async () => {
 });
 
 const VIEWS = ['', '--members --verbose', '--state --verbose'].map((view) => `--describe --all-groups ${view}`.trim());
-const REFUSED = ['--delete --all-groups', '--reset-offsets --all-groups --topic t --to-earliest --dry-run'];
+const RESET = '--reset-offsets --to-earliest --dry-run';
 const OF_TOPICS = 'it prints only names of topics and brokers, which have no such characters, and what the user typed';
 const PAYLOADS = "it passes payloads on byte for byte, like Kafka's";
 const NODES = 'it starts or asks nodes, whose log is that of serve';
@@ -196,15 +211,28 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
     '--list',
     '--list --output json',
     ...VIEWS,
-    REFUSED[1] ?? '',
+    `${RESET} --all-groups --topic t`,
     '--delete --group=$CLASSIC',
     '--describe --group odd',
   ],
   'kafka-delegation-tokens': ['$BOB --describe'],
   'kafka-dump-log': ['--files $LOG --print-data-log'],
   'kafka-groups': ['--list'],
-  'kafka-share-groups': ['--list', '--list --state', ...VIEWS, ...REFUSED],
-  'kafka-streams-groups': ['--list', '--list --state', ...VIEWS, ...REFUSED, '--describe --all-groups --topology'],
+  'kafka-share-groups': [
+    '--list',
+    '--list --state',
+    ...VIEWS,
+    '--delete --all-groups',
+    `${RESET} --group=$SHARE --topic t`,
+  ],
+  'kafka-streams-groups': [
+    '--list',
+    '--list --state',
+    ...VIEWS,
+    '--delete --all-groups',
+    `${RESET} --all-groups --input-topic t`,
+    '--describe --all-groups --topology',
+  ],
   'kafka-streams-application-reset': ['--application-id=$CLASSIC --dry-run'],
   'kafka-transactions': ['list', 'describe --transactional-id=$NAME'],
   consume: ['t --max 1', 't --max 1 --output json'],
@@ -323,11 +351,12 @@ describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
       partition: 0,
       offset: 0,
       timestampMs: 1,
+      timestampType: 'CreateTime' as const,
       key: null,
       value: Buffer.from(value),
       headers,
     };
-    const command = commandFor(record as Parameters<typeof commandFor>[0], 'ottla', '--bootstrap-server b:1');
+    const command = commandFor(record, 'ottla', '--bootstrap-server b:1');
     expect(command).not.toMatch(/[\p{Cc}\u202e]/u);
     expect(JSON.parse((await pasted(command)).stdin)).toEqual(JSON.parse(recordToJson(record)));
   });

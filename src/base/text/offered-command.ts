@@ -27,13 +27,13 @@ export function offeredCommand(command: string, words: readonly string[], shell:
   for (let at = 0; at < words.length; at++) {
     const word = words[at] as string;
     const name = NAMING_OPTIONS.has(word) ? words[++at] : undefined;
-    if (name === undefined) written.push(word);
-    else if (isGrant && NOT_FOR_AN_ACL.test(name)) return NO_COMMAND;
+    if (![word, name ?? ''].every((text) => canBeShellWord(text, shell))) return NO_COMMAND;
+    if (name !== undefined && isGrant && NOT_FOR_AN_ACL.test(name)) return NO_COMMAND;
     // A separate word that begins with a dash would be taken for an option.
-    else written.push(...(name.startsWith('-') ? [`${word}=${name}`] : [word, name]));
+    const value = name === undefined ? '' : `${name.startsWith('-') ? '=' : ' '}${shellWord(name, shell)}`;
+    written.push(shellWord(word, shell) + value);
   }
-  if (!written.every((word) => canBeShellWord(word, shell))) return NO_COMMAND;
-  return [command, ...written.map((word) => shellWord(word, shell))].join(' ');
+  return [command, ...written].join(' ');
 }
 
 /** The value of `--topic` that matches only this topic, for the actions of kafka-topics that take a regular expression. */

@@ -6,7 +6,7 @@ import { offeredCommand } from '../../base/text/offered-command.ts';
 import { listConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
-import { recordToJson } from '../../client/record-json.ts';
+import { type ReadRecord, recordToJson } from '../../client/record-json.ts';
 import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
@@ -179,7 +179,7 @@ export async function readersOf(
 }
 
 /** A line for a terminal that writes the same record again. */
-export function commandFor(record: LogRecord, command: string, connectOptions: string): string {
+export function commandFor(record: ReadRecord, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
   const parts = [key, value, ...headers.flatMap((header) => [Buffer.from(header.key), header.value])];
   const isLine = parts.every((bytes) => bytes === null || (isUtf8(bytes) && safeLine(`${bytes}`) === `${bytes}`));

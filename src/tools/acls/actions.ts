@@ -16,7 +16,7 @@ import { asExecution } from '../shared/admin/admin-session.ts';
 import { executionException, JavaException } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { askBeforeDeletion, canAsk, draw } from '../shared/terminal/terminal.ts';
-import { ToolExit, type ToolIo } from '../shared/tool.ts';
+import { printLine, ToolExit, type ToolIo } from '../shared/tool.ts';
 import { aclTable } from './acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
 import type { AclsLine } from './command.ts';
@@ -93,7 +93,7 @@ export async function addAcls({ admin, line, io }: Run): Promise<void> {
   }
   if (io.terminal.stderr) {
     await io.stdout.drained();
-    for (const slip of slipsIn(requested)) io.stderr.write(`${io.calledAs}: ${slip}\n`);
+    for (const slip of slipsIn(requested)) printLine(io, `${io.calledAs}: ${slip}`, 'stderr');
   }
   if (line.output === 'json') printJson(io, { added: added.map(aclJson) });
 }
@@ -169,7 +169,7 @@ export async function listAcls({ admin, line, io }: Run): Promise<void> {
   } else if (principals.length === 0) printBlocks(acls, io);
   else {
     for (const principal of principals) {
-      io.stdout.write(`ACLs for principal \`${principal}\`\n`);
+      printLine(io, `ACLs for principal \`${principal}\``);
       printBlocks(
         acls.filter((acl) => acl.principal === principal),
         io,

@@ -15,6 +15,7 @@ import { printJson } from '../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../shared/options/command-line.ts';
 import { draw, terminalTable } from '../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';
+import { printLine } from '../shared/tool.ts';
 import { CLIENT_METRICS_OPTIONS } from './options.ts';
 
 type MetricsLine = CommandLine<typeof CLIENT_METRICS_OPTIONS>;
@@ -110,7 +111,7 @@ async function alter(run: Run): Promise<void> {
   await change(run, name, ops);
   if (line.output === 'json')
     printJson(io, { name, changed: ops.map(({ name: config, value }) => ({ config, value })) });
-  else io.stdout.write(`Altered client metrics config for ${name}.\n`);
+  else printLine(io, `Altered client metrics config for ${name}.`);
 }
 
 async function remove(run: Run): Promise<void> {
@@ -122,7 +123,7 @@ async function remove(run: Run): Promise<void> {
     configs.map((config) => ({ ...config, op: AlterConfigOpType.DELETE })),
   );
   if (run.line.output === 'json') printJson(run.io, { deleted: name });
-  else run.io.stdout.write(`Deleted client metrics config for ${name}.\n`);
+  else printLine(run.io, `Deleted client metrics config for ${name}.`);
 }
 
 async function describe({ admin, line, io }: Run): Promise<void> {
@@ -130,8 +131,7 @@ async function describe({ admin, line, io }: Run): Promise<void> {
   const all = await subscriptions(admin);
   if (requestedName !== undefined && !all.includes(requestedName)) {
     if (line.output === 'json') printJson(io, []);
-    else
-      io.stdout.write(`The client metric resource ${requestedName} doesn't exist and doesn't have dynamic config.\n`);
+    else printLine(io, `The client metric resource ${requestedName} doesn't exist and doesn't have dynamic config.`);
     return;
   }
   const documents: unknown[] = [];
@@ -141,7 +141,7 @@ async function describe({ admin, line, io }: Run): Promise<void> {
       documents.push({ name, configs: Object.fromEntries(configs.map((config) => [config.name, config.value])) });
       continue;
     }
-    io.stdout.write(`Client metrics configs for ${name} are:\n`);
+    printLine(io, `Client metrics configs for ${name} are:`);
     if (io.terminal.stdout) {
       draw(
         io,
@@ -151,7 +151,7 @@ async function describe({ admin, line, io }: Run): Promise<void> {
           io.columns,
         ),
       );
-    } else for (const config of configs) io.stdout.write(`  ${config.name}=${config.value}\n`);
+    } else for (const config of configs) printLine(io, `  ${config.name}=${config.value}`);
   }
   if (line.output === 'json') printJson(io, documents);
 }
@@ -160,7 +160,7 @@ async function list({ admin, line, io }: Run): Promise<void> {
   const names = await subscriptions(admin);
   if (line.output === 'json') printJson(io, names);
   else if (names.length === 0 && io.terminal.stdout) io.stdout.write('No metrics are requested from clients.\n');
-  else io.stdout.write(`${names.join('\n')}\n`);
+  else for (const name of names.length === 0 ? [''] : names) printLine(io, name);
 }
 
 const RUN = { alter, delete: remove, describe, list };

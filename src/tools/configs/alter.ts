@@ -10,6 +10,7 @@ import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { readSettingsFile } from '../shared/options/command-config.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { printLine } from '../shared/tool.ts';
 import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
 import { alterQuotas } from './quotas.ts';
@@ -238,7 +239,7 @@ export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): 
         deleted,
       });
     } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
-    else io.stdout.write(`Completed updating config for ${nounOf(type)} ${name}.\n`);
+    else printLine(io, `Completed updating config for ${nounOf(type)} ${name}.`);
     if (type === 'brokers' && io.terminal.stderr) pointToLoggers(io, name ?? '', added);
     if (type === 'users' && io.terminal.stderr)
       await pointToOtherMechanism(admin, line, name ?? '', { added, deleted }, io);

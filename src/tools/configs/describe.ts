@@ -1,5 +1,6 @@
 import { javaDouble } from '../../base/java-numbers.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, listConfigResources } from '../../client/admin/configs.ts';
 import { listGroups } from '../../client/admin/groups.ts';
@@ -12,7 +13,7 @@ import { wrongBrokerText } from '../shared/admin/wrong-names.ts';
 import { javaClassOf, javaMessageOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { draw, isWatched, terminalTable } from '../shared/terminal/terminal.ts';
-import { sayFailure, type ToolIo } from '../shared/tool.ts';
+import { printLine, sayFailure, type ToolIo } from '../shared/tool.ts';
 import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
 import { quotaFilter } from './quotas.ts';
@@ -71,7 +72,7 @@ async function printEntity(
   line: ConfigsLine,
   io: ToolIo,
 ) {
-  io.stdout.write(heading(type, name, line.has('all')));
+  io.stdout.write(heading(type, io.terminal.stdout ? safeLine(name) : name, line.has('all')));
   if (!io.terminal.stdout) {
     for (const entry of entries) io.stdout.write(entryLine(entry));
     return;
@@ -103,7 +104,7 @@ async function describeResources(
       const reason = isBroker && isWatched(io) ? await wrongBrokerText(admin, name) : undefined;
       if (line.output === 'json') printJson(io, []);
       else if (reason !== undefined) sayFailure(io, reason);
-      else io.stdout.write(`The ${nounOf(type)} '${name}' doesn't exist and doesn't have dynamic config.\n`);
+      else printLine(io, `The ${nounOf(type)} '${name}' doesn't exist and doesn't have dynamic config.`);
       return;
     }
   }
@@ -159,7 +160,7 @@ async function describeQuotas(
   }
   for (const { entity, values } of quotas) {
     const texts = [...values].map(([name, value]) => `${name}=${javaDouble(value)}`);
-    io.stdout.write(`Quota configs for ${entityText(entity)} are ${texts.join(', ')}\n`);
+    printLine(io, `Quota configs for ${entityText(entity)} are ${texts.join(', ')}`);
   }
   return [];
 }
@@ -189,7 +190,7 @@ async function describeCredentials(
       ({ mechanism, iterations }) => `${MECHANISM_NAMES.get(mechanism)}=iterations=${iterations}`,
     );
     if (line.output === 'text') {
-      io.stdout.write(`SCRAM credential configs for user-principal '${user}' are ${texts.join(', ')}\n`);
+      printLine(io, `SCRAM credential configs for user-principal '${user}' are ${texts.join(', ')}`);
     } else documents.push({ user, credentials: infos });
   }
   return documents;

@@ -9,7 +9,7 @@ import { missingGroupText } from '../shared/admin/wrong-names.ts';
 import { JavaException, reasonOf } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { isWatched } from '../shared/terminal/terminal.ts';
-import { sayFailure } from '../shared/tool.ts';
+import { printLine, sayFailure } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, throwableText } from './context.ts';
 import { parseTopicPartitions } from './reset.ts';
 
@@ -51,13 +51,13 @@ export async function printDeletions(
     return;
   }
   if (failed.length === 0) {
-    io.stdout.write(`Deletion of requested ${kind} groups (${quoted(deleted)}) was successful.\n`);
+    printLine(io, `Deletion of requested ${kind} groups (${quoted(deleted)}) was successful.`);
     return;
   }
   if (!isWatched(io)) printError(io, `Deletion of some ${kind} groups failed:`);
   for (const { group, error } of failed) {
     if (isWatched(io)) sayFailure(io, await refusalText(context, kind, group, error));
-    else io.stdout.write(`* Group '${group}' could not be deleted due to: ${throwableText(error)}\n`);
+    else printLine(io, `* Group '${group}' could not be deleted due to: ${throwableText(error)}`);
   }
   if (deleted.length > 0) {
     io.stdout.write(
@@ -118,7 +118,7 @@ function report({ io, json }: GroupsContext, group: string, error: KafkaError | 
     return;
   }
   const groupError = GROUP_ERRORS.find((name) => name === error?.errorName);
-  if (error === undefined) io.stdout.write(`Request succeeded for deleting offsets from group ${group}.\n`);
+  if (error === undefined) printLine(io, `Request succeeded for deleting offsets from group ${group}.`);
   else if (groupError !== undefined) printError(io, namedError(groupError).message);
   else if (PARTITION_ERRORS.includes(error.errorName)) {
     printError(io, 'Encountered some partition-level error, see the follow-up details.');

@@ -7,7 +7,8 @@ import { comparePartitions } from '../shared/admin/partitions.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { printJson } from '../shared/json-output.ts';
 import { withProgress } from '../shared/terminal/progress.ts';
-import { type Cell, draw, loadChalk, shownName, terminalTable } from '../shared/terminal/terminal.ts';
+import { type Cell, draw, loadChalk, terminalTable } from '../shared/terminal/terminal.ts';
+import { printParagraph } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError } from './context.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from './offsets.ts';
 
@@ -54,9 +55,8 @@ export function noteState({ io }: GroupsContext, { groupId, state }: GroupDescri
     printError(io, `Consumer group '${groupId}' does not exist.`);
     return false;
   }
-  const name = shownName(io, groupId, 'stderr');
-  if (state === 'Empty') io.stderr.write(`\nConsumer group '${name}' has no active members.\n`);
-  if (REBALANCING.includes(state)) io.stderr.write(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
+  if (state === 'Empty') printParagraph(io, `Consumer group '${groupId}' has no active members.`, 'stderr');
+  if (REBALANCING.includes(state)) printParagraph(io, `Warning: Consumer group '${groupId}' is rebalancing.`, 'stderr');
   return true;
 }
 

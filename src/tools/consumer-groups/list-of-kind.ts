@@ -1,6 +1,7 @@
 import type { GroupListing } from '../../client/admin/groups.ts';
 import { printJson } from '../shared/json-output.ts';
 import { writeTable } from '../shared/terminal/terminal.ts';
+import { printLine } from '../shared/tool.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from './context.ts';
 import { listedGroups, noGroupsSentence, parseStates } from './list.ts';
 
@@ -50,13 +51,13 @@ export async function printGroupsOfKind(
         : await noGroupsSentence(context, kind),
     );
   } else if (stateFilter === undefined) {
-    for (const [group] of rows) io.stdout.write(`${group}\n`);
+    for (const [group] of rows) printLine(io, `${group}`);
   } else {
     const width = columnWidth(
       15,
       rows.map(([group]) => group),
     );
     for (const [group, state] of [['GROUP', 'STATE'] as const, ...rows])
-      io.stdout.write(`${group.padEnd(width)} ${state}\n`);
+      printLine(io, `${group.padEnd(width)} ${state}`);
   }
 }

@@ -5,6 +5,7 @@ import { RecordCursor } from '../../records/record-cursor.ts';
 import { JavaException, numberFormat } from '../shared/java/errors.ts';
 import { NO_PROGRESS, startProgress } from '../shared/terminal/progress.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { printLine } from '../shared/tool.ts';
 import { batchesOf, openForReading } from './batch-reader.ts';
 import { controlText } from './control-text.ts';
 import type { DumpOptions } from './dump.ts';
@@ -110,7 +111,7 @@ export async function dumpLog(
         if (cursor.offset !== lastOffset + 1) {
           findings.offsetGaps.add(resolve(io.cwd, file), [lastOffset, cursor.offset]);
         }
-        io.stdout.write(recordLine(bytes, cursor, options, parser));
+        printLine(io, recordLine(bytes, cursor, options, parser));
       }
     }
     if (end > validBytes && options.maxBytes === INT_MAX) {
@@ -132,7 +133,7 @@ function recordLine(bytes: Buffer, cursor: RecordCursor, options: DumpOptions, p
   if (options.printsContents && !isControl) {
     text += contentsText(cursor, parser, options.skipsRecordMetadata ? '| ' : ' ');
   }
-  return `${text}\n`;
+  return text;
 }
 
 /** The exception that ends Kafka's tool when an index does not match its log. */

@@ -13,6 +13,7 @@ import { printJson } from '../shared/json-output.ts';
 import { openTransactionsText } from '../shared/records/open-transactions.ts';
 import { draw, loadChalk } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';
+import { printParagraph } from '../shared/tool.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
 const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [
@@ -68,7 +69,7 @@ async function printGroupTable<T>(
 
 function noteState(io: ToolIo, { groupId, state }: GroupDescription): void {
   if (state === 'Dead') printError(io, `Share group '${groupId}' does not exist.`);
-  if (state === 'Empty') io.stderr.write(`\nShare group '${groupId}' has no active members.\n`);
+  if (state === 'Empty') printParagraph(io, `Share group '${groupId}' has no active members.`, 'stderr');
 }
 
 /** Says in words what the numbers of a group mean. */
@@ -127,7 +128,7 @@ export async function describeOffsets(
   }
   for (const { group, offsets, deliveries } of described) {
     if (offsets.length === 0) {
-      io.stdout.write(`\nShare group '${group.groupId}' has no offset information.\n`);
+      printParagraph(io, `Share group '${group.groupId}' has no offset information.`);
       continue;
     }
     await printGroupTable(io, group, OFFSET_COLUMNS, offsets, verbose);
@@ -135,8 +136,8 @@ export async function describeOffsets(
     // The offsets are worth showing without this explanation, too.
     const holdUp = await holdUpText(context, group, offsets).catch(() => undefined);
     if (deliveries !== undefined) await printDeliveries(io, deliveries, offsets.length);
-    else if (holdUp === undefined) io.stdout.write(`\n${progressText(group, offsets)}\n`);
-    if (holdUp !== undefined) io.stdout.write(`\n${group.groupId}: ${holdUp}\n`);
+    else if (holdUp === undefined) io.stdout.write(`\n${safeLine(progressText(group, offsets))}\n`);
+    if (holdUp !== undefined) io.stdout.write(`\n${safeLine(group.groupId)}: ${safeLine(holdUp)}\n`);
   }
 }
 

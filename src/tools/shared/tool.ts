@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { asksForJson } from './json-answer.ts';
 import { plainError } from './plain-error.ts';
 import { printAdvice } from './refusals/advice.ts';
@@ -153,8 +154,23 @@ export class OldAddress extends ToolExit {
   }
 }
 
-/** Tells a person at a terminal why a command failed. */
+/** Prints a line that may hold a foreign name. At a terminal it stays one line; a pipe gets it as it is, like from Kafka's tool. */
+export function printLine(io: ToolIo, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
+  io[stream].write(`${io.terminal[stream] ? safeLine(line) : line}\n`);
+}
+
+/** Does the same after an empty line. */
+export function printParagraph(io: ToolIo, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
+  io[stream].write('\n');
+  printLine(io, line, stream);
+}
+
+/** Tells a person at a terminal in one line why a command failed. */
 export function sayFailure(io: ToolIo, reason: string): void {
+  sayFailureLines(io, safeLine(reason.replaceAll('\n at [Source', ' at [Source')));
+}
+
+function sayFailureLines(io: ToolIo, reason: string): void {
   const prefix = `${io.calledAs}: `;
   io.stderr.write(`${prefix}${reason.startsWith(prefix) ? reason.slice(prefix.length) : reason}\n`);
   printAdvice(io);
@@ -203,7 +219,7 @@ export async function runInProcess(tool: Tool, argv: readonly string[], io: Tool
     if (error.exitCode !== 0 && io.terminal.stderr) {
       if (!io.terminal.stdout && error.stdout !== '') io.stdout.write(error.stdout);
       const reason = error.reason ?? plainError(error.stdout + error.stderr);
-      if (reason !== '') sayFailure(io, reason);
+      if (reason !== '') sayFailureLines(io, reason);
       else printAdvice(io);
       return error.exitCode;
     }

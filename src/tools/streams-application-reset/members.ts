@@ -1,11 +1,14 @@
 /** Makes sure that no instance of an application runs while it is reset. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { describeConsumerGroups, type GroupMember, removeGroupMembers } from '../../client/admin/groups.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { futureException, type GroupsContext } from '../consumer-groups/context.ts';
 import { asExecution } from '../shared/admin/admin-session.ts';
 import { inPartitionHashOrder } from '../shared/admin/partitions.ts';
 import { JavaException } from '../shared/java/errors.ts';
+import { printLine } from '../shared/tool.ts';
 import { describeGroup } from '../streams-groups/describe.ts';
 
 const DESCRIBE_TIMEOUT_MS = 10_000;
@@ -33,10 +36,10 @@ export async function requireStopped(
     throw stillActive(
       `Consumer group '${groupId}' is still active and has following members: [${group.members.map(memberText).join(', ')}]. ` +
         `${STOP_THEM} You can use option '--force' to remove active members from the group.`,
-      `the application ${groupId} still has members. Stop its instances; if they have stopped, --force removes them`,
+      `the application ${safeLine(groupId)} still has members. Stop its instances; if they have stopped, --force removes them`,
     );
   }
-  io.stdout.write(`Force deleting all active members in the group: ${groupId}\n`);
+  printLine(io, `Force deleting all active members in the group: ${groupId}`);
   if (isDryRun) return;
   for (const error of (await asExecution(removeGroupMembers(client, groupId, group.members))).values()) {
     // A member may have left in the meantime.

@@ -31,6 +31,7 @@ import {
 import { missingGroupText } from '../shared/admin/wrong-names.ts';
 import { illegalArgument } from '../shared/java/errors.ts';
 import { isWatched } from '../shared/terminal/terminal.ts';
+import { printLine } from '../shared/tool.ts';
 import { describeGroup } from './describe.ts';
 import { looksInternal } from './topology.ts';
 
@@ -100,7 +101,7 @@ export async function deleteStreamsGroups(
   let failuresText = '';
   for (const [group, names] of cleaned) {
     const failures = await deleteInternalTopics(context, names);
-    for (const { topic } of failures) io.stdout.write(`Failed to delete internal topic: ${topic}\n`);
+    for (const { topic } of failures) printLine(io, `Failed to delete internal topic: ${topic}`);
     if (failures[0] === undefined) continue;
     failuresText += `* Internal topics of the streams group '${group}' could not be deleted due to: ${throwableText(failures[0].error)}\n`;
   }
@@ -113,7 +114,7 @@ export async function deleteStreamsGroups(
   if (failuresText !== '') io.stdout.write(`Deletion of some associated internal topics failed:\n${failuresText}`);
   else if (cleaned.length > 0) {
     const groups = quoted(cleaned.map(([group]) => group));
-    io.stdout.write(`Deletion of associated internal topics of the streams groups (${groups}) was successful.\n`);
+    printLine(io, `Deletion of associated internal topics of the streams groups (${groups}) was successful.`);
   }
 }
 

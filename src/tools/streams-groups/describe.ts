@@ -14,6 +14,7 @@ import { futureException, type GroupsContext, MISSING, printError } from '../con
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../consumer-groups/offsets.ts';
 import { comparePartitions, inPartitionHashOrder } from '../shared/admin/partitions.ts';
 import { printJson } from '../shared/json-output.ts';
+import { printLine } from '../shared/tool.ts';
 import { topologyText } from './topology.ts';
 
 export const VIEWS = ['members', 'offsets', 'state', 'topology'] as const;
@@ -110,8 +111,8 @@ async function printView(context: GroupsContext, group: Group, view: View, verbo
 /** Tells a person why a group runs no tasks. */
 async function explainState({ client, io, timeoutMs }: GroupsContext, group: Group): Promise<void> {
   const subject = `Streams group '${group.groupId}'`;
-  if (group.groupState === 'Empty') io.stdout.write(`${subject} has no active members.\n`);
-  if (group.groupState === 'Assigning') io.stdout.write(`${subject} waits for its next assignment.\n`);
+  if (group.groupState === 'Empty') printLine(io, `${subject} has no active members.`);
+  if (group.groupState === 'Assigning') printLine(io, `${subject} waits for its next assignment.`);
   if (group.groupState !== 'NotReady') return;
   const sources = [...new Set(subtopologiesOf(group).flatMap((sub) => sub.sourceTopics))];
   const results = await describeTopics(client, sources, { timeoutMs });
@@ -120,7 +121,7 @@ async function explainState({ client, io, timeoutMs }: GroupsContext, group: Gro
     missing.length > 0
       ? `it waits for the source topics ${missing.join(', ')}`
       : "internal topics are missing, or numbers of partitions do not fit. The application's log names them";
-  io.stdout.write(`${subject} is not ready: ${reason}.\n`);
+  printLine(io, `${subject} is not ready: ${reason}.`);
 }
 
 const STATE_COLUMNS: readonly Column<Group>[] = [

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { javaMessageOf, reasonOf } from '../shared/java/errors.ts';
 import { logTwin } from '../shared/java/log-line.ts';
 import { ToolExit } from '../shared/tool.ts';
@@ -21,7 +22,7 @@ export function failure(what: string, error: unknown, wording: Wording = javaMes
   const text =
     error instanceof KafkaError && !OF_THE_CLIENT.has(error.errorName) ? wording(error) : javaMessageOf(error);
   const stderr = `${what}: ${text}. Enable debug logging for additional detail.\n`;
-  return new ToolExit(1, { stderr, reason: `${what}: ${reasonOf(error)}` });
+  return new ToolExit(1, { stderr, reason: `${safeLine(what)}: ${reasonOf(error)}` });
 }
 
 /** Returns the value, or throws the error exit. */

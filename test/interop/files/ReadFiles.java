@@ -4,7 +4,6 @@ import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +38,6 @@ public class ReadFiles {
         return properties;
       case "deletions":
         return call("DeleteRecordsCommand", "parseOffsetJsonStringWithoutDedup", text);
-      case "elections":
-        return names((Iterable<?>) call("LeaderElectionCommand", "parseReplicaElectionData", text));
       case "topics":
         return call("reassign.ReassignPartitionsCommand", "parseTopicsData", text);
       case "plan":
@@ -49,13 +46,6 @@ public class ReadFiles {
         CsvUtils.CsvRecordWithGroup row = CsvUtils.readerFor(CsvUtils.CsvRecordWithGroup.class).readValue(text);
         return List.of(String.valueOf(row.getGroup()), String.valueOf(row.getTopic()), row.getPartition(), row.getOffset());
     }
-  }
-
-  static List<String> names(Iterable<?> items) {
-    List<String> names = new ArrayList<>();
-    items.forEach(item -> names.add(item.toString()));
-    names.sort(null);
-    return names;
   }
 
   static Object call(String className, String name, String text) throws Exception {

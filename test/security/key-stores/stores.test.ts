@@ -3,7 +3,7 @@
  * hold the same key, which protects nothing. keytool 17 made them, the "java8" ones with -Dkeystore.pkcs12.legacy, and OpenSSL 3
  * made openssl.p12, unmarked.p12 and server-3des.key. OpenSSL 4 made pbmac1.p12 with -pbmac1_pbkdf2.
  */
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ import { systemRandom } from '../../../src/base/random.ts';
 import { makeAuthority } from '../../../src/security/certificates/certificates.ts';
 import { integer, objectId, octetString, sequence } from '../../../src/security/certificates/der-writer.ts';
 import { Der } from '../../../src/security/key-stores/der-reader.ts';
-import { readStores } from '../../../src/security/key-stores/stores.ts';
+import { readStores, storeWarnings } from '../../../src/security/key-stores/stores.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 
 const folder = temporaryFolder();
@@ -44,6 +44,7 @@ const trustStore = (name: string, password = 'store-secret') => ({
   'truststore.location': fixture(name),
   'truststore.password': password,
 });
+const pemTrust = (location: string) => ({ 'truststore.type': 'PEM', 'truststore.location': location });
 const inline = (key: string, chain: string, more = {}) => ({
   'keystore.type': 'PEM',
   'keystore.key': key,
@@ -107,6 +108,8 @@ test.each([
   ['needs a password, and ssl.truststore.password is not set', trustStore('trust.p12', '')],
   ['nothing.jks does not exist', keyStore('nothing.jks')],
   ['is a folder, not a file', keyStore('.')],
+  ['is a certificate in DER', pemTrust(written('ca.der', new X509Certificate(textOf('ca.pem')).raw))],
+  ['is a key in DER', pemTrust(written('key.der', key.export({ type: 'pkcs8', format: 'der' })))],
   ['trust.jks has no private key', keyStore('trust.jks')],
   ['is a PEM file, but ssl.truststore.type is JKS; set ssl.truststore.type=PEM', trustStore('ca.pem', '')],
   ['set ssl.keystore.type=PKCS12', { 'keystore.type': 'PEM', 'keystore.location': fixture('keytool.p12') }],
@@ -168,4 +171,17 @@ describe('damaged stores', () => {
     for (const bytes of mutations(der, 37)) expectReadOrRefused(inline(encryptedPem(bytes), chain, keyPassword));
     for (const text of mutations(Buffer.from(chain), 37)) expectReadOrRefused(inline(plainKey, text.toString()));
   });
+});
+
+test('PEM files with marks, or in UTF-16, hold the same certificates', () => {
+  const joined = `\ufeff${textOf('server.pem').trimEnd()}\ufeff${textOf('ca.pem').replaceAll('\n', '\r\n')}`;
+  const wide = Buffer.from(joined, 'utf16le');
+  for (const content of [joined, wide, Buffer.from(wide).swap16()]) {
+    const location = written('saved.pem', content);
+    expect(read(pemTrust(location))).toEqual(read(pemTrust(written('clean.pem', chain))));
+    const warnings = storeWarnings(
+      (name) => ({ 'ssl.truststore.type': 'PEM', 'ssl.truststore.location': location })[name] ?? '',
+    );
+    expect(warnings).toHaveLength(content === joined ? 0 : 1);
+  }
 });

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { isTextError } from '../../../base/text/decode.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { plainError } from '../plain-error.ts';
 import { systemFailureOf } from '../system-failure.ts';
@@ -69,7 +70,9 @@ export function javaMessageOf(error: unknown): string {
 /** The text of the innermost cause, for people. The outer errors only pass it on. */
 export function reasonOf(error: unknown): string {
   if (error instanceof JavaException && error.cause !== undefined) return reasonOf(error.cause);
-  return systemFailureOf(error) ?? plainError(javaMessageOf(error));
+  return (
+    systemFailureOf(error) ?? plainError(error instanceof KafkaError ? safeLine(error.message) : javaMessageOf(error))
+  );
 }
 
 /** Formats an error like Java's Throwable.toString: `class: message`. This is the first line of a stack trace. */

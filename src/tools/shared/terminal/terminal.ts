@@ -19,11 +19,6 @@ export function draw(io: Pick<ToolIo, 'stdout'>, text: string): void {
   io.stdout.write(Buffer.from(safeColouredText(text)));
 }
 
-/** A name for a line of a tool's output: on one line for a terminal, and as it is for a pipe. */
-export function shownName(io: ToolIo, name: string, stream: 'stdout' | 'stderr' = 'stdout'): string {
-  return io.terminal[stream] ? safeLine(name) : name;
-}
-
 interface Key {
   readonly name?: string | undefined;
   readonly ctrl?: boolean | undefined;
