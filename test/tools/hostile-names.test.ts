@@ -324,7 +324,8 @@ describe.runIf(isInstalled('bash'))('an offered command keeps the name', () => {
   )('$tool $line', async ({ tool, line, word }) => {
     const text = await shown(tool, wordsOf(line));
     expectOnlyText(text);
-    const command = /(?:^ +|group: )(\S*(?:ottla|kafka-[a-z-]+) .*)$/m.exec(text)?.[1] ?? `no command in ${text}`;
+    const command =
+      /(?:^ *|group: )(\S*(?:ottla|kafka-[a-z-]+) [\w-]+ .*)$/m.exec(text)?.[1] ?? `no command in ${text}`;
     expect((await pasted(command)).words).toContain(word);
   });
 

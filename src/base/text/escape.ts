@@ -1,8 +1,11 @@
 /** Makes a foreign text safe for a terminal or a log: its control characters are shown, not obeyed. */
 
-/** Control characters, line separators, and characters that change the direction of writing. */
-const UNSAFE_IN_A_LINE = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
-const UNSAFE = /[^\P{Cc}\t\n]|[\u2028-\u202e\u2066-\u2069]/gu;
+/**
+ * Control characters, line separators, and characters that change the direction of writing. The patterns list all others,
+ * which is faster than Unicode classes; records pass through them.
+ */
+const UNSAFE_IN_A_LINE = /[^ -~\u00a0-\u2027\u202f-\u2065\u206a-\uffff]/g;
+const UNSAFE = /[^\t\n -~\u00a0-\u2027\u202f-\u2065\u206a-\uffff]/g;
 const SHORT_FORMS: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /** `\u00e4`: a character as JSON and properties files write it. */

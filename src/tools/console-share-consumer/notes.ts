@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../client/admin/share-groups.ts';
@@ -79,7 +80,7 @@ export class ShareNotes {
   }
 
   #say(text: string): void {
-    this.#io.stderr.write(`${this.#group}: ${text}\n`);
+    this.#io.stderr.write(`${safeLine(this.#group)}: ${text}\n`);
   }
 
   #sayOnce(text: string): void {

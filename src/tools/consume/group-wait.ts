@@ -1,5 +1,6 @@
 import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { ToolIo } from '../shared/tool.ts';
 
@@ -60,7 +61,7 @@ export class GroupWait {
     if (!isWaiting || description === undefined || description instanceof Error || description.members.length < 2)
       return;
     this.#io.stderr.write(
-      `${group}: waiting for another member to answer; if it is gone, its place is usually free within ` +
+      `${safeLine(group)}: waiting for another member to answer; if it is gone, its place is usually free within ` +
         `${SESSION_TIMEOUT_MS / 1000} s (45 s after other Kafka clients)\n`,
     );
   }

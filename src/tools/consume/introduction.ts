@@ -1,3 +1,4 @@
+import { safeLine } from '../../base/text/escape.ts';
 import type { TopicPartition } from '../../client/index.ts';
 import type { ConsumeOptions } from './options.ts';
 import type { OffsetRange } from './ranges.ts';
@@ -10,7 +11,7 @@ export function counted(count: number, what: string): string {
 }
 
 function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: number): string {
-  if (group !== undefined) return `those that the group ${group} has not read`;
+  if (group !== undefined) return `those that the group ${safeLine(group)} has not read`;
   if (tail !== undefined) return tail === 0 ? 'new ones only' : `the newest ${tail}`;
   if (since !== undefined) return `since ${new Date(since).toLocaleString('sv')}`;
   if (offset?.kind === 'end') return 'new ones only';
@@ -45,9 +46,9 @@ export function introduction(
 /** Tells a person which partitions the group has assigned to this reader. */
 export function ownedText(group: string, owned: readonly TopicPartition[]): string {
   if (owned.length === 0) {
-    return `${group}: no partition is left for this reader; it takes over when another one leaves\n`;
+    return `${safeLine(group)}: no partition is left for this reader; it takes over when another one leaves\n`;
   }
-  return `${group}: this reader has ${partitionsText(owned)}\n`;
+  return `${safeLine(group)}: this reader has ${partitionsText(owned)}\n`;
 }
 
 /** Formats partitions as `partitions 0, 1 of orders`. */

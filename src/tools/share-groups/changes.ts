@@ -1,5 +1,6 @@
 import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { deleteGroups } from '../../client/admin/groups.ts';
 import {
   alterShareGroupOffsets,
@@ -141,7 +142,7 @@ async function existsWithoutMembers({ client, timeoutMs }: GroupsContext, group:
     throw new ToolExit(1, { stderr: `${description.message}\n` });
   }
   if (description?.state === 'Empty' || description?.state === 'Dead') return true;
-  const reason = `the share group ${group} has members; stop them before its offsets are reset`;
+  const reason = `the share group ${safeLine(group)} has members; stop them before its offsets are reset`;
   throw new ToolExit(1, { stderr: `Share group '${group}' is not empty.\n`, reason });
 }
 

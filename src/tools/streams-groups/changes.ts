@@ -1,5 +1,6 @@
 import { inHashMapOrder } from '../../base/java-hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { deleteGroups } from '../../client/admin/groups.ts';
 import type { StreamsGroupDescription } from '../../client/admin/streams-groups.ts';
 import { subtopologiesOf } from '../../client/admin/streams-groups.ts';
@@ -186,7 +187,7 @@ async function scopeOf(context: GroupsContext, request: StreamsReset, group: str
     .filter((name) => !committed.has(name));
   if (foreign.length === 0) return partitions;
   if (isWatched(io)) {
-    const withoutOffsets = `the group ${group} has no offsets for ${foreign.join(', ')}, so nothing was reset`;
+    const withoutOffsets = `the group ${safeLine(group)} has no offsets for ${foreign.join(', ')}, so nothing was reset`;
     printError(io, (await missingGroupText(client, group, 'streams')) ?? withoutOffsets);
   } else printError(io, `One or more topics are not part of the group '${group}'.`);
   return undefined;
