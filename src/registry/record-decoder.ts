@@ -82,7 +82,7 @@ export class RecordDecoder {
     if (found === undefined || header || bytes.length !== NUMBER_BYTES || found.subject.startsWith(`${topic}-`))
       return found;
     // Longs from 16,777,216 on begin like an id. Most of them fit a schema of one number or string, and few fit one of a record.
-    if (found.json === undefined || !/^[[{]/.test(found.json)) return undefined;
+    if (found.json === undefined || (found.type === 'AVRO' && !/^[[{]/.test(found.json))) return undefined;
     return /-(?:key|value)$/.test(found.subject) ? { ...found, mayBeNumber: true } : found;
   }
 

@@ -100,7 +100,8 @@ export class TopicEncoder {
     const source = original && (await this.#decoder.read(original));
     const isOriginal = notes?.form !== 'json' && original?.equals(whole) === true;
     if (isOriginal && notes?.decoded === undefined) return undefined;
-    const mayBeEncoded = !isOriginal && notes?.form !== 'json' && !(header && original && notes?.form === 'string');
+    // With a header, bytes have no mark. A string beside a named schema is decoded content, unless it is the original.
+    const mayBeEncoded = !isOriginal && notes?.form !== 'json' && !(header && notes?.form === 'string');
     const encoded = mayBeEncoded ? await this.#decoder.read(whole) : undefined;
     const [id, ...fallbacks] = this.#idsFor(
       part,
@@ -165,6 +166,7 @@ export class TopicEncoder {
     const text = content.toString();
     if (form === 'json' || text === original) return text;
     if (form === 'string' && original?.trimStart().startsWith('"')) return JSON.stringify(text);
+    if (form === 'string' && /^(?:NaN|-?Infinity)$/.test(text)) return JSON.stringify(text);
     if (!shapes.has('string') && !shapes.has('bytes')) return text;
     if (form === 'string') {
       const isString = isOnlyText || (original === undefined ? !/^\s*[[{]/.test(text) : isPlainText(text));

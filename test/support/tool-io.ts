@@ -90,7 +90,7 @@ export async function runTool(tool: Tool, argv: readonly string[], io = new Test
 
 export interface CapturedOptions {
   readonly cwd?: string;
-  readonly stdin?: string;
+  readonly stdin?: string | Buffer;
   /** True when all three streams are a terminal; by default they are pipes. */
   readonly terminal?: boolean;
   /** The width of the window; 100 by default. */
@@ -104,6 +104,12 @@ export interface CapturedOptions {
 export function runCaptured(tool: Tool, argv: readonly string[], options: CapturedOptions = {}): Promise<ToolResult> {
   const { cwd = process.cwd(), stdin = '', terminal = false, columns = 100, calledAs = tool.name, env = {} } = options;
   const flags = { stdin: terminal, stdout: terminal, stderr: terminal };
-  const io = Object.assign(new TestIo(stdin), { cwd, columns, calledAs, env, terminal: flags });
+  const io = Object.assign(new TestIo(typeof stdin === 'string' ? stdin : [stdin]), {
+    cwd,
+    columns,
+    calledAs,
+    env,
+    terminal: flags,
+  });
   return runTool(tool, argv, io);
 }

@@ -59,7 +59,7 @@ const PAYLOADS: readonly { readonly name: string; readonly bytes: string; readon
       '0202319c7500883ce4377e720b088092b8c398feffffff017a070880bcaece97099a01320a2c747970652e676f6f676c65617069732e636f6d2f676f6f676c652e70726f746f6275662e4475726174696f6e12020801b80105',
     json: '{"d":1e+300,"at":"0001-01-01T00:00:00Z","dur":"315576000000s","any":{"@type":"type.googleapis.com/google.protobuf.Duration","value":"1s"},"two":5}',
   },
-  { name: 'negative zero', bytes: '02022df9021550310000000000000080', json: '{"f":10000000000,"d":-0}' },
+  { name: 'negative zero', bytes: '02022df9021550310000000000000080', json: '{"f":10000000000,"d":-0.0}' },
   { name: 'an unknown value of an enum', bytes: '0202504d', json: '{"e":77}' },
   { name: 'an unknown field', bytes: '0202f23f0161', json: '{}' },
   { name: 'an Any of an unknown type', bytes: '02029a01070a03782f591200', json: '{"any":{"@type":"x/Y","value":""}}' },

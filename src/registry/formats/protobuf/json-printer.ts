@@ -119,7 +119,7 @@ function defaultOf({ type, isMessage, enum: declaration }: FieldType): unknown {
 
 function printNumber(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`;
-  return Object.is(value, -0) ? '-0' : `${value}`;
+  return Object.is(value, -0) ? '-0.0' : `${value}`;
 }
 
 /** The shortest number that means the same float: 0.1, not 0.10000000149011612. */

@@ -1,0 +1,47 @@
+/**
+ * Goal: for generated schemas and values of all three formats, ottla reads what Confluent's Python serializers write, writes what
+ * they write, refuses what they refuse, and copies every record byte for byte through jq and JavaScript. OTTLA_VALUE_SEEDS=FIRST,COUNT
+ * chooses other seeds.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { jsonSchemaFormat } from '../../src/registry/formats/json-schema/index.ts';
+import { isMissing, repository, run, serve } from '../support/processes.ts';
+
+const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
+const [firstSeed = '', seedCount = ''] = (process.env['OTTLA_VALUE_SEEDS'] ?? '0,80').split(',');
+
+test.skipIf(isMissing(python, 'jq'))('ottla and the serializers agree', { timeout: 600_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-values-'));
+  const broker = await serve();
+  onTestFinished(async () => {
+    await broker.stop();
+    rmSync(folder, { recursive: true });
+  });
+  const misfitsFile = join(folder, 'misfits.json');
+  const { stdout, stderr, code } = await run(
+    python,
+    [
+      ...['-B', join(repository, 'test/interop/schema-registry/compare_values.py')],
+      ...[process.execPath, join(repository, 'bin/ottla'), firstSeed, seedCount, misfitsFile],
+      ...[broker.bootstrap, `http://${broker.bootstrap}`],
+    ],
+    { timeoutMs: 580_000 },
+  );
+  expect(code, `${stdout}\n${stderr}`).toBe(0);
+  const differences = stdout.trimEnd().split('\n');
+  const counts: Record<string, number> = JSON.parse(differences.pop() ?? '');
+  expect(differences).toEqual([]);
+  for (const format of ['avro', 'protobuf', 'json']) {
+    for (const step of ['is read', 'is written', 'is copied unchanged', 'is copied jq', 'is copied node']) {
+      expect(counts[`${format} ${step}`], `${format} ${step}`).toBeGreaterThan(Number(seedCount));
+    }
+  }
+  const misfits: { schema: string; value: string }[] = JSON.parse(readFileSync(misfitsFile, 'utf8'));
+  expect(misfits.length).toBeGreaterThan(Number(seedCount));
+  for (const { schema, value } of misfits) {
+    expect(() => jsonSchemaFormat.parse(schema, []).fromJson(value), `${schema} ${value}`).toThrow('is needed');
+  }
+});
