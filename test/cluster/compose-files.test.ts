@@ -5,7 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../src/base/system/file-system.ts';
-import { type ComposeFile, type ComposeService, readComposeFile } from '../../src/cluster/compose/file.ts';
+import { type ComposeFile, readComposeFile } from '../../src/cluster/compose/file.ts';
+import type { ComposeService } from '../../src/cluster/compose/service.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { withSlashes } from '../support/system.ts';
 
@@ -56,7 +57,7 @@ describe('variables', () => {
   test('an error in a nested default names the variable; unclosed braces are refused', () => {
     expect(() => image('${A:-${B:?is needed}}', {})).toThrow('the variable B must be set: is needed');
     expect(() => image('${A:?set $B}', { B: 'it' })).toThrow('the variable A must be set: set it');
-    expect(() => image('${A:-${B}', {})).toThrow('"${A:-${B}" is not a variable');
+    expect(() => image('${A:-${B}', {})).toThrow('"${B" is not a variable');
     expect(() => image('${1A}', {})).toThrow('"${1A}" is not a variable');
   });
 });
@@ -187,7 +188,7 @@ LAST=${'$'}{EXPORTED}`;
     YAML: 'style',
     FROM_SHELL: 'here',
     WITH_DEFAULT: '1234567',
-    EMPTY: '',
+    EMPTY: '# nothing',
     LAST: 'yes',
   };
 

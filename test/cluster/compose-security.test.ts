@@ -1,5 +1,5 @@
 /** Goal: brokers of a compose file are protected as in its containers, and what ottla cannot provide stays closed. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom, systemRandom } from '../../src/base/random.ts';
@@ -48,7 +48,7 @@ async function plan(protocol: string, variables: Record<string, string>, more: o
     heldPorts: new Set(),
     holderOf: () => undefined,
     isThisMachine: async (host) => host === 'here.example',
-    readScript: (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined),
+    fileSystem: nodeFileSystem,
   });
   const spec = planned.clusters[0]?.spec;
   const node = spec?.nodes[0];
@@ -119,7 +119,6 @@ describe('the plan', () => {
 
   test.each<[string, Record<string, string>, string]>([
     ['SSL', {}, 'it has no key store'],
-    ['SSL', { KAFKA_SSL_KEYSTORE_FILENAME: 'key.jks' }, 'key.jks does not exist'],
     ['SSL', { KAFKA_SSL_KEYSTORE_LOCATION: '/certs/key.jks' }, '/certs/key.jks is not mounted'],
     ['SASL_PLAINTEXT', {}, 'PLAIN has no JAAS configuration'],
     ['SASL_PLAINTEXT', { KAFKA_SASL_ENABLED_MECHANISMS: 'GSSAPI' }, 'ottla has no GSSAPI (Kerberos)'],
@@ -257,9 +256,9 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
     writeFile(
       port,
       'admin,app',
-      'kafka-configs --alter --user app --add-config producer_byte_rate=10000; kafka-groups --list',
+      'kafka-configs --alter --user app --add-config producer_byte_rate=10000; kafka-topics --delete --topic a',
     );
-    expect((await compose('up', '-d')).stderr).toContain('init: not carried out: kafka-groups --list;');
+    expect((await compose('up', '-d')).stderr).toContain('init: not carried out: kafka-topics --delete;');
     const describe = [
       'exec',
       'kafka',

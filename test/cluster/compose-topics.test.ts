@@ -2,7 +2,7 @@
 /** Goal: the topics that the commands of compose services create are found without running the commands. */
 
 import { expect, test } from 'vitest';
-import type { ComposeService } from '../../src/cluster/compose/file.ts';
+import type { ComposeService } from '../../src/cluster/compose/service.ts';
 import { splitWords } from '../../src/cluster/compose/shell/shell.ts';
 import { resultsOfCommand } from '../../src/cluster/compose/topics.ts';
 
@@ -148,6 +148,14 @@ test("the other commands of Kafka's tools are named, without their values", () =
     'kafka-configs --alter --add-config --delete-config',
     'kafka-acls --add',
   ]);
+});
+
+test('commands that only wait or print are not named, because nothing is missing without them', () => {
+  const script = `until kafka-broker-api-versions --bootstrap-server k:1; do sleep 1; done; kafka-topics --list
+    kafka-topics.sh --describe --topic a; kafka-cluster cluster-id -b k:1; kafka-acls --list; kafka-configs --describe --all
+    kafka-metadata-quorum --bootstrap-server k:1 describe --status; kafka-console-consumer --topic a --max-messages 1
+    kafka-topics --delete --topic list; kafka-console-consumer --topic a --group g`;
+  expect(results(['sh', '-c', script]).skipped).toEqual(['kafka-topics --delete', 'kafka-console-consumer']);
 });
 
 test('a script that calls itself, and a script without an end, are given up', () => {

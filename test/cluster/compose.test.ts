@@ -1,6 +1,6 @@
 /** Goal: common compose files give the brokers that their authors expect, and remarks name what ottla cannot do. */
 
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
@@ -32,6 +32,8 @@ async function plan(
   const folder = temporaryFolder();
   try {
     writeFileSync(join(folder, 'docker-compose.yml'), yaml);
+    mkdirSync(join(folder, 'scripts'));
+    writeFileSync(join(folder, 'scripts', 'create.sh'), 'kafka-topics --create --topic of-script');
     const file = readComposeFile([join(folder, 'docker-compose.yml')], nodeFileSystem, env, { profiles });
     return await planCompose(selectServices(file, select, served), {
       random: seededRandom(former.length + 1),
@@ -39,7 +41,7 @@ async function plan(
       heldPorts: new Set(),
       holderOf: () => undefined,
       isThisMachine: async () => false,
-      readScript: (path) => (path.endsWith('create.sh') ? 'kafka-topics --create --topic of-script' : undefined),
+      fileSystem: nodeFileSystem,
     });
   } finally {
     removeFolder(folder);

@@ -1,17 +1,23 @@
-import { kindOf, propertiesOf } from './container/images.ts';
-import type { ComposeService } from './file.ts';
+import { kindOf } from './container/images.ts';
+import type { ComposeService } from './service.ts';
+
+/** Returns the properties that tell the cluster of a broker. */
+export type QuorumSettings = (broker: ComposeService) => ReadonlyMap<string, string>;
 
 /** Disjoint sets. A key that belongs to two sets joins them. */
 class Union {
   readonly #parents = new Map<string, string>();
 
   find(key: string): string {
-    const parent = this.#parents.get(key) ?? key;
-    return parent === key ? key : this.find(parent);
+    let root = key;
+    while (this.#parents.has(root)) root = this.#parents.get(root) ?? root;
+    if (root !== key) this.#parents.set(key, root);
+    return root;
   }
 
   join(one: string, other: string): void {
-    this.#parents.set(this.find(one), this.find(other));
+    const [from, to] = [this.find(one), this.find(other)];
+    if (from !== to) this.#parents.set(from, to);
   }
 }
 
@@ -28,6 +34,7 @@ const hostOf = (address: string): string =>
 export function clustersOf(
   brokers: readonly ComposeService[],
   services: readonly ComposeService[],
+  settingsOf: QuorumSettings,
 ): ComposeService[][] {
   const union = new Union();
   // The servers of a ZooKeeper ensemble belong together; brokers may name any of them.
@@ -38,7 +45,8 @@ export function clustersOf(
       if (host !== '' && host !== '0.0.0.0') union.join(`zk ${host}`, `zk ${zookeeper.name}`);
     }
   }
-  for (const broker of brokers) for (const key of keysOf(broker)) union.join(`broker ${broker.name}`, key);
+  for (const broker of brokers)
+    for (const key of keysOf(broker, settingsOf(broker))) union.join(`broker ${broker.name}`, key);
   for (const { name, hostNames } of brokers)
     for (const host of hostNames) union.join(`broker ${host}`, `broker ${name}`);
   const clusters = new Map<string, ComposeService[]>();
@@ -50,12 +58,11 @@ export function clustersOf(
 }
 
 /** Returns keys that identify a cluster's quorum. Brokers of another file with one of these keys belong to it too. */
-export function quorumOf(brokers: readonly ComposeService[]): string[] {
-  return [...new Set(brokers.flatMap((broker) => [`broker ${broker.name}`, ...keysOf(broker)]))];
+export function quorumOf(brokers: readonly ComposeService[], settingsOf: QuorumSettings): string[] {
+  return [...new Set(brokers.flatMap((broker) => [`broker ${broker.name}`, ...keysOf(broker, settingsOf(broker))]))];
 }
 
-function keysOf(broker: ComposeService): string[] {
-  const properties = propertiesOf(broker);
+function keysOf(broker: ComposeService, properties: ReadonlyMap<string, string>): string[] {
   const zookeeper = properties.get('zookeeper.connect') ?? broker.environment['ZOOKEEPER_CONNECT'];
   const [, hosts = '', folder = ''] = /^([^/]*)(\/.*)?$/.exec(zookeeper ?? '') ?? [];
   if (hosts !== '') {

@@ -1,21 +1,21 @@
 import type { Random } from '../../base/random.ts';
-import { randomUuid } from '../../base/random.ts';
-import { isUuid } from '../../base/uuid.ts';
-import { makeNodePassword } from '../../security/setup/choice.ts';
-import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../layout.ts';
-import { makeNode } from '../plan.ts';
+import type { FileSystem } from '../../base/system/file-system.ts';
+import { shellWord } from '../../base/system/shell-word.ts';
+import { ClusterError, type ClusterSpec } from '../layout.ts';
 import { Container } from './container/container.ts';
-import { keepsData, nodeIdOf } from './container/images.ts';
+import { propertiesOf } from './container/image-variables.ts';
 import { scramUsersOfImage } from './container/logins.ts';
-import { authorizerOf, isProtected, SECURITY_PROPERTY } from './container/security.ts';
-import { pathHere } from './document/mounts.ts';
-import type { ComposeFile, ComposeService } from './file.ts';
-import { clustersOf, quorumOf } from './groups.ts';
-import { portsOf, type ServicePorts } from './listeners.ts';
+import { MountedFiles } from './container/mounted-files.ts';
+import type { ComposeFile } from './file.ts';
+import { clustersOf, type QuorumSettings, quorumOf } from './groups.ts';
+import { portsOf, withProxiedPorts } from './listeners.ts';
+import { type Member, planCluster, propertiesOfAll, roleOf } from './plan-nodes.ts';
 import { PortChoice } from './port-choice.ts';
+import { warningsOf } from './problems.ts';
 import { sortServices } from './remarks.ts';
 import { placeRegistries, remarksOnRegistries } from './schema-registry.ts';
-import { type ServedListener, serveListeners } from './served-listeners.ts';
+import { serveListeners } from './served-listeners.ts';
+import type { ComposeService } from './service.ts';
 import {
   resultsOfCommand,
   topicsOfVariable,
@@ -45,6 +45,8 @@ export interface FormerCluster {
   readonly keepsData: boolean | 'always';
   /** The keys of the quorum while the cluster runs; brokers of other files may then join it. Empty when it does not run. */
   readonly openQuorum: readonly string[];
+  /** True for data of the releases up to 854bda8, which formed clusters without looking into a mounted server.properties. */
+  readonly hasQuorumOfVariables?: boolean;
 }
 
 /** A cluster that is made of brokers of the file. */
@@ -78,14 +80,6 @@ export interface ComposePlan<F extends FormerCluster = FormerCluster> {
   readonly remarks: readonly string[];
 }
 
-/** Properties that the launcher sets itself, because addresses inside containers are useless outside. */
-const LAUNCHER_PROPERTIES = new Set([
-  ...['node.id', 'broker.id', 'process.roles', 'listeners', 'advertised.listeners', 'listener.security.protocol.map'],
-  ...['inter.broker.listener.name', 'security.inter.broker.protocol', 'controller.listener.names', 'log.dirs'],
-  ...['log.dir', 'metadata.log.dir', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers', 'broker.rack'],
-  ...['zookeeper.connect', 'port', 'host.name', 'advertised.host.name', 'advertised.port', 'cluster.id'],
-]);
-
 export interface PlanContext<F extends FormerCluster> {
   readonly random: Random;
   /** The project's present clusters. Existing nodes keep their node ids and directory ids. */
@@ -94,42 +88,76 @@ export interface PlanContext<F extends FormerCluster> {
   readonly heldPorts: ReadonlySet<number>;
   /** Returns the name of another user of a port, if known. */
   readonly holderOf: (port: number) => string | undefined;
-  /** Reads a file of this machine; undefined when it does not exist. */
-  readonly readScript: (path: string) => string | undefined;
+  readonly fileSystem: FileSystem;
   /** Tells whether a host name leads to this machine's loopback address. */
   readonly isThisMachine: (host: string) => Promise<boolean>;
 }
 
+type Surroundings = Pick<PlanContext<FormerCluster>, 'former' | 'fileSystem'>;
+
+function hasQuorumOfVariables({ name }: ComposeService, { former }: Surroundings): boolean {
+  return former.some((cluster) => cluster.hasQuorumOfVariables && [...cluster.serviceNames.values()].includes(name));
+}
+
+/** Tells the cluster of each broker from its variables and its mounted files. The plan reports files that cannot be read. */
+export function quorumSettings(context: Surroundings): QuorumSettings {
+  return (broker) => {
+    try {
+      if (!hasQuorumOfVariables(broker, context)) return new Container(broker, context.fileSystem).properties;
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+    }
+    return propertiesOf(broker);
+  };
+}
+
+/** Reads the settings of the brokers, and reserves the ports that the file publishes for them. */
+async function membersOf(
+  brokers: readonly ComposeService[],
+  file: ComposeFile,
+  context: Surroundings,
+  ports: PortChoice,
+): Promise<Member[]> {
+  const members = brokers.map((service): Member => {
+    const container = new Container(service, context.fileSystem, hasQuorumOfVariables(service, context));
+    return { service, container, properties: container.properties, ports: portsOf(container) };
+  });
+  for (const { service, ports: own } of members)
+    for (const port of own.published.values()) if (port !== 0) await ports.claim(port, service.name);
+  const take = (port: number) => ports.take(port);
+  for (const [i, member] of members.entries())
+    members[i] = { ...member, ports: await withProxiedPorts(member.ports, member.container, file.allServices, take) };
+  return members;
+}
+
 /**
  * Plans the clusters for the Kafka services of a compose file. Nothing is changed yet. Throws ClusterError when a published
- * port is in use, when the controllers differ from the earlier ones, or when a broker cannot be protected as the file asks.
+ * port is in use, when the controllers differ from the earlier ones, or when a broker would not be the one that the file means.
  */
 export async function planCompose<F extends FormerCluster>(
   file: ComposeFile,
   context: PlanContext<F>,
 ): Promise<ComposePlan<F>> {
   const ports = new PortChoice(context.heldPorts, context.holderOf);
-  const scriptOf = (service: ComposeService) => (path: string) => {
-    const here = pathHere(service, path);
-    return here && context.readScript(here);
+  const warnings = warningsOf(file);
+  const resultsOf = (service: ComposeService) => {
+    const files = new MountedFiles(service, context.fileSystem);
+    return resultsOfCommand(service, (path) => {
+      if (path.endsWith('.sh') && files.isMissing(path))
+        warnings.push(`${service.name}: its script ${path} does not exist`);
+      return files.script(path);
+    });
   };
-  const resultsOf = (service: ComposeService) => resultsOfCommand(service, scriptOf(service));
   const { brokers, commands, registries, notRun, remarks } = sortServices(file, resultsOf);
-  const members = brokers.map((service): Member => {
-    const container = new Container(service, context.readScript);
-    const { properties } = container;
-    return { service, container, properties, ports: portsOf(service, properties) };
-  });
-  for (const { service, ports: own } of members)
-    for (const port of own.published.values()) if (port !== 0) await ports.claim(port, service.name);
+  const members = await membersOf(brokers, file, context, ports);
+  const settingsOf = quorumSettings(context);
   const names = new Set(file.services.map(({ name }) => name));
   const taken = new Set<F>();
   const clusters: PlannedCluster<F>[] = [];
-  const warnings: string[] = [];
   const grants: WantedGrant[] = [];
-  for (const group of clustersOf(brokers, file.services)) {
+  for (const group of clustersOf(brokers, file.services, settingsOf)) {
     const own = members.filter(({ service }) => group.includes(service));
-    const quorum = quorumOf(group);
+    const quorum = quorumOf(group, settingsOf);
     const left = context.former.filter((candidate) => !taken.has(candidate));
     const former =
       left.find((candidate) => group.some(({ name }) => [...candidate.serviceNames.values()].includes(name))) ??
@@ -145,13 +173,14 @@ export async function planCompose<F extends FormerCluster>(
     const planned = await planCluster(own, listeners.ofMembers, names, former, ports, context.random);
     // The nodes of another file keep the names of its services.
     const isShared = planned.spec.nodes.length > own.length;
-    const allowedHosts = [...new Set([...((isShared && former?.spec.allowedHosts) || []), ...file.hostNames])];
-    clusters.push({ ...planned, spec: { ...planned.spec, allowedHosts } });
+    const hostNames = file.allServices.flatMap((service) => service.hostNames);
+    const allowedHosts = [...new Set([...((isShared && former?.spec.allowedHosts) || []), ...hostNames])];
+    clusters.push({ ...planned, quorum, spec: { ...planned.spec, allowedHosts } });
   }
   const served = await placeRegistries(registries, clusters, ports);
   const results = [...brokers, ...commands].map((service) => ({ service: service.name, ...resultsOf(service) }));
   for (const { service, skipped } of results) {
-    const remedy = `to run a tool, use: ottla compose exec ${brokers[0]?.name ?? 'SERVICE'} TOOL ...`;
+    const remedy = `to run a tool, use: ottla compose exec ${shellWord(brokers[0]?.name ?? 'SERVICE')} TOOL ...`;
     if (skipped.length > 0) warnings.push(`${service}: not carried out: ${skipped.join(', ')}; ${remedy}`);
   }
   return {
@@ -160,234 +189,14 @@ export async function planCompose<F extends FormerCluster>(
     configs: results.flatMap(({ configs }) => configs),
     grants: [...grants, ...results.flatMap((result) => result.grants)],
     grantors: results.map(({ service }) => service),
-    warnings,
+    warnings: [...new Set([...warnings, ...members.flatMap(({ container }) => [...container.warnings])])],
     notRun,
-    remarks: [...remarks, ...remarksOnRegistries(registries, served)],
+    remarks: [...remarks, ...members.flatMap(remarksOnProxies), ...remarksOnRegistries(registries, served)],
   };
 }
 
-/** A Kafka service and the settings that were read from it. */
-export interface Member {
-  readonly service: ComposeService;
-  readonly container: Container;
-  readonly properties: ReadonlyMap<string, string>;
-  readonly ports: ServicePorts;
-}
-
-async function planCluster<F extends FormerCluster>(
-  members: readonly Member[],
-  listeners: ReadonlyMap<Member, readonly ServedListener[]>,
-  servicesOfFile: ReadonlySet<string>,
-  former: F | undefined,
-  ports: PortChoice,
-  random: Random,
-): Promise<PlannedCluster<F>> {
-  // Nodes from another file of the project stay unchanged.
-  const kept = (former?.spec.nodes ?? []).filter(({ id }) => !servicesOfFile.has(former?.serviceNames.get(id) ?? ''));
-  const nodes: NodeSpec[] = [...kept];
-  const serviceNames = new Map(kept.map(({ id }) => [id, former?.serviceNames.get(id) ?? '']));
-  const addresses: Record<string, ServiceAddress> = {};
-  const containers = members.map(({ container }) => container);
-  const authorizers = new Map(members.map((member) => [member, authorizerOf(member.container, containers)]));
-  const isSecured =
-    [...listeners.values()].flat().some(isProtected) || [...authorizers.values()].some((own) => 'super.users' in own);
-  const security = securityOf(isSecured, former?.spec, kept.length > 0, random);
-  for (const member of members) {
-    const { service, properties } = member;
-    const known = [...(former?.serviceNames ?? [])].find(([, name]) => name === service.name)?.[0];
-    const id = freeId(nodes, nodeIdOf(service, properties) ?? known);
-    const old = former?.spec.nodes.find((node) => node.id === id && former.serviceNames.get(id) === service.name);
-    const role = roleOf(properties, former === undefined ? nodes.length < votersOf(members) : isVoter(old));
-    const place = {
-      id,
-      role,
-      old,
-      listeners: listeners.get(member) ?? [],
-      isSecured,
-      authorizer: authorizers.get(member),
-    };
-    const { node, address } = await planNode(member, place, ports, random);
-    nodes.push(node);
-    serviceNames.set(id, service.name);
-    addresses[service.name] = address;
-  }
-  const order = (node: NodeSpec): number => {
-    const at = former?.spec.nodes.findIndex(({ id }) => id === node.id) ?? -1;
-    return at < 0 ? nodes.length : at;
-  };
-  nodes.sort((one, other) => order(one) - order(other));
-  if (former !== undefined) checkSameVoters(former.spec.nodes, nodes);
-  const clusterId =
-    former?.spec.clusterId ?? members.map(clusterIdOf).find((found) => found !== undefined) ?? randomUuid(random);
-  const keeping = [...members.map(({ service }) => keepsData(service)), kept.length > 0 && former?.keepsData];
-  const brokerCount = nodes.filter((node) => node.port !== undefined).length;
-  return {
-    former,
-    spec: {
-      version: 1,
-      clusterId,
-      nodes,
-      replicationFactor: 1,
-      overrides: internalTopics(Math.min(3, brokerCount)),
-      ...(security && { security }),
-    },
-    serviceNames,
-    quorum: quorumOf(members.map(({ service }) => service)),
-    addresses,
-    keepsData: keeping.includes('always') ? 'always' : keeping.includes(true),
-  };
-}
-
-/** The protection of the traffic between the nodes. Throws ClusterError when nodes of another file would not fit it. */
-function securityOf(
-  isSecured: boolean,
-  former: ClusterSpec | undefined,
-  hasOtherNodes: boolean,
-  random: Random,
-): ClusterSecurity | undefined {
-  const before = former?.security?.isInternal ? former.security : undefined;
-  if (hasOtherNodes && isSecured !== (before !== undefined)) {
-    throw new ClusterError(
-      'the cluster has brokers of another file, and only one of the files has SASL, SSL or ACLs; name both files with -f',
-    );
-  }
-  if (!isSecured) return undefined;
-  return (
-    before ?? {
-      users: [],
-      tls: true,
-      acls: false,
-      nodePassword: makeNodePassword(random),
-      droppedNames: [],
-      isInternal: true,
-    }
+function remarksOnProxies({ service, ports }: Member): string[] {
+  return [...ports.proxied].map(
+    ([name, proxy]) => `${service.name} listens on the port ${ports.published.get(name)} of ${proxy} itself`,
   );
-}
-
-function propertiesOfAll(listeners: readonly ServedListener[]): Record<string, string> {
-  return Object.fromEntries(listeners.flatMap(({ properties }) => Object.entries(properties)));
-}
-
-/** Sets the replication of the internal topics. Kafka's defaults also replicate them when a cluster has several brokers. */
-function internalTopics(factor: number): Record<string, string> {
-  return {
-    'offsets.topic.replication.factor': String(factor),
-    'transaction.state.log.replication.factor': String(factor),
-    'transaction.state.log.min.isr': String(Math.max(1, factor - 1)),
-    'share.coordinator.state.topic.replication.factor': String(factor),
-    'share.coordinator.state.topic.min.isr': String(Math.max(1, factor - 1)),
-  };
-}
-
-function freeId(nodes: readonly NodeSpec[], wanted: number | undefined): number {
-  const used = new Set(nodes.map((node) => node.id));
-  if (wanted !== undefined && !used.has(wanted)) return wanted;
-  for (let id = 1; ; id++) if (!used.has(id)) return id;
-}
-
-function checkSameVoters(before: readonly NodeSpec[], after: readonly NodeSpec[]): void {
-  const voters = (nodes: readonly NodeSpec[]): string =>
-    nodes.flatMap(({ id, directoryId, isInitialVoter }) => (isInitialVoter ? [`${id} ${directoryId}`] : [])).join();
-  if (voters(before) === voters(after)) return;
-  throw new ClusterError(
-    'the existing data belongs to other controllers than the file names; remove the data first: ottla compose down -v',
-  );
-}
-
-interface Role {
-  readonly isBroker: boolean;
-  readonly isController: boolean;
-}
-
-/**
- * The number of controllers in files that set no roles (those with ZooKeeper): the first three brokers, or the first of fewer. This
- * never changes afterwards.
- */
-function votersOf(brokers: readonly Member[]): number {
-  return brokers.length >= 3 ? 3 : 1;
-}
-
-function isVoter(node: NodeSpec | undefined): boolean {
-  return node?.controllerPort !== undefined;
-}
-
-function roleOf(properties: ReadonlyMap<string, string>, mayVote: boolean): Role {
-  const roles = properties.get('process.roles') || `broker${mayVote ? ',controller' : ''}`;
-  return { isBroker: roles.includes('broker'), isController: roles.includes('controller') };
-}
-
-interface Place {
-  readonly id: number;
-  readonly role: Role;
-  /** The earlier node of this service. */
-  readonly old: NodeSpec | undefined;
-  readonly listeners: readonly ServedListener[];
-  /** True when nodes and the launcher have a listener of their own. */
-  readonly isSecured: boolean;
-  readonly authorizer: Readonly<Record<string, string>> | undefined;
-}
-
-async function planNode(
-  { service, properties, ports: own }: Member,
-  { id, role, old, listeners, isSecured, authorizer }: Place,
-  ports: PortChoice,
-  random: Random,
-): Promise<{ node: NodeSpec; address: ServiceAddress }> {
-  const before = old?.port === undefined ? [] : [old.port, ...(old.extraPorts ?? [])];
-  const brokerPorts: number[] = [];
-  for (const [i, { name }] of role.isBroker ? listeners.entries() : []) {
-    const published = own.published.get(name) ?? 0;
-    const inContainer = own.listeners.find((listener) => listener.name === name)?.port;
-    const former = before.length === listeners.length ? before[i] : undefined;
-    brokerPorts.push(published > 0 ? published : await ports.free([former, inContainer]));
-  }
-  const controllerPort = role.isController ? (old?.controllerPort ?? (await ports.free([]))) : undefined;
-  const secured =
-    isSecured && role.isBroker
-      ? {
-          listeners: listeners.map(({ properties: _, ...listener }) => listener),
-          internalPort: await ports.free([old?.internalPort]),
-        }
-      : {};
-  const [first, ...extraPorts] = brokerPorts;
-  const made = makeNode(id, first, controllerPort, random, true);
-  const known = old === undefined ? {} : { directoryId: old.directoryId, isInitialVoter: old.isInitialVoter };
-  const rack = properties.get('broker.rack');
-  const overrides = Object.fromEntries(
-    [...properties].filter(
-      ([name]) => !LAUNCHER_PROPERTIES.has(name) && !UNSERVED_PROPERTY.test(name) && !SECURITY_PROPERTY.test(name),
-    ),
-  );
-  const byContainerPort = own.listeners.map(({ name, port }) => {
-    const at = listeners.findIndex((listener) => listener.name === name);
-    return [port, brokerPorts[at] ?? first ?? 0] as const;
-  });
-  const controllers = own.controllerPorts.map((port) => [port, controllerPort ?? 0] as const);
-  return {
-    node: {
-      ...made,
-      ...known,
-      ...(rack === undefined ? {} : { rack }),
-      extraPorts,
-      ...secured,
-      overrides: { ...overrides, ...propertiesOfAll(listeners), ...authorizer },
-    },
-    address: {
-      nodeId: id,
-      hostNames: service.hostNames,
-      ports: Object.fromEntries([[0, first ?? 0], ...controllers, ...byContainerPort]),
-      inFile: own.listeners.flatMap(({ addressInFile }) => (addressInFile === undefined ? [] : [addressInFile])),
-      servedPorts: own.listeners.flatMap(({ name, port }) =>
-        listeners.some((served) => served.name === name) ? port : [],
-      ),
-    },
-  };
-}
-
-/** Properties for features that ottla does not have: plug-ins, tiered storage, Confluent's own features. */
-const UNSERVED_PROPERTY = /^(?:metric\.reporters|remote\.log\.|confluent\.|zookeeper\.|password\.encoder\.)/;
-
-function clusterIdOf({ service: { environment } }: Member): string | undefined {
-  const id = environment['CLUSTER_ID'] ?? environment['KAFKA_KRAFT_CLUSTER_ID'] ?? environment['KAFKA_CLUSTER_ID'];
-  return id !== undefined && isUuid(id) ? id : undefined;
 }

@@ -29,13 +29,16 @@ export class PortChoice {
     this.#given.add(port);
   }
 
+  /** Assigns a port if it is free. */
+  async take(port: number): Promise<boolean> {
+    if (port === 0 || this.#given.has(port) || !(await this.#isFree(port))) return false;
+    this.#given.add(port);
+    return true;
+  }
+
   /** Assigns the first free port of `preferred`, or any other free port. */
   async free(preferred: readonly (number | undefined)[]): Promise<number> {
-    for (const port of preferred) {
-      if (port === undefined || port === 0 || this.#given.has(port) || !(await this.#isFree(port))) continue;
-      this.#given.add(port);
-      return port;
-    }
+    for (const port of preferred) if (port !== undefined && (await this.take(port))) return port;
     for (;;) {
       const [port = 0] = await claimPorts([0]);
       if (this.#given.has(port)) continue;

@@ -1,5 +1,8 @@
+import { shellWord } from '../../base/system/shell-word.ts';
 import { kindOf } from './container/images.ts';
-import type { ComposeFile, ComposeService } from './file.ts';
+import type { ComposeFile } from './file.ts';
+import { isActive } from './problems.ts';
+import type { ComposeService } from './service.ts';
 import type { CommandResults } from './topics.ts';
 
 /** The services of a file by kind, and a remark for each kind that is not run. */
@@ -19,10 +22,8 @@ export function sortServices(
   file: ComposeFile,
   resultsOf: (service: ComposeService) => CommandResults,
 ): SortedServices {
-  const isActive = ({ profiles }: ComposeService): boolean =>
-    profiles.length === 0 || file.activeProfiles.some((profile) => profile === '*' || profiles.includes(profile));
-  const wanted = file.services.filter((service) => isActive(service) && !service.isScaledToNone);
-  const inactive = file.services.filter((service) => !isActive(service));
+  const wanted = file.services.filter((service) => isActive(service, file.activeProfiles) && service.scale !== 0);
+  const inactive = file.services.filter((service) => !isActive(service, file.activeProfiles));
   const ofKind = (kind: string) => wanted.filter((service) => kindOf(service) === kind);
   const commands = ofKind('command');
   const unclear = commands.filter((service) => resultsOf(service).isUnclear);
@@ -41,7 +42,9 @@ export function sortServices(
   }
   const inactiveBrokers = inactive.filter((service) => kindOf(service) === 'broker');
   if (inactiveBrokers.length > 0) {
-    const profiles = [...new Set(inactiveBrokers.flatMap((service) => service.profiles))].join(', ');
+    const profiles = [...new Set(inactiveBrokers.flatMap((service) => service.profiles))]
+      .map((name) => shellWord(name))
+      .join(', ');
     remarks.push(`not run, because their profiles are not active: ${namesOf(inactiveBrokers)} (--profile ${profiles})`);
   }
   return {

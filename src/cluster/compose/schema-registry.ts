@@ -1,7 +1,8 @@
 import type { NodeSpec } from '../layout.ts';
-import type { ComposeService, PublishedPort } from './file.ts';
+import type { PublishedPort } from './document/ports.ts';
 import type { FormerCluster, PlannedCluster } from './plan.ts';
 import type { PortChoice } from './port-choice.ts';
+import type { ComposeService } from './service.ts';
 
 const USUAL_PORT = 8081;
 

@@ -1,8 +1,10 @@
 import { ClusterError } from '../layout.ts';
+import { propertiesOf } from './container/image-variables.ts';
 import { kindOf } from './container/images.ts';
-import type { ComposeFile, ComposeService } from './file.ts';
-import { clustersOf } from './groups.ts';
+import type { ComposeFile } from './file.ts';
+import { clustersOf, type QuorumSettings } from './groups.ts';
 import { clusterOfRegistry } from './schema-registry.ts';
+import type { ComposeService } from './service.ts';
 
 /**
  * Keeps only the named services, the services that they depend on, and the other brokers of their clusters, because a quorum
@@ -13,23 +15,20 @@ export function selectServices(
   file: ComposeFile,
   names: readonly string[],
   servedRegistries: readonly string[] = [],
+  settingsOf: QuorumSettings = propertiesOf,
 ): ComposeFile {
   if (names.length === 0) return file;
   const byName = new Map(file.services.map((service) => [service.name, service]));
   const selected = new Set<string>();
-  const add = (name: string): void => {
-    if (selected.has(name)) return;
-    selected.add(name);
-    for (const other of byName.get(name)?.dependsOn ?? []) add(other);
-  };
   for (const name of names) {
     if (!byName.has(name)) {
       throw new ClusterError(`the file has no service ${name}; it has ${[...byName.keys()].join(', ')}`);
     }
-    add(name);
+    selected.add(name);
   }
+  for (const name of selected) for (const other of byName.get(name)?.dependsOn ?? []) selected.add(other);
   const brokers = file.services.filter((service) => kindOf(service) === 'broker');
-  const clusters = clustersOf(brokers, file.services);
+  const clusters = clustersOf(brokers, file.services, settingsOf);
   const registries = file.services.filter((service) => kindOf(service) === 'registry');
   const brokersFor = (registry: ComposeService): readonly ComposeService[] =>
     clusterOfRegistry(registry, clusters, (cluster) => cluster.flatMap(({ hostNames }) => hostNames)) ?? [];

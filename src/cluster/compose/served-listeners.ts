@@ -1,9 +1,9 @@
 import { ClusterError, type NamedListener } from '../layout.ts';
 import { DEFAULT_PORT } from '../plan.ts';
-import { CannotHonour } from './container/container.ts';
+import { CannotHonour } from './container/mounted-files.ts';
 import { isProtected, protectionOf } from './container/security.ts';
 import type { ClientListener } from './listeners.ts';
-import type { Member } from './plan.ts';
+import type { Member } from './plan-nodes.ts';
 
 /** A listener of one broker. */
 export interface ServedListener extends NamedListener {
@@ -80,7 +80,8 @@ function chooseListeners(brokers: readonly Member[]): (readonly [string, ClientL
   const all = brokers.flatMap(({ ports }) => ports.listeners);
   const published = new Set(brokers.flatMap(({ ports }) => [...ports.published.keys()]));
   const usual = all.find(({ port }) => port === DEFAULT_PORT) ?? all[0];
-  if (published.size === 0 && usual !== undefined) published.add(usual.name);
+  const hasOwnPorts = brokers.some(({ ports }) => ports.published.size > ports.proxied.size);
+  if (!hasOwnPorts && usual !== undefined) published.add(usual.name);
   return [...published]
     .flatMap((name) => {
       const listeners = brokers.flatMap((member) => listenerNamed(member, name) ?? []);

@@ -1,6 +1,6 @@
 import type { ScramUser } from '../../security/setup/scram-users.ts';
 import { ClusterError } from '../layout.ts';
-import type { ComposeService } from './file.ts';
+import type { ComposeService } from './service.ts';
 import { commandsOf, type ReadScript } from './shell/shell.ts';
 import { UNKNOWN } from './shell/shell-words.ts';
 
@@ -93,13 +93,25 @@ const STARTS_BROKER = /^kafka-(?:server-start|storage)$/;
 
 const toolOf = (word: string): string => word.replace(/^.*\/|\.sh$/g, '');
 
-/** Names a command of a Kafka tool without its values, which may be passwords. Other commands get no name. */
+const PRINTING_TOOL = /^kafka-(?:broker-api-versions|get-offsets|log-dirs|dump-log|groups|jmx)$/;
+const PRINTING_WORD =
+  /^(?:--(?:list|describe|help|version|verify|generate|dry-run)|list|describe(?:-producers)?|cluster-id|list-endpoints|find-hanging)$/;
+
+/** True for a command that changes nothing. Scripts use such commands to wait for the broker, or to show their result. */
+function onlyPrints(tool: string, words: readonly string[]): boolean {
+  if (tool.endsWith('console-consumer')) return !words.some((word) => /^--group\b|group\.id=/.test(word));
+  // `--topic list` names a topic.
+  const isAction = (word: string, i: number): boolean => word.startsWith('--') || !words[i - 1]?.startsWith('--');
+  return PRINTING_TOOL.test(tool) || words.some((word, i) => PRINTING_WORD.test(word) && isAction(word, i));
+}
+
+/** Names a command of a Kafka tool that changes something, without its values, which may be passwords. Others get no name. */
 function commandName(words: readonly string[]): string[] {
   // A tool may follow `exec` or `timeout 10`. A host may have such a name, too, and `cub kafka-ready` only waits.
   const tool = words
     .map(toolOf)
     .find((name, i) => /^kafka-(?!ready$)[a-z0-9-]+$/.test(name) && (i === 0 || words[i + 1]?.startsWith('--')));
-  if (tool === undefined) return [];
+  if (tool === undefined || onlyPrints(tool, words)) return [];
   const options = [...(optionsOf(words, tool) ?? [])].flatMap(([name, values]) => {
     if (name === 'entity-type') return `--${name} ${values[0]}`;
     return values.length === 0 || /^(?:add|delete)-/.test(name) ? `--${name}` : [];

@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 import { Option } from 'commander';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { safeLine, safeText } from '../../base/text/escape.ts';
+import type { ComposeError } from '../../cluster/compose/problems.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import {
   collect,
@@ -225,6 +227,7 @@ class ComposeProgram {
       .option('-q, --quiet', 'only check them')
       .option('--services', 'only the names of the services')
       .option('--images', 'only the images')
+      .addOption(new Option('--format <format>', 'the form of the output').choices(['yaml', 'json']))
       .option('--profiles', 'only the profiles')
       .action((options: object) =>
         this.#runVerb(async (context) => (await import('./verbs.ts')).config(context, options)),
@@ -269,9 +272,16 @@ class ComposeProgram {
   }
 
   async #context(): Promise<ComposeContext> {
-    const [{ composeFiles }, { readComposeFile, normalProjectName }, projects, { resolve }] = await Promise.all([
+    const [
+      { composeFiles, STANDARD_INPUT },
+      { readComposeFile, normalProjectName },
+      { Reading },
+      projects,
+      { resolve },
+    ] = await Promise.all([
       import('./files.ts'),
       import('../../cluster/compose/file.ts'),
+      import('../../cluster/compose/document/reading.ts'),
       import('./project.ts'),
       import('node:path'),
     ]);
@@ -282,21 +292,26 @@ class ComposeProgram {
     const folder = (): string => projects.projectsFolder(options.dataDir, io);
     const common = { io, output, environment, hasLateOptions: Object.keys(this.#late).length > 0 };
     const at = (path: string): string => resolve(io.cwd, path);
+    const ofProject = {
+      projectName,
+      projectDirectory: projectDirectory === undefined ? undefined : at(projectDirectory),
+      profiles: profile,
+      envFiles: envFile.map(at),
+      cwd: io.cwd,
+      areFound: options.file.length === 0,
+      reading: new Reading(nodeFileSystem),
+    };
     let paths: string[];
     try {
-      paths = composeFiles(options.file, io.cwd, io.env);
+      paths = composeFiles(options.file, io.cwd, io.env, ofProject);
     } catch (error) {
       // A project with a known name does not need its file for every command.
       if (projectName === undefined || !(error instanceof ClusterError)) throw error;
       const project = new projects.ComposeProject(normalProjectName(projectName), folder(), environment);
       return { ...common, project, file: undefined };
     }
-    const file = readComposeFile(paths, nodeFileSystem, io.env, {
-      projectName,
-      projectDirectory: projectDirectory === undefined ? undefined : at(projectDirectory),
-      profiles: profile,
-      ...(envFile.length === 0 ? {} : { envFiles: envFile.map(at) }),
-    });
+    if (paths[0] === STANDARD_INPUT) ofProject.projectDirectory ??= io.cwd;
+    const file = readComposeFile(paths, nodeFileSystem, io.env, ofProject);
     let project: ComposeContext['project'] | undefined;
     return {
       ...common,
@@ -316,7 +331,9 @@ class ComposeProgram {
     } catch (error) {
       const why = error instanceof ClusterError ? error.message : systemFailureOf(error);
       if (why === undefined) throw error;
-      this.#io.stderr.write(`ottla compose: ${why}\n`);
+      const { lines } = error as Partial<ComposeError>;
+      for (const line of lines?.map(safeLine) ?? [safeText(why).replaceAll('\n', '\n  ')])
+        this.#io.stderr.write(`ottla compose: ${line}\n`);
       this.#exitCode = 1;
     }
   }

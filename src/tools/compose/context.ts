@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { safeLine } from '../../base/text/escape.ts';
 import type { ClusterEnvironment } from '../../cluster/cluster.ts';
 import type { ComposeFile } from '../../cluster/compose/file.ts';
 import { ClusterError, portsOf } from '../../cluster/layout.ts';
@@ -107,6 +108,11 @@ export function holderOf(port: number, { project, environment }: ComposeContext)
 
 /** Prints the result of a verb: a sentence, or a JSON object with the sentence as `event`. */
 export function say({ io, output }: ComposeContext, event: string, details: Record<string, unknown> = {}): number {
-  io.stdout.write(output === 'json' ? `${JSON.stringify({ event, ...details })}\n` : `${event}\n`);
+  io.stdout.write(`${safeLine(output === 'json' ? JSON.stringify({ event, ...details }) : event)}\n`);
   return 0;
+}
+
+/** Prints a warning. It may have names from the file, so it is made one harmless line. */
+export function warn({ io }: Pick<ComposeContext, 'io'>, text: string): void {
+  io.stderr.write(`ottla compose: ${safeLine(text)}\n`);
 }

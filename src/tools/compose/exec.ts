@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { shellWord } from '../../base/system/shell-word.ts';
 import { startCommand } from '../../base/system/user-command.ts';
 import { commandsOf } from '../../cluster/compose/shell/shell.ts';
 import { ClusterError } from '../../cluster/layout.ts';
@@ -53,7 +54,7 @@ function toolOf(words: readonly string[], service: string): { name: string; args
   if (commands.length === 1 && /^(?:kafka|connect)-[a-z-]+$/.test(name)) return { name, args: command.slice(1) };
   throw new ClusterError(
     `there is no container to run ${JSON.stringify(words.join(' '))} in; tools of Kafka run, one at a time: ` +
-      `ottla compose exec ${service} kafka-topics --bootstrap-server localhost:9092 --list`,
+      `ottla compose exec ${shellWord(service)} kafka-topics --bootstrap-server localhost:9092 --list`,
   );
 }
 

@@ -4,7 +4,8 @@
  */
 import { basename } from 'node:path';
 import { imageName } from '../../cluster/compose/container/images.ts';
-import type { ComposeFile, ComposeService } from '../../cluster/compose/file.ts';
+import type { ComposeFile } from '../../cluster/compose/file.ts';
+import type { ComposeService } from '../../cluster/compose/service.ts';
 
 type NotedService = Pick<ComposeService, 'name' | 'image' | 'environment' | 'ports'>;
 

@@ -1,8 +1,10 @@
 import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { shellWord } from '../../base/system/shell-word.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { delay } from '../../cluster/node-process.ts';
 import { Interruption } from '../cluster/interruption.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
-import { allNodes, type ComposeContext, processesOf, type ServiceNode } from './context.ts';
+import { allNodes, type ComposeContext, processesOf, type ServiceNode, warn } from './context.ts';
 import type { ProjectCluster } from './project.ts';
 
 const POLL_MS = 100;
@@ -42,7 +44,7 @@ export interface LogsOptions {
 
 function logsOf(nodes: readonly ServiceNode[], hasPrefix: boolean): ServiceLog[] {
   const width = Math.max(0, ...nodes.map(({ service }) => service.length));
-  return nodes.map((node) => new ServiceLog(node, hasPrefix ? `${node.service.padEnd(width)}  | ` : ''));
+  return nodes.map((node) => new ServiceLog(node, hasPrefix ? `${safeLine(node.service).padEnd(width)}  | ` : ''));
 }
 
 export async function logs(
@@ -83,7 +85,7 @@ export async function followUntilInterrupted(
       if (output === 'text') io.stdout.write(text);
     }
     for (const { service } of before.filter((node) => !running.includes(node)))
-      io.stderr.write(`ottla compose: ${service} has ended; ottla compose start ${service} starts it again\n`);
+      warn({ io }, `${service} has ended; ottla compose start ${shellWord(service)} starts it again`);
     if (running.length === 0) break;
     await interruption.cut(delay(io.clock, POLL_MS));
   }

@@ -1,3 +1,4 @@
+import { safeLine } from '../../base/text/escape.ts';
 import type { NodeState } from '../../cluster/node-process.ts';
 import { pageText } from '../cluster/print.ts';
 import { terminalTable } from '../shared/terminal/terminal.ts';
@@ -38,12 +39,13 @@ export function startedLines(found: ProjectCluster, wasRunning: boolean): string
     });
     if (addresses.length === 0) return [];
     const known = inFile.length === 0 ? '' : ` (${inFile.join(', ')} in the file)`;
-    return [`${service} ${state} on ${addresses.join(', ')}${known}\n`];
+    return [`${service} ${state} on ${addresses.join(', ')}${known}`];
   });
   const registries = registriesOf(allNodes([found])).map(
-    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}${registryLoginText(registry)}\n`,
+    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}${registryLoginText(registry)}`,
   );
-  return [...lines, ...registries, lines.length > 0 ? pageText(found.cluster) : ''].join('');
+  const text = [...lines, ...registries].map((line) => `${safeLine(line)}\n`).join('');
+  return text + (lines.length > 0 ? pageText(found.cluster) : '');
 }
 
 /** A service in the output of `ps`. */
@@ -70,9 +72,10 @@ export function registryRow(registry: ServedRegistry): ServiceRow {
 /** Formats rows in columns: with a bold heading at a terminal, as plain text for a pipe. */
 export async function columns(
   head: readonly string[],
-  rows: readonly (readonly string[])[],
+  cells: readonly (readonly string[])[],
   io: ToolIo,
 ): Promise<string> {
+  const rows = cells.map((row) => row.map(safeLine));
   if (io.terminal.stdout) return terminalTable(head, rows, io.columns);
   const widths = head.map((_, i) => Math.max(...[head, ...rows].map((row) => (row[i] ?? '').length)));
   const line = (row: readonly string[]) =>

@@ -24,6 +24,8 @@ export interface ClusterNotes {
   readonly addresses?: Readonly<Record<string, ServiceAddress>>;
   /** The SCRAM users that `up` has stored. */
   readonly users?: readonly UserOfFile[];
+  /** True when the ids and roles in a mounted server.properties count. The releases up to 854bda8 did not write this. */
+  readonly hasMountedQuorum?: boolean;
 }
 
 /** The name of a user, with the compose file and the service that create it. */
@@ -68,7 +70,9 @@ export function findClusters(
     const cluster = Cluster.open(directory, environment);
     const serviceNames = new Map(Object.entries(notes.serviceNames).map(([id, service]) => [Number(id), service]));
     const openQuorum = cluster.runningIds().length > 0 ? (notes.quorum ?? []) : [];
-    return [{ directory, cluster, notes, spec: cluster.spec, serviceNames, keepsData: notes.keepsData, openQuorum }];
+    const { keepsData, hasMountedQuorum = false } = notes;
+    const former = { spec: cluster.spec, serviceNames, keepsData, openQuorum, hasQuorumOfVariables: !hasMountedQuorum };
+    return [{ directory, cluster, notes, ...former }];
   });
 }
 
@@ -92,7 +96,9 @@ export class ComposeProject {
       .update(this.#file?.folder ?? '')
       .digest('hex')
       .slice(0, 8);
-    this.#base = join(projects, named.isNamedByUser ? this.name : `${this.name}-${key}`);
+    const former = this.#file?.formerProject && join(projects, `${this.#file.formerProject}-${key}`);
+    const own = join(projects, named.isNamedByUser ? this.name : `${this.name}-${key}`);
+    this.#base = former && nodeFileSystem.exists(former) && !nodeFileSystem.exists(own) ? former : own;
     this.#environment = environment;
   }
 
@@ -111,10 +117,16 @@ export class ComposeProject {
     return [...this.#withPlainName().filter((found) => this.#owns(found, own)), ...own];
   }
 
-  /** The clusters that may be this project's but are not used, because nothing shows to which folder they belong. */
+  /** The clusters that may be this project's but are not used, because they have another name or no folder. */
   unclaimed(): ProjectCluster[] {
     const used = this.clusters().map(({ directory }) => directory);
-    return this.#withPlainName().filter(({ notes, directory }) => !notes.project && !used.includes(directory));
+    const key = basename(this.#base).slice(-9);
+    // The project's name has changed, or it is read differently than before.
+    const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(key);
+    return [
+      ...this.#withPlainName().filter(({ notes }) => !notes.project),
+      ...findClusters(dirname(this.#base), this.#environment, isRenamed),
+    ].filter(({ directory }) => !used.includes(directory));
   }
 
   /** The clusters whose folder has a name without a key. The release 58032be stored every project in that way. */
@@ -151,6 +163,7 @@ export class ComposeProject {
       quorum: [...new Set([...(before?.quorum ?? []), ...planned.quorum])],
       addresses: { ...before?.addresses, ...planned.addresses },
       users: before?.users ?? [],
+      hasMountedQuorum: before === undefined || before.hasMountedQuorum === true,
     };
     writeNotes(cluster, notes);
     return { directory, cluster, notes, spec, serviceNames, keepsData, openQuorum: [] };

@@ -1,8 +1,10 @@
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { shellWord } from '../../base/system/shell-word.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { normalProjectName } from '../../cluster/compose/file.ts';
-import { type PlannedCluster, planCompose } from '../../cluster/compose/plan.ts';
+import { type PlannedCluster, planCompose, quorumSettings } from '../../cluster/compose/plan.ts';
 import { selectServices } from '../../cluster/compose/selection.ts';
 import { withLauncherLock } from '../../cluster/launcher-lock.ts';
 import { ClusterError } from '../../cluster/layout.ts';
@@ -10,7 +12,16 @@ import type { UserChanges } from '../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
-import { allNodes, type ComposeContext, holderOf, nodesOf, orphansOf, portsInUse, registriesOf } from './context.ts';
+import {
+  allNodes,
+  type ComposeContext,
+  holderOf,
+  nodesOf,
+  orphansOf,
+  portsInUse,
+  registriesOf,
+  warn,
+} from './context.ts';
 import { createGrants, formerUserChanges } from './grants.ts';
 import { followUntilInterrupted } from './logs.ts';
 import { startedLines } from './print.ts';
@@ -68,23 +79,21 @@ async function startAll(
   const { io, project, environment } = context;
   if (context.file === undefined) throw new ClusterError('there is no compose file here; name it with -f');
   const served = registriesOf(nodesOf(context, [])).map(({ service }) => service);
-  const file = selectServices(context.file, services, served);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
   const former = project
     .clusters()
     .filter(({ directory }) => orphans.every((orphan) => orphan.directory !== directory));
+  const file = selectServices(context.file, services, served, quorumSettings({ former, fileSystem: nodeFileSystem }));
   const plan = await planCompose(file, {
     random: environment.random,
     former,
     heldPorts: new Set([...nodesOf(context, []), ...allNodes(orphans)].flatMap(portsInUse)),
     holderOf: (port) => holderOf(port, context),
-    readScript: (path) =>
-      nodeFileSystem.exists(path) && !nodeFileSystem.isDirectory(path)
-        ? nodeFileSystem.readFile(path).toString()
-        : undefined,
+    fileSystem: nodeFileSystem,
     isThisMachine,
   });
-  const warn = (text: string): void => io.stderr.write(`ottla compose: ${text}\n`);
+  // They come first, because they may explain why the start fails.
+  for (const warning of plan.warnings) warn(context, warning);
   const refused = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
   if (refused !== undefined) {
     throw new ClusterError(`${refused} cannot run: ottla runs only Kafka brokers and commands that create topics`);
@@ -94,7 +103,7 @@ async function startAll(
     const found = file.services.map(({ name, image }) => `${name} (${image || 'built'})`);
     throw new ClusterError(`no service of the file is a Kafka broker to start: ${found.join(', ')}`);
   }
-  for (const note of notesOnOldData(context, plan.clusters)) warn(note);
+  for (const note of notesOnOldData(context, plan.clusters)) warn(context, note);
   await removeClusters(orphans, false);
   const started: Started[] = [];
   const { file: wholeFile } = context;
@@ -107,16 +116,16 @@ async function startAll(
   const registries = options.start === false ? [] : registriesOf(allNodes(started.map(({ found }) => found)));
   const levels = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {
-    for (const remark of [...plan.remarks, ...warningsOf(started)]) warn(remark);
+    for (const remark of [...plan.remarks, ...warningsOf(started)]) warn(context, remark);
     const slower = started[0]?.found.cluster.slowerWarning();
-    if (slower !== undefined) warn(slower);
+    if (slower !== undefined) warn(context, slower);
   }
-  for (const problem of [...plan.warnings, ...grants, ...topics.problems, ...levels]) warn(problem);
+  for (const problem of [...grants, ...topics.problems, ...levels]) warn(context, problem);
   for (const { found, wasRunning } of started) {
     io.stdout.write(context.output === 'json' ? startedJson(found.cluster) : startedLines(found, wasRunning));
   }
   if (topics.created.length > 0 && context.output === 'text') {
-    io.stdout.write(`topics created: ${topics.created.join(', ')}\n`);
+    io.stdout.write(`topics created: ${safeLine(topics.created.join(', '))}\n`);
   }
   if (!runs && context.output === 'text') io.stdout.write('nothing to start: ZooKeeper needs no process here\n');
   return started;
@@ -147,7 +156,7 @@ function isThisMachine(host: string): Promise<boolean> {
 }
 
 async function startOne(
-  { io, project }: ComposeContext,
+  context: ComposeContext,
   planned: PlannedCluster<ProjectCluster>,
   options: UpOptions,
   isCancelled: () => boolean,
@@ -164,18 +173,19 @@ async function startOne(
   if (former !== undefined && restarting.length > 0) {
     const why = options.forceRecreate === true ? '' : 'the settings have changed: ';
     const names = restarting.map((id) => former.serviceNames.get(id)).join(', ');
-    io.stderr.write(
-      `ottla compose: ${why}${names} ${restarting.length === 1 ? 'restarts and keeps its' : 'restart and keep their'} data\n`,
+    warn(
+      context,
+      `${why}${names} ${restarting.length === 1 ? 'restarts and keeps its' : 'restart and keep their'} data`,
     );
     if (restarting.length === former.spec.nodes.length) await former.cluster.stop();
     else await Promise.all(restarting.map((id) => former.cluster.stopNode(id)));
   }
   const paused = running.filter((id) => former?.cluster.process(id).state() === 'paused');
   if (paused.length > 0) {
-    const names = paused.map((id) => former?.serviceNames.get(id)).join(' ');
+    const names = paused.map((id) => shellWord(former?.serviceNames.get(id) ?? '')).join(' ');
     throw new ClusterError(`paused services do not start; continue them with: ottla compose unpause ${names}`);
   }
-  const found = project.write(planned);
+  const found = context.project.write(planned);
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
   try {

@@ -1,8 +1,10 @@
 /** The verbs of `ottla compose` except up, logs and exec. Each returns its exit code. */
 import { leftAlone } from '../../base/system/own-files.ts';
+import { safeLine, unicodeEscape } from '../../base/text/escape.ts';
 import { kindOf } from '../../cluster/compose/container/images.ts';
 import { documentText } from '../../cluster/compose/document/document.ts';
 import { PortChoice } from '../../cluster/compose/port-choice.ts';
+import { isActive, warningsOf } from '../../cluster/compose/problems.ts';
 import { registryPort } from '../../cluster/compose/schema-registry.ts';
 import { ClusterError, portsOf } from '../../cluster/layout.ts';
 import { statusJson } from '../cluster/print.ts';
@@ -18,6 +20,7 @@ import {
   type ServedRegistry,
   type ServiceNode,
   say,
+  warn,
 } from './context.ts';
 import { columns, registryRow, serviceRow } from './print.ts';
 import { findClusters, type ProjectCluster } from './project.ts';
@@ -33,7 +36,7 @@ export async function down(
   services: readonly string[],
   options: DownOptions,
 ): Promise<number> {
-  const { project, io } = context;
+  const { project } = context;
   const all = project.clusters();
   const named = processesOf(context, services);
   const nodesIn = ({ directory }: ProjectCluster) => named.filter(({ of }) => of.directory === directory);
@@ -54,7 +57,7 @@ export async function down(
   const running = all.flatMap((of) => [...of.serviceNames].filter(([id]) => of.cluster.runningIds().includes(id)));
   if (running.length > 0 && services.length === 0) {
     const names = running.map(([, service]) => service).join(', ');
-    io.stderr.write(`ottla compose: left running, not in these files: ${names} (--remove-orphans)\n`);
+    warn(context, `left running, not in these files: ${names} (--remove-orphans)`);
   }
   return say(context, results.join('; ') || 'there is nothing to stop');
 }
@@ -76,7 +79,7 @@ export async function remove(
   if (removable.length === 0) return say(context, 'there is no stopped service to remove');
   const names = removable.map(({ service }) => service);
   if (options.force !== true && context.io.terminal.stdin) {
-    await askBeforeDeletion(context.io, `Remove ${names.join(', ')}?`);
+    await askBeforeDeletion(context.io, `Remove ${safeLine(names.join(', '))}?`);
   }
   return down(context, names, {});
 }
@@ -176,7 +179,9 @@ export async function ps(context: ComposeContext, services: readonly string[], o
     io.stdout.write(`${JSON.stringify(rows)}\n`);
   } else if (options.quiet === true || options.services === true) {
     const lines = rows.map(({ service, pid }) => (options.services === true ? service : pid));
-    io.stdout.write([...new Set(lines)].flatMap((line) => (line === null ? [] : [`${line}\n`])).join(''));
+    io.stdout.write(
+      [...new Set(lines)].flatMap((line) => (line === null ? [] : [`${safeLine(String(line))}\n`])).join(''),
+    );
   } else if (rows.length === 0) {
     io.stdout.write('nothing of this file was started; run: ottla compose up -d\n');
   } else {
@@ -237,27 +242,34 @@ export interface ConfigOptions {
   readonly quiet?: boolean;
   readonly profiles?: boolean;
   readonly images?: boolean;
+  readonly format?: string;
 }
 
 /** Prints the compose files merged into one, with all variables replaced. */
-export async function config({ io, file, output }: ComposeContext, options: ConfigOptions): Promise<number> {
+export async function config(context: ComposeContext, options: ConfigOptions): Promise<number> {
+  const { io, file, output } = context;
   if (file === undefined) throw new ClusterError('there is no compose file here; name it with -f');
+  for (const warning of warningsOf(file)) warn(context, warning);
   if (options.quiet === true) return 0;
-  const { services } = file;
+  const services = file.services.filter((service) => isActive(service, file.activeProfiles));
   const lines =
     options.services === true
       ? services.map(({ name }) => name)
       : options.images === true
         ? services.map(({ image }) => image)
         : options.profiles === true
-          ? services.flatMap(({ profiles }) => profiles)
+          ? file.services.flatMap(({ profiles }) => profiles)
           : undefined;
   if (lines !== undefined) {
-    io.stdout.write([...new Set(lines)].map((line) => `${line}\n`).join(''));
+    io.stdout.write([...new Set(lines)].map((line) => `${safeLine(line)}\n`).join(''));
     return 0;
   }
-  const document = withEscapedDollars({ name: file.project, ...file.document });
-  io.stdout.write(output === 'json' ? `${JSON.stringify(document)}\n` : documentText(document));
+  const { name: _, ...sections } = file.document;
+  const document = withEscapedDollars({ name: file.project, ...sections });
+  const isJson = (options.format ?? output) === 'json';
+  // YAML has the other control characters in escapes already, and these only within double quotes.
+  const yaml = () => documentText(document).replaceAll(/[\x7f-\x9f]/g, unicodeEscape);
+  io.stdout.write(isJson ? `${safeLine(JSON.stringify(document))}\n` : yaml());
   return 0;
 }
 

@@ -1,81 +1,99 @@
-import { parseProperties } from '../../../configs/properties.ts';
-import { pathHere } from '../document/mounts.ts';
-import type { ComposeService } from '../file.ts';
-import { propertiesOf } from './images.ts';
-
-/** Reads a file of this machine; undefined when it does not exist. */
-export type ReadFile = (path: string) => string | undefined;
-
-/** A part of a file's security that ottla cannot provide. The message is the reason. */
-export class CannotHonour extends Error {}
+import type { FileSystem } from '../../../base/system/file-system.ts';
+import type { ComposeService } from '../service.ts';
+import { hasPlainNames, isLikeBitnami, propertiesOf, resolvedVariables } from './image-variables.ts';
+import { MountedFiles } from './mounted-files.ts';
 
 /** The places from which the images take a mounted server.properties. */
 const PROPERTIES_FILES = [
   '/mnt/shared/config/server.properties',
   '/bitnami/kafka/config/server.properties',
   '/opt/bitnami/kafka/config/server.properties',
-  '/opt/kafka/config/server.properties',
-  '/etc/kafka/server.properties',
 ];
+/** The place in wurstmeister's image; apache/kafka writes its own file there. */
+const IN_KAFKA_HOME = '/opt/kafka/config/server.properties';
+/** Confluent's images have this file, but start with another one. */
+const IN_ETC = '/etc/kafka/server.properties';
+const NAMED_FILE = /kafka-server-start\S*\s+(?:-daemon\s+)?["']?(\/[^\s"']+\.(?:properties|conf|cfg))/;
+/** The properties that give a node its place in a cluster. */
+const QUORUM_PROPERTY = /^(?:node\.id|broker\.id|process\.roles|controller\.quorum\..*|zookeeper\.connect)$/;
+
+function protects(properties: ReadonlyMap<string, string>): boolean {
+  return [...properties].some(([name, value]) =>
+    name === 'authorizer.class.name'
+      ? value !== ''
+      : /^(?:advertised\.)?listener/.test(name) && /SSL|SASL/i.test(value),
+  );
+}
 
 /** The settings and the mounted files that a broker would see in its container. */
 export class Container {
   readonly service: ComposeService;
+  readonly files: MountedFiles;
   readonly properties: ReadonlyMap<string, string>;
-  readonly #readFile: ReadFile;
+  /** True for bitnami's image and its copies. */
+  readonly isBitnami: boolean;
+  /** True when a mounted server.properties counts. */
+  readonly hasMountedProperties: boolean;
+  /** Sentences about the settings, each with the name of the service. */
+  readonly warnings = new Set<string>();
+  readonly #variables: ReadonlyMap<string, string>;
 
-  constructor(service: ComposeService, readFile: ReadFile) {
+  /**
+   * Throws ClusterError when a file of settings is missing or unreadable. `hasQuorumOfVariables` is true for a broker whose data
+   * was made without the ids and roles of a mounted file.
+   */
+  constructor(service: ComposeService, fileSystem: FileSystem, hasQuorumOfVariables = false) {
     this.service = service;
-    this.#readFile = readFile;
-    const [, named] = /kafka-server-start\S*\s+(\/\S+\.properties)/.exec(service.command.join(' ')) ?? [];
-    const mounted = parseProperties(this.read(...(named === undefined ? PROPERTIES_FILES : [named])) ?? '');
-    // A file that protects the broker must count, or the broker would be open.
-    const protects = [...mounted].some(([name, value]) =>
-      name === 'authorizer.class.name'
-        ? value !== ''
-        : /^(?:advertised\.)?listener/.test(name) && /SSL|SASL/.test(value),
-    );
-    this.properties = new Map([...(protects ? mounted : []), ...propertiesOf(service)]);
+    this.files = new MountedFiles(service, fileSystem);
+    this.isBitnami = isLikeBitnami(service);
+    this.files.checkSettings();
+    this.#variables = resolvedVariables(service, this.files);
+    if (this.jaasPath !== undefined && !this.isBitnami) this.files.expect('JAAS file', this.jaasPath);
+    const own = propertiesOf(service, this.#variables, (text) => this.warn(text));
+    const mounted = this.#mountedProperties(own.size > 0);
+    this.hasMountedProperties = mounted.size > 0;
+    const keepsAll = !hasQuorumOfVariables || protects(mounted);
+    this.properties = new Map([...[...mounted].filter(([name]) => keepsAll || !QUORUM_PROPERTY.test(name)), ...own]);
+    const exported = service.command.join(' ').match(/(?<=\bexport\s+)KAFKA_\w+(?==)/g);
+    if (exported !== null)
+      this.warn(`the command sets ${exported.join(', ')}, which ottla takes only from environment`);
   }
 
-  /** True for bitnami's image and its copies, which have variables and defaults of their own. */
-  get isBitnami(): boolean {
-    const { image, environment } = this.service;
-    return image.includes('bitnami') || Object.keys(environment).some((name) => name.startsWith('KAFKA_CFG_'));
+  warn(text: string): void {
+    this.warnings.add(`${this.service.name}: ${text}`);
   }
 
   /** The value of a variable; undefined when it is empty. */
   variable(name: string): string | undefined {
-    return this.service.environment[name] || undefined;
+    return this.#variables.get(name) || undefined;
   }
 
-  /** The text of the first of these files that is mounted. */
-  read(...paths: readonly string[]): string | undefined {
-    const path = this.#find(paths);
-    return path === undefined ? undefined : this.#readFile(path);
+  /** The JAAS file that the options of the JVM name. */
+  get jaasPath(): string | undefined {
+    const options = ['KAFKA_OPTS', 'EXTRA_ARGS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'JAVA_TOOL_OPTIONS'];
+    const text = options.map((name) => this.variable(name)).join(' ');
+    return /java\.security\.auth\.login\.config==?["']?(?:file:(?:\/\/)?)?([^\s"']+)/.exec(text)?.[1];
   }
 
-  /** The path on this machine of the first of these files that is mounted. Throws CannotHonour when there is none. */
-  locate(what: string, ...paths: readonly string[]): string {
-    const found = this.#find(paths);
-    if (found !== undefined) return found;
-    const expected = paths.map((path) => pathHere(this.service, path)).find((path) => path !== undefined);
-    throw new CannotHonour(
-      expected === undefined
-        ? `its ${what} ${paths[0]} is not mounted from a folder of this machine`
-        : `its ${what} ${expected} does not exist; if a script or a container makes it, run that first`,
-    );
-  }
-
-  /** The text of the first of these files that is mounted. Throws CannotHonour when there is none. */
-  require(what: string, ...paths: readonly string[]): string {
-    return this.#readFile(this.locate(what, ...paths)) ?? '';
-  }
-
-  #find(paths: readonly string[]): string | undefined {
-    return paths
-      .map((path) => pathHere(this.service, path))
-      .find((path) => path !== undefined && this.#readFile(path) !== undefined);
+  #mountedProperties(hasVariables: boolean): Map<string, string> {
+    const { service, files } = this;
+    const named = NAMED_FILE.exec(service.command.join(' '))?.[1];
+    if (named !== undefined) files.expect('file of settings', named);
+    for (const path of named === undefined ? [...PROPERTIES_FILES, IN_KAFKA_HOME, IN_ETC] : [named]) {
+      const mounted = files.properties(path, (text) => this.warn(text));
+      if (mounted === undefined) continue;
+      const isUnused =
+        named === undefined &&
+        service.command.length === 0 &&
+        hasPlainNames(service) &&
+        (path === IN_ETC || (path === IN_KAFKA_HOME && !service.image.includes('wurstmeister')));
+      // A file that protects the broker must count, or the broker would be open.
+      if (isUnused && !protects(mounted)) continue;
+      if (path.startsWith('/bitnami') && hasVariables)
+        this.warn(`ottla applies the variables, but the image would read only the mounted ${path}`);
+      return mounted;
+    }
+    return new Map();
   }
 
   /** The properties of one listener, without their prefix. In a variable, `SASL_SSL` is often written for `SASL__SSL`. */

@@ -1,4 +1,4 @@
-import type { ComposeService } from '../file.ts';
+import type { ComposeService } from '../service.ts';
 
 /** The roles of services for ottla. */
 export type ServiceKind = 'broker' | 'zookeeper' | 'registry' | 'command' | 'other';
@@ -21,10 +21,6 @@ const STARTS_BROKER =
 const RUNS_TOOL =
   /\b(?:kafka-[a-z]+(?:-[a-z]+)*(?:\.sh)?|connect-(?:standalone|distributed|mirror-maker)(?:\.sh)?|cub)\s/;
 
-/** Variables that the images themselves use, or that configure a JVM. They are no broker properties. */
-const IMAGE_VARIABLES =
-  /^KAFKA_(?:HEAP_OPTS|OPTS|JVM_\w+|GC_\w+|JMX_\w+|\w*LOG4J_\w+|VERSION|HOME|DEBUG|ENABLE_KRAFT|KRAFT_\w+|CLUSTER_ID|CREATE_TOPICS\w*|CLIENT_\w+|INTER_BROKER_(?:USER|PASSWORD)|CONTROLLER_(?:USER|PASSWORD)|CERTIFICATE_PASSWORD|TLS_\w+|ZOOKEEPER_(?!CONNECT)\w+|\w+_(?:FILENAME|CREDENTIALS)|REST_\w+|CONFLUENT_\w+|METRIC_REPORTERS)$/;
-
 /** Returns the image's name without tag and digest. */
 export function imageName(image: string): string {
   return image.replace(/@.*$/, '').replace(/:[^/]*$/, '');
@@ -42,25 +38,6 @@ export function kindOf(service: ComposeService): ServiceKind {
   if (RUNS_TOOL.test(`${command} `)) return 'command';
   // An unknown command may prepare something and then start the broker. Listeners or ports show that it does.
   return command === '' || hasListeners || service.ports.length > 0 ? 'broker' : 'command';
-}
-
-/** Reads the broker properties of a service from its variables and from `kafka-server-start --override`. */
-export function propertiesOf(service: ComposeService): Map<string, string> {
-  const properties = new Map<string, string>();
-  for (const [name, value] of Object.entries(service.environment)) {
-    if (name.startsWith('KAFKA_') && !IMAGE_VARIABLES.test(name))
-      properties.set(propertyName(name.replace(/^KAFKA_(?:CFG_)?/, '')), value);
-  }
-  const variable = (_: string, name: string): string => service.environment[name] ?? '';
-  for (const [, name = '', value = ''] of service.command.join(' ').matchAll(/--override\s+([\w.]+)=(\S*)/g)) {
-    properties.set(name, value.replaceAll(/\$\{?(\w+)\}?/g, variable).replaceAll(/["']/g, ''));
-  }
-  return properties;
-}
-
-function propertyName(name: string): string {
-  const replacements: Record<string, string> = { ___: '-', __: '_', _: '.' };
-  return name.toLowerCase().replaceAll(/_{1,3}/g, (underscores) => replacements[underscores] ?? underscores);
 }
 
 /** Reads `node.id` or the older `broker.id`, from the properties or from the image's own variables. */

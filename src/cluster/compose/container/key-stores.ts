@@ -1,7 +1,9 @@
 /** The TLS settings of a listener, from the properties of a service and from the variables of the usual images. */
 import { posix } from 'node:path';
 import type { ClientListener } from '../listeners.ts';
-import { CannotHonour, type Container } from './container.ts';
+import type { Container } from './container.ts';
+import { entriesOf, withoutLineEnds } from './image-variables.ts';
+import { CannotHonour } from './mounted-files.ts';
 
 const SECRETS = '/etc/kafka/secrets';
 const BITNAMI_CERTS = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config', '/opt/bitnami/kafka/conf'].map(
@@ -24,28 +26,30 @@ export function tlsSettings(container: Container, listener: ClientListener): Map
   // The trust store is needed only for clients here: nodes reach each other on another listener.
   if (!checksClients) for (const name of settings.keys()) if (name.startsWith('ssl.truststore.')) settings.delete(name);
   placeKeyStore(container, settings);
-  if (checksClients) placeTrustStore(container, settings);
+  if (checksClients) placeTrustStore(container, listener, settings);
   return settings;
 }
 
-/** apache/kafka and Confluent's images name files in /etc/kafka/secrets; passwords are the content of files. */
+/** apache/kafka and Confluent's images name files in /etc/kafka/secrets. */
+function inSecrets(container: Container, variable: string): string | undefined {
+  const name = container.variable(`KAFKA_SSL_${variable}`);
+  return name && posix.join(SECRETS, name);
+}
+
+/** These images take a password from a file, and then treat it like a variable. */
+function passwordOf(container: Container, store: 'KEY' | 'KEYSTORE' | 'TRUSTSTORE'): string | undefined {
+  const path = inSecrets(container, `${store}_CREDENTIALS`);
+  if (path === undefined) return undefined;
+  const text = withoutLineEnds(container.files.require('password file', path));
+  return entriesOf(container.service, path, 'password', text, (why) => container.warn(why)).get('password');
+}
+
 function secretsOfImage(container: Container): [string, string][] {
-  const inSecrets = (variable: string): string | undefined => {
-    const name = container.variable(`KAFKA_SSL_${variable}`);
-    return name && posix.join(SECRETS, name);
-  };
-  const password = (variable: string): string | undefined => {
-    const path = inSecrets(`${variable}_CREDENTIALS`);
-    // A trust store can be read without its password.
-    const text = path && (variable === 'TRUSTSTORE' ? container.read(path) : container.require('password file', path));
-    return text?.replace(/[\r\n]+$/, '');
-  };
   const settings = {
-    'ssl.keystore.location': inSecrets('KEYSTORE_FILENAME'),
-    'ssl.keystore.password': password('KEYSTORE'),
-    'ssl.key.password': password('KEY'),
-    'ssl.truststore.location': inSecrets('TRUSTSTORE_FILENAME'),
-    'ssl.truststore.password': password('TRUSTSTORE'),
+    'ssl.keystore.location': inSecrets(container, 'KEYSTORE_FILENAME'),
+    'ssl.keystore.password': passwordOf(container, 'KEYSTORE'),
+    'ssl.key.password': passwordOf(container, 'KEY'),
+    'ssl.truststore.location': inSecrets(container, 'TRUSTSTORE_FILENAME'),
   };
   return Object.entries(settings).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
 }
@@ -73,26 +77,29 @@ function placeKeyStore(container: Container, settings: Map<string, string>): voi
   if (location === undefined && !container.isBitnami)
     throw new CannotHonour('it has no key store (KAFKA_SSL_KEYSTORE_FILENAME or KAFKA_SSL_KEYSTORE_LOCATION)');
   if (location === undefined && settings.get('ssl.keystore.type') === 'PEM') {
-    settings.set('ssl.keystore.key', container.require('key', ...inBitnami('kafka.keystore.key')));
+    settings.set('ssl.keystore.key', container.files.require('key', ...inBitnami('kafka.keystore.key')));
     settings.set(
       'ssl.keystore.certificate.chain',
-      container.require('certificate', ...inBitnami('kafka.keystore.pem')),
+      container.files.require('certificate', ...inBitnami('kafka.keystore.pem')),
     );
     return;
   }
   const paths = location === undefined ? inBitnami('kafka.keystore.jks') : placesOf(location);
-  settings.set('ssl.keystore.location', container.locate('key store', ...paths));
+  settings.set('ssl.keystore.location', container.files.locate('key store', ...paths));
 }
 
-function placeTrustStore(container: Container, settings: Map<string, string>): void {
+function placeTrustStore(container: Container, listener: ClientListener, settings: Map<string, string>): void {
   if (settings.has('ssl.truststore.certificates')) return;
+  const hasOwnPassword = container.ofListener(listener.name).has('ssl.truststore.password');
+  const password = hasOwnPassword ? undefined : passwordOf(container, 'TRUSTSTORE');
+  if (password) settings.set('ssl.truststore.password', password);
   const location = settings.get('ssl.truststore.location') ?? container.variable('KAFKA_TLS_TRUSTSTORE_FILE');
   if (location === undefined && !container.isBitnami)
     throw new CannotHonour('it asks clients for a certificate, but has no trust store');
   const usual = inBitnami(`kafka.truststore.${settings.get('ssl.truststore.type') === 'PEM' ? 'pem' : 'jks'}`);
   settings.set(
     'ssl.truststore.location',
-    container.locate('trust store', ...(location === undefined ? usual : placesOf(location))),
+    container.files.locate('trust store', ...(location === undefined ? usual : placesOf(location))),
   );
 }
 

@@ -5,8 +5,10 @@ import { jaasConfig, type User } from '../../../security/setup/choice.ts';
 import { listOf, SCRAM_MECHANISMS } from '../../../security/setup/node-properties.ts';
 import type { ScramUser } from '../../../security/setup/scram-users.ts';
 import type { ClientListener } from '../listeners.ts';
-import { CannotHonour, type Container } from './container.ts';
+import type { Container } from './container.ts';
+import { hasPlainNames } from './image-variables.ts';
 import { placesOf } from './key-stores.ts';
+import { CannotHonour } from './mounted-files.ts';
 
 const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
 const BITNAMI_JAAS_FILES = ['/opt/bitnami/kafka/config/kafka_jaas.conf', '/opt/bitnami/kafka/conf/kafka_jaas.conf'];
@@ -66,7 +68,7 @@ function mechanismSettings(
   if (settings.has(HANDLER)) settings.set(HANDLER, (handler ?? '').replace('.oauthbearer.secured.', '.oauthbearer.'));
   const [, keySetFile] = /^file:(?:\/\/)?(.*)$/.exec(settings.get(KEY_SET_URL) ?? all.get(KEY_SET_URL) ?? '') ?? [];
   if (mechanism === 'OAUTHBEARER' && keySetFile !== undefined)
-    settings.set(KEY_SET_URL, `file:${container.locate('key set', keySetFile)}`);
+    settings.set(KEY_SET_URL, `file:${container.files.locate('key set', keySetFile)}`);
   const config = mechanism.startsWith('SCRAM')
     ? jaasConfig('scram.Scram', [])
     : (settings.get('sasl.jaas.config') ?? jaasConfigOf(container, listener, mechanism, all.get('sasl.jaas.config')));
@@ -90,22 +92,24 @@ function jaasConfigOf(container: Container, listener: ClientListener, mechanism:
 
 /** The modules of a listener in the JAAS file of a service; undefined when the service has no such file. */
 function jaasModules(container: Container, listener: ClientListener): readonly LoginModule[] | undefined {
-  const options = ['KAFKA_OPTS', 'EXTRA_ARGS', 'KAFKA_JVM_PERFORMANCE_OPTS'].map((name) => container.variable(name));
-  const [, path] = /java\.security\.auth\.login\.config==?["']?([^\s"']+)/.exec(options.join(' ')) ?? [];
+  const path = container.jaasPath;
   // Some containers write the file in their command.
   const [written] = /\bKafkaServer\s*\{.*?\}\s*;/s.exec(container.service.command.join(' ')) ?? [];
   const paths = (path === undefined ? BITNAMI_JAAS_FILES : [path]).flatMap(placesOf);
-  const isNeeded = path !== undefined && !container.isBitnami;
+  // Bitnami's image writes the file itself at its usual place.
+  const isNeeded = path !== undefined && !(container.isBitnami && BITNAMI_JAAS_FILES.includes(path));
   const text =
-    container.read(...paths) ??
+    container.files.read('JAAS file', ...paths) ??
     written?.replaceAll('\\"', '"').replaceAll('\\n', '\n') ??
-    (isNeeded ? container.require('JAAS file', path) : undefined);
+    (isNeeded ? container.files.require('JAAS file', ...paths) : undefined);
   if (text === undefined) return undefined;
   try {
     const { sections } = parseJaasFile(text, path ?? 'kafka_jaas.conf');
     return sections.get(`${listener.name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? [];
   } catch (error) {
-    throw error instanceof KafkaError ? new CannotHonour(`its JAAS file cannot be read: ${error.message}`) : error;
+    throw error instanceof KafkaError
+      ? container.files.failure(`its JAAS file cannot be read: ${error.message}`)
+      : error;
   }
 }
 
@@ -114,9 +118,19 @@ function bitnamiUsers(container: Container): User[] {
   const names = container.variable('KAFKA_CLIENT_USERS') ?? container.variable('KAFKA_CLIENT_USER');
   if (names === undefined && !container.isBitnami) return [];
   const words = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
-  const passwords = words(
-    container.variable('KAFKA_CLIENT_PASSWORDS') ?? container.variable('KAFKA_CLIENT_PASSWORD') ?? 'bitnami',
-  );
+  const given = container.variable('KAFKA_CLIENT_PASSWORDS') ?? container.variable('KAFKA_CLIENT_PASSWORD');
+  // The image sets up no users beside a mounted server.properties, and other images have no default password.
+  const hasDefault = !container.hasMountedProperties && !hasPlainNames(container.service);
+  const passwords = words(given ?? (hasDefault ? 'bitnami' : ''));
+  if (
+    given === undefined &&
+    hasDefault &&
+    (names !== undefined || 'KAFKA_CLIENT_PASSWORDS' in container.service.environment)
+  )
+    container.warn("KAFKA_CLIENT_PASSWORDS has no value, so the password is the image's public one: bitnami");
+  const without = words(names ?? '').slice(passwords.length);
+  if (without.length > 0)
+    container.warn(`KAFKA_CLIENT_PASSWORDS has no password for ${without.join(', ')}, who cannot log in`);
   const users = [
     {
       name: container.variable('KAFKA_INTER_BROKER_USER'),

@@ -6,9 +6,10 @@ import { NODE_USER } from '../../../security/setup/choice.ts';
 import { STANDARD_AUTHORIZER, withSuperUsers } from '../../../security/setup/node-properties.ts';
 import { ClusterError } from '../../layout.ts';
 import type { ClientListener } from '../listeners.ts';
-import { CannotHonour, type Container } from './container.ts';
+import type { Container } from './container.ts';
 import { tlsSettings } from './key-stores.ts';
 import { loginSettings } from './logins.ts';
+import { CannotHonour } from './mounted-files.ts';
 
 /** Kafka's authorizers for ZooKeeper have the same rules as the one for KRaft. */
 const AUTHORIZERS = [

@@ -1,186 +1,226 @@
-import { dirname, resolve } from 'node:path';
-import { type Document, isScalar, parseDocument, stringify, visit } from 'yaml';
-import type { FileSystem } from '../../../base/system/file-system.ts';
-import { homeFolder } from '../../../base/system/user-folders.ts';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { stringify } from 'yaml';
 import { ClusterError } from '../../layout.ts';
-import { readEnvFile } from './env-file.ts';
-import { type Environment, interpolate } from './interpolation.ts';
-import { mountOf, withAbsoluteSource } from './mounts.ts';
-import { isMap, itemsOf, variablesOf } from './yaml-values.ts';
-
-type Path = readonly string[];
-type YamlMap = Record<string, unknown>;
-
-/** The content of one file, and the places where it removes (`!reset`) or replaces (`!override`) content of earlier files. */
-interface Layer {
-  readonly content: YamlMap;
-  readonly resets: readonly Path[];
-  readonly overrides: readonly Path[];
-}
+import { checkLayer, isFirstFormat } from './checks.ts';
+import type { BadLine } from './env-file.ts';
+import { Interpolation, type Lookup } from './interpolation.ts';
+import { mergeInto, removeAt, removeRepeatedItems } from './merge.ts';
+import { withAbsoluteSource } from './mounts.ts';
+import { MAX_DEPTH, type Reading, tooDeep } from './reading.ts';
+import { dotEnvIn, withEnvFiles } from './variables.ts';
+import { type Layer, type Path, readLayers } from './yaml-file.ts';
+import { isMap, itemsOf, mapOf, newMap, textOf, variablesOf, type YamlMap } from './yaml-values.ts';
 
 /** The context in which a file is read. Its relative paths start at `folder`. */
-interface Source {
+export interface Source {
   readonly folder: string;
-  readonly fileSystem: FileSystem;
-  readonly variables: Environment;
+  readonly home: string | undefined;
+  readonly lookup: Lookup;
   /** The files that are being read now. A file that includes itself is found with this list. */
   readonly parents: readonly string[];
 }
 
-/**
- * Reads compose files, replaces their variables, and merges them as `docker compose` does. `extends` and `include` are
- * resolved, and paths to files become absolute. Throws ClusterError with the name of the missing or wrong file.
- */
-export function readDocument(
-  paths: readonly string[],
-  folder: string,
-  fileSystem: FileSystem,
-  variables: Environment,
-): YamlMap {
-  return readLayers(paths, { folder, fileSystem, variables, parents: [] });
+/** The services of one layer, with variables replaced and absolute paths. */
+interface Services {
+  readonly path: string;
+  readonly source: Source;
+  readonly byName: YamlMap;
+  /** The places of `!reset` and `!override` within each service. */
+  readonly replaced: ReadonlyMap<string, readonly Path[]>;
 }
+
+/** The sections that a file takes over from the files that it includes. */
+const SECTIONS = ['services', 'volumes', 'networks', 'secrets', 'configs', 'models'];
 
 /** Writes a document as YAML, like `docker compose config`. */
 export function documentText(document: Readonly<YamlMap>): string {
-  return stringify(document, { aliasDuplicateObjects: false });
+  // With the rules of YAML 1.1, texts such as 1_000 and 2001-12-14 get quotes.
+  return stringify(document, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
 }
 
-function readLayers(paths: readonly string[], source: Source): YamlMap {
-  return paths.reduce<YamlMap>((below, path) => {
-    const { content, resets, overrides } = readLayer(path, source);
-    for (const at of [...resets, ...overrides]) removeAt(below, at);
-    for (const at of resets) removeAt(content, at);
-    return mergeMaps(below, content, []);
-  }, {});
-}
+/** Merges compose files as `docker compose` does: variables, `extends` and `include` are resolved, and paths become absolute. */
+export class DocumentReader {
+  /** The lines that Docker refuses in the files with variables of included projects. */
+  readonly badLines: BadLine[] = [];
+  /** The last `name` of an included file. It does not name the project. */
+  includedName: string | undefined;
+  readonly #reading: Reading;
+  readonly #extendedFiles = new Map<Lookup, Map<string, Services>>();
 
-function readLayer(path: string, source: Source): Layer {
-  const { fileSystem, variables, parents } = source;
-  if (parents.includes(path)) throw new ClusterError(`${path} includes or extends itself`);
-  if (!fileSystem.exists(path)) throw new ClusterError(`there is no file ${path}`);
-  const document = parseDocument(fileSystem.readFile(path).toString(), { merge: true });
-  const read = interpolate(contentOf(document, path), variables, path) ?? {};
-  if (!isMap(read)) throw new ClusterError(`${path} has no services`);
-  const inner = { ...source, parents: [...parents, path] };
-  const services = isMap(read['services']) ? read['services'] : undefined;
-  const extended =
-    services && Object.keys(services).map((name) => [name, extendedService(name, services, path, inner)]);
-  const own: YamlMap = extended === undefined ? read : { ...read, services: Object.fromEntries(extended) };
-  const content = mergeMaps(includedBy(own, path, inner), own, []);
-  return { content, resets: taggedIn(document, '!reset'), overrides: taggedIn(document, '!override') };
-}
+  constructor(reading: Reading) {
+    this.#reading = reading;
+  }
 
-function contentOf(document: Document.Parsed, path: string): unknown {
-  try {
-    const [error] = document.errors;
-    if (error !== undefined) throw error;
-    // A missing anchor is reported only here. There is no limit on aliases, because large files use an anchor a hundred times
-    // and more.
-    return document.toJS({ maxAliasCount: -1 });
-  } catch (error) {
-    throw new ClusterError(`${path} is not valid YAML: ${(error as Error).message}`, { cause: error });
+  /** Throws ClusterError with the name of the missing or wrong file. */
+  read(layers: readonly Layer[], source: Source): YamlMap {
+    const document = newMap();
+    for (const layer of layers) {
+      const { path } = layer;
+      const { content: own, replaced } = this.#prepared(layer, source);
+      const included = this.#included(own['include'], path, source);
+      for (const at of replaced) for (const below of [document, included]) this.#remove(below, at, path);
+      const content = mergeInto(included, own);
+      const services = this.#servicesOf({ ...layer, content, replaced }, source);
+      for (const name in services.byName) this.#extend(name, services, []);
+      checkLayer({ ...layer, content }, this.#reading);
+      delete content['include'];
+      mergeInto(document, content);
+    }
+    for (const service of Object.values(mapOf(document['services']))) if (isMap(service)) removeRepeatedItems(service);
+    return document;
+  }
+
+  #remove(map: YamlMap, at: Path, path: string, place = at): void {
+    if (removeAt(map, at)) return;
+    const text = `${path}: the tag at ${place.join('.')} removes nothing, as in Docker, because the value below it is a list`;
+    this.#reading.note({ text });
+  }
+
+  /** Replaces the variables of a layer, and makes its paths absolute. */
+  #prepared(layer: Layer, source: Source): Pick<Layer, 'content' | 'replaced'> {
+    let content = mapOf(new Interpolation(source.lookup, layer.path, this.#reading).ofValue(layer.content));
+    let { replaced } = layer;
+    if (isFirstFormat(content)) {
+      this.#reading.note({ text: `${layer.path} has the format of version 1, which Docker refuses; add "services:"` });
+      for (const service of Object.values(content).filter(isMap)) {
+        if ('net' in service) service['network_mode'] = service['net'];
+        delete service['net'];
+      }
+      content = newMap([['services', content]]);
+      replaced = replaced.map((at) => ['services', ...at]);
+    }
+    for (const service of Object.values(mapOf(content['services']))) if (isMap(service)) resolvePaths(service, source);
+    for (const file of ['secrets', 'configs'].flatMap((key) => Object.values(mapOf(content[key])).filter(isMap)))
+      if (typeof file['file'] === 'string') file['file'] = absolute(file['file'], source);
+    return { content, replaced };
+  }
+
+  #servicesOf({ path, content, replaced: places }: Layer, source: Source): Services {
+    const replaced = new Map<string, Path[]>();
+    for (const [section, name = '', ...rest] of places) {
+      if (section !== 'services' || rest.length === 0) continue;
+      if (!replaced.has(name)) replaced.set(name, []);
+      replaced.get(name)?.push(rest);
+    }
+    return { path, source, byName: mapOf(content['services']), replaced };
+  }
+
+  /** Merges the projects that a file includes. Each of them also has the `.env` of its own folder. */
+  #included(includes: unknown, path: string, source: Source): YamlMap {
+    const parents = [...source.parents, path];
+    const all = newMap();
+    for (const item of itemsOf(includes)) {
+      const include = isMap(item) ? item : { path: item };
+      const pathsOf = (value: unknown) => itemsOf(value).map((one) => resolve(source.folder, textOf(one)));
+      const paths = pathsOf(include['path']);
+      const circle = paths.find((one) => parents.includes(one));
+      if (circle !== undefined) throw new ClusterError(`${circle} includes or extends itself`);
+      if (parents.length > MAX_DEPTH) throw tooDeep(path, 'include is');
+      const [folder = dirname(paths[0] ?? path)] = pathsOf(include['project_directory']);
+      const named = pathsOf(include['env_file']);
+      const envFiles = named.length > 0 ? named : dotEnvIn(folder, this.#reading);
+      const { lookup, badLines } = withEnvFiles({ lookup: source.lookup, badLines: [] }, envFiles, this.#reading);
+      for (const line of badLines) this.badLines.push(line);
+      for (const one of paths) this.#reading.countIncludedFile(one);
+      const layers = paths.flatMap((one) => readLayers(one, this.#reading));
+      const project = this.read(layers, { ...source, folder, lookup, parents });
+      takeVariables(project, lookup, this.#reading);
+      if (typeof project['name'] === 'string') this.includedName = project['name'];
+      // The first project that has a service wins.
+      for (const section of SECTIONS.filter((key) => isMap(project[key]))) {
+        const [known, added] = [mapOf(all[section]), mapOf(project[section])];
+        all[section] = known;
+        for (const name in added) {
+          const earlier = newMap(name in known ? [[name, known[name]]] : []);
+          known[name] = mergeInto(newMap([[name, added[name]]]), earlier, [section])[name];
+        }
+      }
+    }
+    return all;
+  }
+
+  /** Replaces a service by its merge over the service that it `extends`, and returns it. */
+  #extend(name: string, services: Services, chain: readonly string[]): unknown {
+    const { path, source, byName } = services;
+    const service = byName[name];
+    if (!isMap(service) || !('extends' in service)) return service;
+    const link = `${name} in ${path}`;
+    if (chain.includes(link)) throw new ClusterError(`${path}: service ${name} extends itself`);
+    if (chain.length > MAX_DEPTH) throw tooDeep(path, 'extends is');
+    const { service: base, file } = isMap(service['extends']) ? service['extends'] : { service: service['extends'] };
+    const baseName = textOf(base);
+    const ofBase = textOf(file) === '' ? services : this.#extendedFile(absolute(textOf(file), source), source);
+    const from = service['extends'] === null ? newMap() : this.#extend(baseName, ofBase, [...chain, link]);
+    if (!isMap(from)) throw new ClusterError(`${path}: service ${name} extends ${baseName}, which is not there`);
+    const merged = mapOf(this.#copyOf(from, path));
+    for (const at of services.replaced.get(name) ?? []) this.#remove(merged, at, path, ['services', name, ...at]);
+    delete service['extends'];
+    byName[name] = mergeInto(merged, service, ['services', name]);
+    removeRepeatedItems(merged);
+    return merged;
+  }
+
+  /** Reads only the services of a file. The checks see them after the merge. */
+  #extendedFile(path: string, outer: Source): Services {
+    const files = this.#extendedFiles.get(outer.lookup) ?? new Map<string, Services>();
+    this.#extendedFiles.set(outer.lookup, files);
+    const known = files.get(path);
+    if (known !== undefined) return known;
+    this.#reading.countIncludedFile(path);
+    const source = { ...outer, folder: dirname(path) };
+    const content = newMap();
+    let replaced: readonly Path[] = [];
+    for (const layer of readLayers(path, this.#reading)) {
+      const prepared = this.#prepared(layer, source);
+      ({ replaced } = prepared);
+      for (const at of replaced) this.#remove(content, at, path);
+      mergeInto(content, prepared.content);
+    }
+    const services = this.#servicesOf({ path, content, replaced, anchored: new Set() }, source);
+    files.set(path, services);
+    return services;
+  }
+
+  #copyOf(value: unknown, path: string): unknown {
+    this.#reading.countValues(1, path);
+    if (typeof value === 'string') this.#reading.countCharacters(value.length, path);
+    if (Array.isArray(value)) return value.map((item) => this.#copyOf(item, path));
+    return isMap(value) ? newMap(Object.entries(value).map(([key, item]) => [key, this.#copyOf(item, path)])) : value;
   }
 }
 
-/** Merges the files that a file includes. Each of them uses the `.env` of its own folder. */
-function includedBy(content: YamlMap, path: string, source: Source): YamlMap {
-  return itemsOf(content['include']).reduce<YamlMap>((below, item) => {
-    const include = isMap(item) ? item : { path: item };
-    const paths = itemsOf(include['path']).map((includedPath) => resolve(dirname(path), String(includedPath)));
-    const folder = resolve(dirname(path), String(include['project_directory'] ?? dirname(paths[0] ?? path)));
-    const envFiles = itemsOf(include['env_file'] ?? resolve(folder, '.env'));
-    const variables = { ...source.variables };
-    for (const file of envFiles) {
-      const found = readEnvFile(resolve(dirname(path), String(file)), source.fileSystem, source.variables);
-      Object.assign(variables, found, source.variables);
-    }
-    return mergeMaps(below, readLayers(paths, { ...source, folder, variables }), []);
-  }, {});
+function absolute(path: string, { folder, home }: Source): string {
+  if (path.startsWith('~') && home !== undefined) return join(home, path.slice(1));
+  return isAbsolute(path) ? path : resolve(folder, path);
 }
 
-/** Merges a service over the service that it `extends`. */
-function extendedService(
-  name: string,
-  services: YamlMap,
-  path: string,
-  source: Source,
-  seen: readonly string[] = [],
-): unknown {
-  const service = services[name];
-  if (!isMap(service)) return service;
-  const { extends: base, ...own } = withAbsolutePaths(service, source);
-  if (base === undefined || base === null) return own;
-  if (seen.includes(name)) throw new ClusterError(`${path}: service ${name} extends itself`);
-  const baseName = String(isMap(base) ? base['service'] : base);
-  const file = isMap(base) && typeof base['file'] === 'string' ? resolve(source.folder, base['file']) : undefined;
-  const from =
-    file === undefined
-      ? extendedService(baseName, services, path, source, [...seen, name])
-      : servicesOf(readLayer(file, { ...source, folder: dirname(file) }).content)[baseName];
-  if (!isMap(from)) throw new ClusterError(`${path}: service ${name} extends ${baseName}, which is not there`);
-  return mergeMaps(from, own, ['services', name]);
-}
-
-function servicesOf(content: YamlMap): YamlMap {
-  return isMap(content['services']) ? content['services'] : {};
-}
-
-function withAbsolutePaths(service: YamlMap, { folder, variables }: Source): YamlMap {
+function resolvePaths(service: YamlMap, source: Source): void {
   const { env_file: files, volumes } = service;
-  const absolute = (file: unknown): unknown =>
-    isMap(file) ? { ...file, path: resolve(folder, String(file['path'])) } : resolve(folder, String(file));
-  const mounted = (volume: unknown): unknown => withAbsoluteSource(volume, folder, homeFolder(variables));
-  return {
-    ...service,
-    ...(files === undefined || files === null ? {} : { env_file: itemsOf(files).map(absolute) }),
-    ...(Array.isArray(volumes) ? { volumes: volumes.map(mounted) } : {}),
+  if (files !== undefined && files !== null) {
+    service['env_file'] = itemsOf(files).map((file) => {
+      if (isMap(file) && typeof file['path'] === 'string') file['path'] = absolute(file['path'], source);
+      return typeof file === 'string' ? absolute(file, source) : file;
+    });
+  }
+  if (volumes !== undefined && volumes !== null) {
+    const resolved = (volume: unknown): unknown => withAbsoluteSource(volume, source.folder, source.home);
+    service['volumes'] = Array.isArray(volumes) ? volumes.map(resolved) : resolved(volumes);
+  }
+}
+
+/** Gives an included project the values of its own variables where it names a variable without a value. */
+function takeVariables(project: YamlMap, lookup: Lookup, reading: Reading): void {
+  const variable = (name: string): string | undefined => {
+    reading.usedVariables.add(name);
+    reading.countCharacters(lookup(name)?.length ?? 0, name);
+    return lookup(name);
   };
-}
-
-function taggedIn(document: Document.Parsed, tag: string): Path[] {
-  const found: Path[] = [];
-  visit(document, {
-    Pair(_key, { key, value }, ancestors) {
-      const node = value as { tag?: string } | null;
-      if (node?.tag !== tag) return;
-      const keys = ancestors.flatMap((ancestor) => ('key' in ancestor ? [ancestor.key] : []));
-      found.push([...keys, key].map((scalar) => String(isScalar(scalar) ? scalar.value : scalar)));
-    },
-  });
-  return found;
-}
-
-function removeAt(map: YamlMap, [key = '', ...rest]: Path): void {
-  const inner = map[key];
-  if (rest.length === 0) delete map[key];
-  else if (isMap(inner)) removeAt(inner, rest);
-}
-
-function mergeMaps(below: YamlMap, above: YamlMap, path: Path): YamlMap {
-  const merged = { ...below };
-  for (const [key, value] of Object.entries(above)) merged[key] = merge(below[key], value, [...path, key]);
-  return merged;
-}
-
-/** The service keys that `docker compose` merges in their own way. */
-const SERVICE_KEYS: Readonly<Record<string, (below: unknown, above: unknown) => unknown>> = {
-  command: (_below, above) => above,
-  entrypoint: (_below, above) => above,
-  environment: (below, above) => ({ ...variablesOf(below), ...variablesOf(above) }),
-  env_file: (below, above) => [...itemsOf(below), ...itemsOf(above)],
-  volumes: (below, above) => [
-    ...new Map([...itemsOf(below), ...itemsOf(above)].map((volume) => [mountOf(volume).target, volume])).values(),
-  ],
-};
-
-function merge(below: unknown, above: unknown, path: Path): unknown {
-  if (below === undefined || below === null) return above;
-  // A key without a value changes nothing.
-  if (above === undefined || above === null) return below;
-  const [section, , key = ''] = path;
-  const special = section === 'services' && path.length === 3 ? SERVICE_KEYS[key] : undefined;
-  if (special !== undefined) return special(below, above);
-  if (isMap(below) && isMap(above)) return mergeMaps(below, above, path);
-  if (Array.isArray(below) && Array.isArray(above)) return [...below, ...above];
-  return above;
+  for (const service of Object.values(mapOf(project['services'])).filter(isMap)) {
+    // Docker does this only for lists.
+    if (!Array.isArray(service['environment'])) continue;
+    service['environment'] = Object.entries(variablesOf(service['environment'])).map(([name, own]) => {
+      const value = own ?? variable(name);
+      return value === undefined ? name : `${name}=${value}`;
+    });
+  }
 }

@@ -1,75 +1,117 @@
 import { ClusterError } from '../../layout.ts';
-import { isMap } from './yaml-values.ts';
+import { excerpt, MAX_DEPTH, type Reading, tooDeep } from './reading.ts';
+import { isMap, newMap } from './yaml-values.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/**
- * Replaces the variables in all texts of a document: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`,
- * `${NAME:+alternative}`, `${NAME+alternative}`, `${NAME:?message}`, `${NAME?message}`; `$$` is a dollar sign. The text after
- * an operator may contain variables too. Throws ClusterError that names `path`.
- */
-export function interpolate(value: unknown, variables: Environment, path: string): unknown {
-  if (typeof value === 'string') return new Interpolation(variables, path).of(value);
-  if (Array.isArray(value)) return value.map((item) => interpolate(item, variables, path));
-  if (!isMap(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, interpolate(item, variables, path)]));
+/** Returns the value of a variable; undefined when it is not set. */
+export type Lookup = (name: string) => string | undefined;
+
+export function lookupIn(variables: Environment): Lookup {
+  // `${constructor}` must not find the method of an object.
+  return (name) => (typeof variables[name] === 'string' ? variables[name] : undefined);
 }
 
-class Interpolation {
-  readonly #variables: Environment;
-  readonly #path: string;
+const VARIABLE = /\$(?:(\$)|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-?+]))?)/g;
 
-  constructor(variables: Environment, path: string) {
-    this.#variables = variables;
+/**
+ * Replaces `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:+alternative}`, `${NAME+alternative}`,
+ * `${NAME:?message}` and `${NAME?message}`; `$$` is a dollar sign. The text after an operator may contain variables too.
+ * The methods throw ClusterError that names the file.
+ */
+export class Interpolation {
+  readonly #lookup: Lookup;
+  readonly #path: string;
+  readonly #reading: Reading;
+  readonly #service: string | undefined;
+
+  /** `service` is given for the `env_file` of a service. */
+  constructor(lookup: Lookup, path: string, reading: Reading, service?: string) {
+    this.#lookup = lookup;
     this.#path = path;
+    this.#reading = reading;
+    this.#service = service;
   }
 
-  of(text: string): string {
+  /** Returns a copy of a YAML value with the variables of all its texts replaced. Keys stay as they are. */
+  ofValue(value: unknown): unknown {
+    if (typeof value === 'string') return this.of(value);
+    if (Array.isArray(value)) return value.map((item) => this.ofValue(item));
+    return isMap(value) ? newMap(Object.entries(value).map(([key, item]) => [key, this.ofValue(item)])) : value;
+  }
+
+  of(text: string, depth = 0): string {
+    if (depth > MAX_DEPTH) throw tooDeep(this.#path, 'variables are');
     let result = '';
-    let at = 0;
-    for (;;) {
-      const dollar = text.indexOf('$', at);
-      if (dollar < 0) return result + text.slice(at);
-      result += text.slice(at, dollar);
-      const [plain = '$', name] = /^\$(?:\$|([A-Za-z_]\w*))/.exec(text.slice(dollar)) ?? [];
-      at = dollar + plain.length;
-      if (name !== undefined) {
-        result += this.#variables[name] ?? '';
-      } else if (text[at] === '{' && plain === '$') {
-        const end = this.#endOfBraces(text, dollar);
-        result += this.#braced(text.slice(dollar + 2, end));
-        at = end + 1;
-      } else {
+    for (let at = 0; ; ) {
+      VARIABLE.lastIndex = at;
+      const match = VARIABLE.exec(text);
+      if (match === null) return result + text.slice(at);
+      const [whole, dollar, plain, name = plain, operator = '}'] = match;
+      result += text.slice(at, match.index);
+      at = match.index + whole.length;
+      if (dollar !== undefined) {
         result += '$';
+      } else if (name === undefined) {
+        throw this.#noVariable(text.slice(match.index));
+      } else if (operator === '}') {
+        result += this.#valueOf(name) ?? this.#unset(name);
+      } else {
+        const end = this.#endOfBraces(text, match.index);
+        result += this.#withOperator(name, operator, text.slice(at, end), depth + 1);
+        at = end + 1;
       }
     }
   }
 
-  /** Returns the position of the brace that closes the one after `dollar`. Only braces of inner variables are counted. */
-  #endOfBraces(text: string, dollar: number): number {
-    let depth = 0;
-    for (const { 0: found, index } of text.slice(dollar).matchAll(/\$\{|\}/g)) {
-      depth += found === '}' ? -1 : 1;
-      if (depth === 0) return dollar + index;
-    }
-    throw this.#noVariable(text.slice(dollar));
+  #valueOf(name: string): string | undefined {
+    const value = this.#lookup(name);
+    this.#reading.usedVariables.add(name);
+    this.#reading.countCharacters(value?.length ?? 0, this.#path);
+    return value;
   }
 
-  #braced(text: string): string {
-    const [, name, operator = '', word = ''] = /^([A-Za-z_]\w*)(?:(:?[-?+])(.*))?$/s.exec(text) ?? [];
-    if (name === undefined) throw this.#noVariable(`\${${text}}`);
-    const value = this.#variables[name];
+  #unset(name: string): string {
+    const text = `${this.#path}: the variable ${name} is not set, so it is empty; a dollar sign is written $$`;
+    this.#reading.note({ text, service: this.#service, needsActiveService: true });
+    return '';
+  }
+
+  #withOperator(name: string, operator: string, word: string, depth: number): string {
+    const value = this.#valueOf(name);
     const isSet = value !== undefined && !(operator.startsWith(':') && value === '');
-    if (operator.endsWith('+')) return isSet ? this.of(word) : '';
+    if (operator.endsWith('+')) return isSet ? this.of(word, depth) : '';
     if (isSet) return value;
-    if (operator.endsWith('?')) {
-      const why = word === '' ? '' : `: ${this.of(word)}`;
-      throw new ClusterError(`${this.#path}: the variable ${name} must be set${why}`);
+    if (!operator.endsWith('?')) return this.of(word, depth);
+    const why = word === '' ? '' : `: ${this.of(word, depth)}`;
+    throw new ClusterError(`${this.#path}: the variable ${name} must be set${why}`);
+  }
+
+  /**
+   * Finds the brace that closes a variable, as Docker does: all braces count, but none right after an opening one. When they
+   * do not add up, the last one of the line closes it.
+   */
+  #endOfBraces(text: string, dollar: number): number {
+    let [depth, last] = [0, -1];
+    let isInFirstLine = true;
+    for (let at = dollar + 1; at < text.length && !(text[at] === '\n' && last >= 0 && isInFirstLine); at++) {
+      if (text[at] === '\n') isInFirstLine = false;
+      if (text[at] === '{') depth++;
+      if (text[at] === '}') last = at;
+      if (text[at] === '{' && text[at + 1] === '}') last = ++at;
+      else if (text[at] === '{' && text[at + 1] === '{') at++;
+      else if (text[at] === '}' && --depth === 0) break;
     }
-    return this.of(word);
+    if (last < 0) throw this.#noVariable(text.slice(dollar));
+    if (!isInFirstLine)
+      this.#reading.note({
+        text: `${this.#path}: Docker refuses a line break in ${excerpt(text.slice(dollar, last))}`,
+      });
+    return last;
   }
 
   #noVariable(text: string): ClusterError {
-    return new ClusterError(`${this.#path}: ${JSON.stringify(text)} is not a variable; a dollar sign is written $$`);
+    const [shown = text] = /^[^}]*\}/.exec(text) ?? [];
+    return new ClusterError(`${this.#path}: ${excerpt(shown)} is not a variable; a dollar sign is written $$`);
   }
 }

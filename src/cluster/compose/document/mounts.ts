@@ -1,6 +1,6 @@
 /** The `volumes` of a service. */
 import { isAbsolute, join, posix, resolve } from 'node:path';
-import { isMap } from './yaml-values.ts';
+import { isMap, isOn, textOf } from './yaml-values.ts';
 
 /** A folder, file or volume that is mounted at `target` in the container. */
 export interface Mount {
@@ -10,6 +10,8 @@ export interface Mount {
   readonly isReadOnly: boolean;
   /** True for a folder or file of this machine and for an external volume: `down -v` does not delete them. */
   readonly isExternal: boolean;
+  /** The text of a secret or config that has no file. */
+  readonly content?: string;
 }
 
 /** A path of Windows with a drive or a server. */
@@ -21,12 +23,16 @@ const SHORT_FORM = /^([A-Za-z]:\\[^:]*|[A-Za-z]:\/[^:]*(?=:\/)|[^:]*):([^:]*)(?:
 
 function partsOf(volume: unknown): { source: string; target: string; mode: string; isPath: boolean } {
   if (isMap(volume)) {
-    const source = String(volume['source'] ?? '');
-    const mode = String(volume['read_only']) === 'true' ? 'ro' : '';
-    return { source, target: String(volume['target']), mode, isPath: volume['type'] === 'bind' || PATH.test(source) };
+    const source = textOf(volume['source']);
+    const mode = isOn(volume['read_only']) ? 'ro' : '';
+    return { source, target: textOf(volume['target']), mode, isPath: volume['type'] === 'bind' || PATH.test(source) };
   }
-  const [, source = '', target = String(volume), mode = ''] = SHORT_FORM.exec(String(volume)) ?? [];
+  const [, source = '', target = textOf(volume), mode = ''] = SHORT_FORM.exec(textOf(volume)) ?? [];
   return { source, target, mode, isPath: PATH.test(source) };
+}
+
+export function isVolumeName(source: string): boolean {
+  return source !== '' && !PATH.test(source);
 }
 
 /** Reads `[source:]target[:mode]`, or a map with `target`. `volumes` are those of the whole file. */
@@ -37,7 +43,7 @@ export function mountOf(volume: unknown, volumes: unknown = {}): Mount {
     source,
     target: posix.normalize(target).replace(/(?<=.)\/$/, ''),
     isReadOnly: mode.split(',').includes('ro'),
-    isExternal: isPath || (isMap(declared) && Boolean(declared['external'])),
+    isExternal: isPath || (isMap(declared) && (isMap(declared['external']) || isOn(declared['external']))),
   };
 }
 
@@ -48,7 +54,7 @@ export function withAbsoluteSource(volume: unknown, folder: string, home: string
   const absolute = source.startsWith('~') ? home && join(home, source.slice(1)) : resolve(folder, source);
   if (absolute === undefined) return volume;
   if (isMap(volume)) return { ...volume, source: absolute };
-  const short = absolute + String(volume).slice(source.length);
+  const short = absolute + textOf(volume).slice(source.length);
   if (partsOf(short).source === absolute) return short;
   // The short form cannot hold a folder with a colon in its name.
   return { type: 'bind', source: absolute, target, ...(mode.split(',').includes('ro') ? { read_only: true } : {}) };

@@ -1,11 +1,40 @@
+export type YamlMap = Record<string, unknown>;
+
 /** True when a value from YAML is a map. */
-export function isMap(value: unknown): value is Record<string, unknown> {
+export function isMap(value: unknown): value is YamlMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Makes a map without a prototype, in which `constructor` and `__proto__` are names like all others. */
+export function newMap<T = unknown>(entries: Iterable<readonly [string, T]> = []): Record<string, T> {
+  const map: Record<string, T> = Object.create(null);
+  for (const [key, value] of entries) map[key] = value;
+  return map;
+}
+
+/** Returns a value if it is a map, and else an empty map. */
+export function mapOf(value: unknown): YamlMap {
+  return isMap(value) ? value : newMap();
 }
 
 /** Returns the items of a YAML value that may be a list, a single item, or absent. */
 export function itemsOf(value: unknown): unknown[] {
-  return value === undefined || value === null ? [] : [value].flat();
+  return value === undefined || value === null ? [] : Array.isArray(value) ? value : [value];
+}
+
+/** Returns a scalar as text; a map, a list and null give an empty text. */
+export function textOf(value: unknown): string {
+  return value === undefined || typeof value === 'object' ? '' : String(value);
+}
+
+/** Returns the names in a value that is a map by name or a list of names. */
+export function namesOf(value: unknown): string[] {
+  return isMap(value) ? Object.keys(value) : itemsOf(value).map(textOf);
+}
+
+/** Reads a switch, which is a text when it comes from a variable or is written as in YAML 1.1. */
+export function isOn(value: unknown, otherwise = false): boolean {
+  return value === undefined || value === null ? otherwise : /^(?:true|y|yes|on)$/i.test(textOf(value));
 }
 
 /**
@@ -13,15 +42,15 @@ export function itemsOf(value: unknown): unknown[] {
  * from the launcher's environment.
  */
 export function variablesOf(value: unknown): Record<string, string | null> {
-  const pairs = Array.isArray(value)
-    ? value.map((item): [string, unknown] => {
-        const [, name, text] = /^([^=]*)(?:=(.*))?$/s.exec(String(item)) ?? [];
-        return [name ?? '', text];
-      })
-    : Object.entries(isMap(value) ? value : {});
-  return Object.fromEntries(
+  const pairs = isMap(value)
+    ? Object.entries(value)
+    : itemsOf(value).map((item): [string, unknown] => {
+        const [, name = '', text] = /^([^=]*)(?:=(.*))?$/s.exec(textOf(item)) ?? [];
+        return [name, text];
+      });
+  return newMap(
     pairs.flatMap(([name, item]) =>
-      name === '' ? [] : [[name, item === undefined || item === null ? null : String(item)]],
+      name === '' ? [] : [[name, item === undefined || item === null ? null : textOf(item)] as const],
     ),
   );
 }

@@ -1,0 +1,86 @@
+/** Merges the content of compose files, and a service over the one that it extends, by Docker's rules. */
+import { mountOf } from './mounts.ts';
+import type { Path } from './yaml-file.ts';
+import { isMap, itemsOf, mapOf, namesOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
+
+/** These places are given with `*` for the name of a service, network or volume. */
+const REPLACED = /^services\.\*\.(?:command|entrypoint|healthcheck\.test|ulimits\.\w+)$/;
+/** Maps and lists of `NAME=value`; both forms merge into a list. */
+const PAIRS =
+  /^(?:services\.\*\.(?:annotations|environment|extra_hosts|sysctls|(?:build\.|deploy\.)?labels|build\.args)|(?:networks|volumes)\.\*\.labels)$/;
+const ONE_OR_LIST = /^services\.\*\.(?:dns|dns_search|env_file|label_file|tmpfs)$/;
+const NAMES = /^services\.\*\.(?:depends_on|networks|models)$/;
+
+/** Merges `above` into `below`, which is changed and takes over parts of `above`. */
+export function mergeInto(below: YamlMap, above: YamlMap, path: Path = []): YamlMap {
+  for (const key in above) below[key] = key in below ? merge(below[key], above[key], [...path, key]) : above[key];
+  return below;
+}
+
+function merge(below: unknown, above: unknown, path: Path): unknown {
+  const place = path.length > 4 ? '' : path.map((key, i) => (i === 1 ? '*' : key)).join('.');
+  if (REPLACED.test(place)) return above;
+  if (PAIRS.test(place)) return appended(pairsOf(below), pairsOf(above));
+  // A key without a value changes nothing.
+  if (below === null || above === null) return above ?? below;
+  if (NAMES.test(place)) return mergeInto(byName(below, place), byName(above, place), path);
+  if (place === 'services.*.build') return mergeInto(buildOf(below), buildOf(above), path);
+  if (isMap(below) && isMap(above)) return mergeInto(below, above, path);
+  const isList = ONE_OR_LIST.test(place) || Array.isArray(below) || Array.isArray(above);
+  return isList ? appended(itemsOf(below), itemsOf(above)) : above;
+}
+
+function appended(list: unknown[], more: readonly unknown[]): unknown[] {
+  for (const item of more) list.push(item);
+  return list;
+}
+
+function pairsOf(value: unknown): unknown[] {
+  if (!isMap(value)) return itemsOf(value);
+  return Object.entries(value).flatMap(([name, item]) =>
+    item === null ? [name] : itemsOf(item).map((one) => (isMap(one) ? one : `${name}=${textOf(one)}`)),
+  );
+}
+
+function byName(value: unknown, place: string): YamlMap {
+  if (isMap(value)) return value;
+  const entry = () => (place.endsWith('depends_on') ? newMap([['condition', 'service_started']]) : null);
+  return newMap(namesOf(value).map((name) => [name, entry()]));
+}
+
+function buildOf(value: unknown): YamlMap {
+  return isMap(value) ? value : newMap([['context', value]]);
+}
+
+/** Removes the value at a place. Docker removes nothing from a list; the result is false when the place lies in one. */
+export function removeAt(map: YamlMap, path: Path): boolean {
+  const parent = path.slice(0, -1).reduce<unknown>((value, key) => (isMap(value) ? value[key] : value), map);
+  if (isMap(parent)) delete parent[path.at(-1) ?? ''];
+  return !Array.isArray(parent);
+}
+
+const nameOfPair = (item: unknown): unknown => (typeof item === 'string' ? item.split('=', 1)[0] : item);
+const targetOf = (folder: string) => (item: unknown) =>
+  mapOf(item)['target'] ?? `${folder}/${textOf(isMap(item) ? item['source'] : item)}`;
+
+/** The lists of a service in which a later item replaces an earlier one with the same key. */
+const KEYS_OF_ITEMS: Readonly<Record<string, (item: unknown) => unknown>> = {
+  ...Object.fromEntries(
+    ['annotations', 'cap_add', 'cap_drop', 'dns', 'dns_opt', 'dns_search', 'environment', 'expose', 'labels', 'links']
+      .concat('profiles', 'sysctls', 'tmpfs')
+      .map((key) => [key, nameOfPair]),
+  ),
+  configs: targetOf(''),
+  secrets: targetOf('/run/secrets'),
+  env_file: (item) => (isMap(item) ? item['path'] : item),
+  extra_hosts: (item) => item,
+  ports: (item) => JSON.stringify(item),
+  volumes: (item) => mountOf(item).target,
+};
+
+export function removeRepeatedItems(service: YamlMap): void {
+  for (const [key, keyOf] of Object.entries(KEYS_OF_ITEMS)) {
+    const items = service[key];
+    if (Array.isArray(items)) service[key] = [...new Map(items.map((item) => [keyOf(item), item])).values()];
+  }
+}

@@ -1,0 +1,97 @@
+/** The state of one reading of a project: its files, its problems, and the limits that docs/compose.md states. */
+import type { FileSystem } from '../../../base/system/file-system.ts';
+import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../../../base/text/decode.ts';
+import { ClusterError } from '../../layout.ts';
+
+export const MAX_FILE_BYTES = 4 * 1024 * 1024;
+export const MAX_DEPTH = 200;
+export const MAX_VALUES = 500_000;
+export const MAX_CHARACTERS = 32_000_000;
+export const MAX_INCLUDED_FILES = 1000;
+
+/** A thing that Docker refuses or warns of, or that ottla cannot do as Docker does. */
+export interface Problem {
+  readonly text: string;
+  /** The service that has the problem; undefined for one of the whole project. */
+  readonly service?: string | undefined;
+  /** True when going on would change the service. The start fails if ottla runs this service. */
+  readonly isGrave?: boolean;
+  /** True when the problem does not count while the profiles of the service are not active. */
+  readonly needsActiveService?: boolean;
+}
+
+/** Shortens a text of the user for a message, and puts it in quotes. */
+export function excerpt(text: string): string {
+  return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);
+}
+
+export function tooDeep(where: string, what = 'it is'): ClusterError {
+  return new ClusterError(`${where}: ${what} nested more than ${MAX_DEPTH} levels deep`);
+}
+
+export function tooManyValues(where: string): ClusterError {
+  return new ClusterError(
+    `${where}: the project has more than ${MAX_VALUES} values, counting each use of an alias, extends, include and env_file`,
+  );
+}
+
+export class Reading {
+  readonly fileSystem: FileSystem;
+  /** The names of all variables that the files refer to. */
+  readonly usedVariables = new Set<string>();
+  readonly #problems = new Map<string, Problem>();
+  /** Each file is read once, because it may be a pipe. */
+  readonly #texts = new Map<string, DecodedText>();
+  #values = 0;
+  #characters = 0;
+  #includedFiles = 0;
+
+  constructor(fileSystem: FileSystem) {
+    this.fileSystem = fileSystem;
+  }
+
+  get problems(): Problem[] {
+    return [...this.#problems.values()];
+  }
+
+  get counted(): { readonly values: number; readonly characters: number } {
+    return { values: this.#values, characters: this.#characters };
+  }
+
+  note(problem: Problem): void {
+    this.#problems.set(`${problem.service} ${problem.text}`, problem);
+  }
+
+  /** Reads a file. Throws ClusterError whose cause is a TextError. */
+  text(path: string): DecodedText {
+    try {
+      const read = () => readUserFile(path, { maxBytes: MAX_FILE_BYTES, fileSystem: this.fileSystem });
+      const decoded = this.#texts.get(path) ?? decodeTextWithEncoding(read(), { name: path, invalidUtf8: 'latin1' });
+      this.#texts.set(path, decoded);
+      return decoded;
+    } catch (error) {
+      if (!(error instanceof TextError)) throw error;
+      const message = error.problem === 'missing' ? `there is no file ${path}` : error.message;
+      throw new ClusterError(message, { cause: error });
+    }
+  }
+
+  /** Throws ClusterError beyond the limit. So do the other two methods that count. */
+  countValues(count: number, where: string): void {
+    this.#values += count;
+    if (this.#values > MAX_VALUES) throw tooManyValues(where);
+  }
+
+  countCharacters(count: number, where: string): void {
+    this.#characters += count;
+    if (this.#characters <= MAX_CHARACTERS) return;
+    throw new ClusterError(
+      `${where}: the project has more than ${MAX_CHARACTERS} characters when its variables and aliases are replaced`,
+    );
+  }
+
+  countIncludedFile(where: string): void {
+    if (++this.#includedFiles > MAX_INCLUDED_FILES)
+      throw new ClusterError(`${where}: the project includes more than ${MAX_INCLUDED_FILES} files`);
+  }
+}

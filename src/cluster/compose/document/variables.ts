@@ -1,0 +1,65 @@
+/** The variables for a project's files: those of the shell, then those of `.env` or `--env-file`. */
+import { join, resolve } from 'node:path';
+import { ClusterError } from '../../layout.ts';
+import { type BadLine, readEnvFile } from './env-file.ts';
+import { type Environment, type Lookup, lookupIn } from './interpolation.ts';
+import type { Reading } from './reading.ts';
+
+const PIPE = /^\/dev\/(?:stdin$|fd\/)|\/self\/fd\//;
+
+export interface Variables {
+  readonly lookup: Lookup;
+  readonly badLines: readonly BadLine[];
+}
+
+/** Adds the variables of files to `outer`, which wins. A later file wins over an earlier one. */
+export function withEnvFiles(outer: Variables, paths: readonly string[], reading: Reading): Variables {
+  const found = new Map<string, string>();
+  const lookup: Lookup = (name) => outer.lookup(name) ?? found.get(name);
+  const badLines = paths.flatMap((path) => readEnvFile(path, found, { lookup, reading }));
+  return { lookup, badLines: [...outer.badLines, ...badLines] };
+}
+
+/** The `.env` of a folder, if it has one. A folder with this name is often a virtual environment of Python. */
+export function dotEnvIn(folder: string, { fileSystem }: Reading): string[] {
+  const path = join(folder, '.env');
+  return fileSystem.exists(path) && !fileSystem.isDirectory(path) ? [path] : [];
+}
+
+export interface VariableSources {
+  readonly env: Environment;
+  /** The files of `--env-file`; they replace every `.env`. */
+  readonly envFiles: readonly string[];
+  /** The folder that the paths in COMPOSE_ENV_FILES start from. */
+  readonly cwd: string;
+  /** The folders whose `.env` counts; the first one wins. */
+  readonly folders: readonly string[];
+}
+
+/** Throws ClusterError when a file that is named cannot be read. */
+export function projectVariables({ env, envFiles, cwd, folders }: VariableSources, reading: Reading): Variables {
+  const shell: Variables = { lookup: lookupIn(env), badLines: [] };
+  const listed = (env['COMPOSE_ENV_FILES'] ?? '').split(',').flatMap((path) => (path === '' ? [] : resolve(cwd, path)));
+  const named = envFiles.length > 0 ? envFiles : listed;
+  // Node reads the file of an --env-file itself, wherever the option stands, and so empties a pipe.
+  const pipe = envFiles.find((path) => PIPE.test(path) && reading.text(path).text === '');
+  if (pipe !== undefined)
+    throw new ClusterError(
+      `the pipe ${pipe} of --env-file is empty, because Node has read it; name it in COMPOSE_ENV_FILES`,
+    );
+  if (named.length > 0) return withEnvFiles(shell, named, reading);
+  if (/^(?:1|t|true)$/i.test(env['COMPOSE_DISABLE_ENV_FILE'] ?? '')) return shell;
+  return [...new Set(folders)].reduce(
+    (outer, folder) => withEnvFiles(outer, dotEnvIn(folder, reading), reading),
+    shell,
+  );
+}
+
+/** Notes the lines that Docker refuses. A line is grave when the files use a variable that it may have been meant to set. */
+export function noteBadLines(badLines: readonly BadLine[], reading: Reading): void {
+  for (const { text, words } of badLines)
+    reading.note({
+      text,
+      isGrave: words.some((word) => reading.usedVariables.has(word) || word.startsWith('COMPOSE_')),
+    });
+}
