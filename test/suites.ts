@@ -16,6 +16,7 @@ export const SLOW = [
   'test/log/damage.test.ts',
   'test/page/lost-majority.test.ts',
   'test/raft/chaos.test.ts',
+  'test/registry/large-schemas.test.ts',
   'test/simulation/cluster.test.ts',
   'test/testing/process-end.test.ts',
 ];

@@ -1,9 +1,11 @@
+import { decodeText, TextError } from '../base/text/decode.ts';
 import { badRequest, invalidSubject, invalidVersion, tooLarge, unknownRoute } from './errors.ts';
 import { isDeeperThan, type JsonObject, parseObject } from './json.ts';
 import type { ParsedSchemas } from './parsed-schemas.ts';
 import type { SchemasRecord } from './records.ts';
 import type { SchemaState } from './state.ts';
-import { isValidSubject, normalizeSubject } from './subject-names.ts';
+import type { Steps } from './steps.ts';
+import { inContext, isValidSubject, normalizeSubject } from './subject-names.ts';
 
 /** A request to the registry, from an HTTP server or from another node. */
 export interface RegistryRequest {
@@ -19,6 +21,7 @@ export interface RegistryRequest {
 /** The result of a request that changes something: the records to write, and the body of the response. */
 export interface Decision {
   readonly records: readonly SchemasRecord[];
+  /** Undefined for a response without content. */
   readonly body: unknown;
 }
 
@@ -31,8 +34,15 @@ export class PlainText {
   }
 }
 
-/** Twice the largest record, because JSON escapes the quotes of a schema. */
-const MAX_BODY_BYTES = 2 * 1024 * 1024;
+/** The parts of a request that its path gives. */
+export interface Target {
+  readonly parameters: readonly string[];
+  /** The context of a path that begins with `/contexts/NAME`, or the default one. */
+  readonly context: string;
+}
+
+/** Room for the largest schema, whose quotes JSON escapes. */
+const MAX_BODY_BYTES = 3 * 1024 * 1024;
 /** Newer versions of Node can store deeper JSON than older ones can answer with. */
 const MAX_BODY_DEPTH = 500;
 const MAX_INTEGER = 2 ** 31 - 1;
@@ -42,22 +52,35 @@ export class Call {
   readonly state: SchemaState;
   readonly schemas: ParsedSchemas;
   readonly clusterId: string;
-  /** Resolves in a later turn of the event loop when this turn has taken long. */
-  readonly pause: () => Promise<void>;
+  /** Runs long work, in a later turn of the event loop when this one has taken long. */
+  readonly step: Steps['run'];
+  readonly steps: Steps['runAll'];
+  readonly #results: Map<string, unknown>;
   readonly #request: RegistryRequest;
+  readonly context: string;
   readonly #parameters: readonly string[];
 
   constructor(
     request: RegistryRequest,
-    parameters: readonly string[],
-    registry: Pick<Call, 'state' | 'schemas' | 'clusterId' | 'pause'>,
+    { parameters, context }: Target,
+    results: Map<string, unknown>,
+    registry: Pick<Call, 'state' | 'schemas' | 'clusterId' | 'step' | 'steps'>,
   ) {
     this.#request = request;
     this.#parameters = parameters;
+    this.context = context;
     this.state = registry.state;
     this.schemas = registry.schemas;
     this.clusterId = registry.clusterId;
-    this.pause = registry.pause;
+    this.step = registry.step;
+    this.steps = registry.steps;
+    this.#results = results;
+  }
+
+  /** Does long work once for a request, however often it is decided. The key names everything that the result depends on. */
+  once<T>(key: string, work: () => T): T {
+    if (!this.#results.has(key)) this.#results.set(key, work());
+    return this.#results.get(key) as T;
   }
 
   /** A parameter of the path, by its position. */
@@ -65,20 +88,25 @@ export class Call {
     return this.#parameters[index] ?? '';
   }
 
+  /** The full name of a subject that the request names. An alias is replaced by its subject. */
+  subjectOf(name: string): string {
+    return this.state.resolveAlias(normalizeSubject(inContext(this.context, name)));
+  }
+
   /** The subject, which is the first parameter of all paths that have one. */
   get subject(): string {
-    return normalizeSubject(this.parameter(0));
+    return this.subjectOf(this.parameter(0));
   }
 
   /** The subject of a request that writes. */
   get validSubject(): string {
-    if (!isValidSubject(this.parameter(0))) throw invalidSubject(this.parameter(0));
+    if (!isValidSubject(this.subject)) throw invalidSubject(this.parameter(0));
     return this.subject;
   }
 
-  /** The subject of a config or mode; undefined means all subjects. */
+  /** The subject or the context of a config or mode; undefined means the default context. An alias has settings of its own. */
   get scope(): string | undefined {
-    return this.#parameters.length === 0 || this.subject === '' ? undefined : this.subject;
+    return normalizeSubject(inContext(this.context, this.parameter(0))) || undefined;
   }
 
   /** The version, which is the second parameter; -1 means the latest one. */
@@ -106,7 +134,11 @@ export class Call {
   }
 
   isSet(name: string): boolean {
-    return this.text(name).toLowerCase() === 'true';
+    const text = this.text(name).toLowerCase();
+    // Confluent's registry takes every other text for false, and clients send such as `None` or `undefined`.
+    if (text === '1' || text === 'yes' || text === 'on')
+      throw badRequest(`The parameter ${name} must be true or false`);
+    return text === 'true';
   }
 
   /** The part of a list that `offset` and `limit` ask for. */
@@ -126,18 +158,29 @@ export class Call {
 
   /** The body, which must be a JSON object. */
   get body(): JsonObject {
-    const { body } = this.#request;
-    if (body.length > MAX_BODY_BYTES) {
-      throw tooLarge(`The body has ${body.length} bytes, at most ${MAX_BODY_BYTES} are allowed`);
-    }
-    const object = parseObject(body.toString('utf8'));
-    if (object === undefined) throw badRequest(`The body must be a JSON object, received ${shortened(body)}`);
-    if (isDeeperThan(object, MAX_BODY_DEPTH))
-      throw badRequest(`The body is nested more than ${MAX_BODY_DEPTH} levels deep`);
-    return object;
+    return this.once('body', () => parseBody(this.#request.body));
   }
 }
 
-function shortened(body: Buffer): string {
-  return body.length === 0 ? 'nothing' : JSON.stringify(body.toString('utf8', 0, 60));
+function parseBody(body: Buffer): JsonObject {
+  if (body.length > MAX_BODY_BYTES)
+    throw tooLarge(`The body has ${body.length} bytes, at most ${MAX_BODY_BYTES} are allowed`);
+  const text = textOf(body);
+  const object = parseObject(text);
+  if (object === undefined) {
+    throw badRequest(
+      `The body must be a JSON object, received ${text === '' ? 'nothing' : JSON.stringify(text.slice(0, 60))}`,
+    );
+  }
+  if (isDeeperThan(object, MAX_BODY_DEPTH))
+    throw badRequest(`The body is nested more than ${MAX_BODY_DEPTH} levels deep`);
+  return object;
+}
+
+function textOf(body: Buffer): string {
+  try {
+    return decodeText(body, { name: 'The body' });
+  } catch (error) {
+    throw error instanceof TextError ? badRequest(error.message) : error;
+  }
 }

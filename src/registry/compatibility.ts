@@ -1,4 +1,7 @@
-import type { ParsedSchema } from './types.ts';
+import type { Call } from './call.ts';
+import type { Candidate } from './candidates.ts';
+import { propertyOf, reservedFields } from './metadata.ts';
+import type { StoredSchema } from './state.ts';
 
 export const COMPATIBILITY_LEVELS = [
   'NONE',
@@ -10,27 +13,66 @@ export const COMPATIBILITY_LEVELS = [
   'FULL_TRANSITIVE',
 ] as const;
 
-/** An earlier version that a new schema is compared with. */
-export interface EarlierSchema {
-  readonly version: number;
-  readonly parsed: ParsedSchema;
-}
-
 const MAX_SHOWN_TEXT = 10 * 1024;
 
-/** True when a level compares a new schema with all earlier versions, not only with the latest one. */
-export const isTransitive = (level: string): boolean => level.endsWith('_TRANSITIVE');
+/** The reasons why the config does not allow a schema after these versions, with the texts of Confluent's registry. */
+export async function problemsWith(
+  call: Call,
+  candidate: Candidate,
+  versions: readonly StoredSchema[],
+): Promise<string[]> {
+  const config = call.state.effectiveConfig(candidate.subject);
+  const { compatibilityGroup: group, validateFields } = config;
+  const level = String(config['compatibilityLevel']);
+  const isLenient = String(config['compatibilityPolicy']).toUpperCase() === 'LENIENT';
+  const ofGroup = versions.filter(({ metadata }) => {
+    return typeof group !== 'string' || propertyOf(metadata, group) === propertyOf(candidate.metadata, group);
+  });
+  const compared = level === 'NONE' ? [] : level.endsWith('_TRANSITIVE') ? ofGroup.toReversed() : ofGroup.slice(-1);
+  let problems: string[] = [];
+  for (const earlier of compared) {
+    problems = await call.once([candidate.key, earlier.version, earlier.guid, level, isLenient].join(' '), () =>
+      problemsAfter(call, candidate, earlier, level, isLenient),
+    );
+    if (problems.length > 0) break;
+  }
+  if (validateFields === true) problems = [...reservationProblems(candidate, versions.at(-1)), ...problems];
+  return problems.length === 0
+    ? []
+    : [...problems, `{validateFields: '${validateFields === true}', compatibility: '${level}'}`];
+}
 
-/** The reasons why a level does not allow `schema` after `earlier`, with the texts of Confluent's registry. */
-export function problemsBetween(schema: ParsedSchema, earlier: EarlierSchema, level: string): string[] {
-  const { parsed, version } = earlier;
-  if (level === 'NONE') return [];
-  if (schema.type !== parsed.type) return ['Incompatible because of different schema type'];
-  const problems: string[] = [];
-  if (!level.startsWith('BACKWARD')) problems.push(...parsed.problemsReading(schema, 'old'));
-  if (!level.startsWith('FORWARD')) problems.push(...schema.problemsReading(parsed, 'new'));
-  if (problems.length === 0) return [];
+async function problemsAfter(
+  call: Call,
+  { parsed: schema }: Candidate,
+  earlier: StoredSchema,
+  level: string,
+  isLenient: boolean,
+): Promise<string[]> {
+  if (schema.type !== earlier.type) return ['Incompatible because of different schema type'];
+  const parsed = await call.steps(call.schemas.inSteps(earlier));
+  const forward = level.startsWith('BACKWARD')
+    ? []
+    : await call.step(() => parsed.problemsReading(schema, 'old', { isLenient }));
+  const backward = level.startsWith('FORWARD')
+    ? []
+    : await call.step(() => schema.problemsReading(parsed, 'new', { isLenient }));
+  if (forward.length + backward.length === 0) return [];
   const text = parsed.canonicalText;
   const shown = text.length <= MAX_SHOWN_TEXT ? `'${text}'` : `<truncated> '${text.slice(0, MAX_SHOWN_TEXT)}...'`;
-  return [...problems, `{oldSchemaVersion: ${version}}`, `{oldSchema: ${shown}}`];
+  return [...forward, ...backward, `{oldSchemaVersion: ${earlier.version}}`, `{oldSchema: ${shown}}`];
+}
+
+/** A reserved name stays reserved, and no field has it. */
+function reservationProblems({ metadata, parsed }: Candidate, previous: StoredSchema | undefined): string[] {
+  const reserved = reservedFields(metadata);
+  const removed = [...reservedFields(previous?.metadata)].filter((name) => !reserved.has(name));
+  const used = [...new Set(parsed.fieldNames)].filter((name) => reserved.has(name));
+  return [
+    ...removed.map(
+      (name) =>
+        `The new schema has reserved field ${name} removed from its metadata which is present in the old schema's metadata.`,
+    ),
+    ...used.map((name) => `The new schema has field that conflicts with the reserved field ${name}.`),
+  ];
 }

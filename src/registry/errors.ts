@@ -57,9 +57,14 @@ export const invalidLevel = (): RegistryError => {
   const levels = 'none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive';
   return invalid(42203, `Invalid compatibility level. Valid values are ${levels}`);
 };
-export const invalidMode = (): RegistryError =>
-  invalid(42204, 'Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, and IMPORT');
+export const invalidMode = (problem = 'Invalid mode'): RegistryError =>
+  invalid(42204, `${problem}. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, and IMPORT`);
 export const notPermitted = (message: string): RegistryError => invalid(42205, message);
+/** Refuses a field or a parameter of Confluent's interface that would have no effect here. */
+export const notSupported = (name: string, advice: string): RegistryError =>
+  notPermitted(`This registry does not support ${name}. ${advice}.`);
+export const missingFeature = (name: string): RegistryError =>
+  notFound(404, `HTTP 404 Not Found: this registry does not support ${name}`);
 export const isReferenced = ({ subject, version }: StoredSchema): RegistryError => {
   const key = `{magic=1,keytype=SCHEMA,subject=${subject},version=${version}}`;
   return invalid(42206, `One or more references exist to the schema ${key}.`);
@@ -68,6 +73,9 @@ export const invalidSubject = (subject: string): RegistryError =>
   invalid(42208, `The specified subject '${subject}' is not a valid.`);
 export const schemaTooLarge = (reason: string): RegistryError =>
   invalid(42209, `Register operation failed because schema is too large: ${reason}`);
+export const invalidRuleSet = (message: string): RegistryError => invalid(42210, message);
+export const contextNotEmpty = (context: string): RegistryError =>
+  invalid(42211, `The specified context '${context}' is not empty.`);
 
 export const storeError = (message: string): RegistryError => new RegistryError(500, 50001, message);
 export const timedOut = (message: string): RegistryError => new RegistryError(500, 50002, message);

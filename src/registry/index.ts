@@ -3,13 +3,15 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { safeLine } from '../base/text/escape.ts';
 import type { ClientEnvironment } from '../client/index.ts';
-import { Call, type Decision, PlainText, type RegistryRequest } from './call.ts';
+import { Call, PlainText, type RegistryRequest, type Target } from './call.ts';
 import * as errors from './errors.ts';
 import { ParsedSchemas } from './parsed-schemas.ts';
 import { RecordDecoder } from './record-decoder.ts';
 import { findRoute, type ReadingRoute, type WritingRoute } from './routes.ts';
-import { safeBatch } from './safe-batch.ts';
+import { type Batch, safeBatch } from './safe-batch.ts';
 import { SchemasTopic } from './schemas-topic.ts';
+import { Steps } from './steps.ts';
+import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './call.ts';
 export type { DecodedRecord, RecordHeader } from './record-decoder.ts';
@@ -33,14 +35,18 @@ export interface RegistryOptions {
   passOn?(nodeId: number, request: RegistryRequest): Promise<RegistryResponse>;
 }
 
+/** A decision that holds only if its records get this offset. */
+interface Proposal extends Batch {
+  readonly offset: number;
+  readonly body: unknown;
+}
+
 const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json';
 /** The time for a request that changes something, while the leader of the topic moves. */
 const WRITE_TIMEOUT_MS = 15_000;
 const RETRY_MS = 100;
 /** The time that a lookup by id waits for newer records, before it gets the schema that the node knows. */
 const FINAL_WAIT_MS = 500;
-/** A turn of the event loop that is longer than this lets others work first. */
-const MAX_TURN_MS = 10;
 const INCOMPATIBLE = 409;
 const MAX_LOGGED_LENGTH = 500;
 
@@ -56,13 +62,15 @@ export class SchemaRegistry {
   readonly #schemas: ParsedSchemas;
   /** The last change that was asked for. Changes happen one after another, because each one rests on those before it. */
   #lastChange: Promise<unknown> = Promise.resolve();
-  #turnStartMs = 0;
+  readonly #steps: Steps;
+  #writeCount = 0;
   #isLossReported = false;
 
   constructor(options: RegistryOptions) {
     const { clientProperties: properties, clientEnvironment: environment } = options;
     this.#options = options;
     this.#clock = environment.clock;
+    this.#steps = new Steps(environment.clock);
     this.#topic = new SchemasTopic({ properties, environment });
     this.#schemas = new ParsedSchemas(() => this.#topic.state);
     this.decoder = new RecordDecoder(this.#topic, this.#schemas, () => this.#clock.monotonicMs());
@@ -75,10 +83,8 @@ export class SchemaRegistry {
   /** Answers a request. Never rejects: every failure becomes a response. */
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
     try {
-      const { route, parameters } = findRoute(request.method, request.path);
-      return 'decide' in route
-        ? await this.#write(request, parameters, route)
-        : await this.#read(request, parameters, route);
+      const { route, ...target } = findRoute(request);
+      return 'decide' in route ? await this.#write(request, target, route) : await this.#read(request, target, route);
     } catch (error) {
       const { status, code, message } = this.#refusalOf(error, request);
       // Its client often hides the reason.
@@ -90,6 +96,7 @@ export class SchemaRegistry {
 
   #refusalOf(error: unknown, { method, path }: RegistryRequest): errors.RegistryError {
     if (error instanceof errors.RegistryError) return error;
+    if (error instanceof InvalidSchemaError) return errors.invalidSchema(`Invalid schema, details: ${error.message}`);
     if (error instanceof KafkaError) {
       if (error.errorName === 'MESSAGE_TOO_LARGE') return errors.schemaTooLarge(error.message);
       const text = `Error from the backend Kafka store: ${error.message}`;
@@ -101,17 +108,16 @@ export class SchemaRegistry {
     return new errors.RegistryError(500, 500, 'Internal Server Error');
   }
 
-  #call(request: RegistryRequest, parameters: readonly string[]): Call {
+  #call(request: RegistryRequest, target: Target, results = new Map<string, unknown>()): Call {
     const { state, clusterId } = this.#topic;
-    this.#turnStartMs = this.#clock.monotonicMs();
-    return new Call(request, parameters, { state, clusterId, schemas: this.#schemas, pause: this.#pause });
+    return new Call(request, target, results, {
+      state,
+      clusterId,
+      schemas: this.#schemas,
+      step: this.#steps.run,
+      steps: this.#steps.runAll,
+    });
   }
-
-  readonly #pause = async (): Promise<void> => {
-    if (this.#clock.monotonicMs() - this.#turnStartMs < MAX_TURN_MS) return;
-    await this.#wait(0);
-    this.#turnStartMs = this.#clock.monotonicMs();
-  };
 
   #wait(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
@@ -119,17 +125,17 @@ export class SchemaRegistry {
     });
   }
 
-  async #read(request: RegistryRequest, parameters: string[], route: ReadingRoute): Promise<RegistryResponse> {
+  async #read(request: RegistryRequest, target: Target, route: ReadingRoute): Promise<RegistryResponse> {
     const reading = this.#catchUp();
     if (route.isFinal === true && !(await this.#succeedsSoon(reading))) {
       try {
-        return respond(await route.read(this.#call(request, parameters)));
+        return respond(await route.read(this.#call(request, target)));
       } catch (error) {
         if (!(error instanceof errors.RegistryError)) throw error;
       }
     }
     await reading;
-    return respond(await route.read(this.#call(request, parameters)));
+    return respond(await route.read(this.#call(request, target)));
   }
 
   #succeedsSoon(work: Promise<unknown>): Promise<boolean> {
@@ -166,20 +172,21 @@ export class SchemaRegistry {
   }
 
   /** Decides about a change here, or lets the node decide that leads the topic. */
-  async #write(sent: RegistryRequest, sentParameters: string[], route: WritingRoute): Promise<RegistryResponse> {
+  async #write(sent: RegistryRequest, sentTarget: Target, route: WritingRoute): Promise<RegistryResponse> {
     const { nodeId, passOn } = this.#options;
     const deadlineMs = this.#clock.monotonicMs() + WRITE_TIMEOUT_MS;
     // Another node believes that this one is the leader, so it may know more.
     if (this.#topic.leaderId === undefined || sent.isForwarded || route.pin !== undefined)
       await this.#catchUpOrCreate();
-    const pinned = route.pin?.(this.#call(sent, sentParameters));
+    const pinned = route.pin?.(this.#call(sent, sentTarget));
     const request = pinned === undefined ? sent : { ...sent, path: sent.path.replace(/[^/]+\/?$/, pinned) };
-    const parameters = pinned === undefined ? sentParameters : sentParameters.with(-1, pinned);
+    const target = pinned === undefined ? sentTarget : findRoute(request);
+    const results = new Map<string, unknown>();
     for (;;) {
       const { leaderId } = this.#topic;
       const isDecidedHere = passOn === undefined || leaderId === nodeId;
       const response = isDecidedHere
-        ? await this.#inOrder(() => this.#change(request, parameters, route))
+        ? await this.#change(() => this.#decide(route, () => this.#call(request, target, results)))
         : await this.#askLeader(leaderId, request);
       if (response !== undefined) return response;
       if (request.isForwarded) throw errors.unknownLeader();
@@ -196,23 +203,35 @@ export class SchemaRegistry {
     return result;
   }
 
-  /** Returns undefined when the request must be decided again: the topic has another leader, or records that were not read yet. */
-  async #change(
-    request: RegistryRequest,
-    parameters: string[],
-    route: WritingRoute,
-  ): Promise<RegistryResponse | undefined> {
+  async #decide(route: WritingRoute, callOf: () => Call): Promise<Proposal> {
     await this.#catchUpOrCreate();
-    const { nextOffset } = this.#topic;
-    const call = this.#call(request, parameters);
-    const decision: Decision = await route.decide(call);
-    if (decision.records.length === 0) return respond(decision.body);
-    const { records, warnings } = safeBatch(call.state, decision.records);
-    if ((await this.#topic.append(records, nextOffset)) === 'refused') return undefined;
-    for (const warning of warnings) this.#options.logger.warn(lineOf(warning));
-    // The node should know its own schemas when the cluster fails next.
-    this.#topic.catchUp().catch(() => {});
-    return respond(decision.body);
+    const offset = this.#topic.nextOffset;
+    const call = callOf();
+    const { records, body } = await route.decide(call);
+    return { offset, body, ...(records.length === 0 ? { records, warnings: [] } : safeBatch(call.state, records)) };
+  }
+
+  /**
+   * The first decision takes the time, and holds up no other change. If one came between, a second decision uses its results. Returns
+   * undefined when the request must be tried again: the topic has another leader, or records that cannot be read yet.
+   */
+  async #change(decide: () => Promise<Proposal>): Promise<RegistryResponse | undefined> {
+    const writesBefore = this.#writeCount;
+    const first = await decide();
+    if (first.records.length === 0) return respond(first.body);
+    return this.#inOrder(async () => {
+      const { offset, records, warnings, body } = this.#writeCount === writesBefore ? first : await decide();
+      if (records.length === 0) return respond(body);
+      try {
+        if ((await this.#topic.append(records, offset)) === 'refused') return undefined;
+      } finally {
+        this.#writeCount++;
+      }
+      for (const warning of warnings) this.#options.logger.warn(lineOf(warning));
+      // The node should know its own schemas when the cluster fails next.
+      this.#topic.catchUp().catch(() => {});
+      return respond(body);
+    });
   }
 
   /** Returns undefined when there is no leader, or the node that was asked is not the leader. */
@@ -231,6 +250,7 @@ export class SchemaRegistry {
 }
 
 function respond(body: unknown): RegistryResponse {
+  if (body === undefined) return { status: 204, body: '', contentType: CONTENT_TYPE };
   return body instanceof PlainText
     ? { status: 200, body: body.text, contentType: CONTENT_TYPE }
     : jsonResponse(200, body);

@@ -1,35 +1,52 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { type Call, PlainText } from './call.ts';
-import { candidateOf, sameVersion } from './candidates.ts';
-import { schemaNotFound, subjectNotFound, versionNotFound } from './errors.ts';
+import { candidateOf, inheriting, sameVersion } from './candidates.ts';
+import { RegistryError, schemaNotFound, subjectNotFound, versionNotFound } from './errors.ts';
 import { isObject, type JsonObject } from './json.ts';
+import { propertyOf } from './metadata.ts';
+import { RULE_LISTS } from './request-fields.ts';
 import type { StoredSchema } from './state.ts';
-import { contextOf, DEFAULT_CONTEXT, normalizeSubject, startsWith } from './subject-names.ts';
+import { contextOf, inContext, referencedSubject, startsWith } from './subject-names.ts';
 
 const MAX_LISTED_SCHEMAS = 1000;
 
 /** The text of a schema, in the form that the query names. */
-function textOf(call: Call, schema: StoredSchema): string {
+async function textOf(call: Call, schema: StoredSchema): Promise<string> {
   const format = call.text('format');
-  return format === '' ? schema.text : call.schemas.of(schema).formatted(format);
+  if (format === '') return schema.text;
+  const parsed = await call.steps(call.schemas.inSteps(schema));
+  const work = parsed.formattedInSteps?.(format);
+  return work === undefined ? call.step(() => parsed.formatted(format)) : call.steps(work);
 }
 
 /** The parts of a schema that do not depend on its subject. Parts without a value are not sent. */
-function contentOf(call: Call, schema: StoredSchema): JsonObject {
+export async function contentOf(call: Call, schema: StoredSchema): Promise<JsonObject> {
   const { guid, type, metadata, ruleSet } = schema;
-  const references = schema.references.length === 0 ? undefined : schema.references;
-  return { guid, schemaType: type, references, metadata, ruleSet, schema: textOf(call, schema) };
+  const isQualified = call.text('referenceFormat') === 'qualified';
+  const references = schema.references.map((reference) => {
+    return isQualified ? { ...reference, subject: referencedSubject(schema.subject, reference.subject) } : reference;
+  });
+  const text = await textOf(call, schema);
+  return {
+    guid,
+    schemaType: type,
+    references: references.length === 0 ? undefined : references,
+    metadata,
+    ruleSet,
+    schema: text,
+  };
 }
 
-function whole(call: Call, schema: StoredSchema): JsonObject {
-  const { subject, version, id } = schema;
-  return { subject, version, id, ...contentOf(call, schema) };
+async function whole(call: Call, schema: StoredSchema): Promise<JsonObject> {
+  const { subject, version, id, isDeleted } = schema;
+  return { subject, version, id, ...(await contentOf(call, schema)), ...(isDeleted ? { deleted: true } : {}) };
 }
 
 export function listSubjects(call: Call): string[] {
   const isOnlyDeleted = call.isSet('deletedOnly');
   const schemas = call.state
     .schemas(isOnlyDeleted || call.isSet('deleted'))
-    .filter(startsWith(call.text('subjectPrefix') || ':*:'))
+    .filter(startsWith(inContext(call.context, call.text('subjectPrefix')) || ':*:'))
     .filter(({ isDeleted }) => isDeleted || !isOnlyDeleted);
   return call.page([...new Set(schemas.map(({ subject }) => subject))]);
 }
@@ -44,20 +61,34 @@ function versionsOf(call: Call, includeDeleted: boolean): StoredSchema[] {
 export function listVersions(call: Call): number[] {
   const isOnlyDeleted = call.isSet('deletedOnly');
   const versions = versionsOf(call, isOnlyDeleted || call.isSet('deleted'));
+  if (call.isSet('deletedAsNegative')) {
+    return call.page(
+      call.state.versions(call.subject, true).map(({ version, isDeleted }) => (isDeleted ? -version : version)),
+    );
+  }
   return call.page(versions.filter(({ isDeleted }) => isDeleted || !isOnlyDeleted).map(({ version }) => version));
 }
 
-/** The version that the path names. */
-export function findVersion(call: Call, includeDeleted = call.isSet('deleted')): StoredSchema {
+/** The version that the path names, from the first of the subjects that has it. */
+export function findVersion(
+  call: Call,
+  includeDeleted = call.isSet('deleted'),
+  subjects = call.state.namesakesOf(call.subject),
+): StoredSchema {
   const { version } = call;
-  const versions = versionsOf(call, includeDeleted);
-  const schema = version === -1 ? versions.at(-1) : versions.find((known) => known.version === version);
-  if (schema === undefined) throw versionNotFound(version);
-  return schema;
+  for (const subject of subjects) {
+    const schema = call.state
+      .versions(subject, includeDeleted)
+      .findLast((known) => version === -1 || known.version === version);
+    if (schema !== undefined) return schema;
+  }
+  versionsOf(call, includeDeleted);
+  throw versionNotFound(version);
 }
 
-export const getVersion = (call: Call): JsonObject => whole(call, findVersion(call));
-export const getVersionText = (call: Call): PlainText => new PlainText(textOf(call, findVersion(call)));
+export const getVersion = (call: Call): Promise<JsonObject> => whole(call, findVersion(call));
+export const getVersionText = async (call: Call): Promise<PlainText> =>
+  new PlainText(await textOf(call, findVersion(call)));
 
 /** The ids of the schemas that refer to a version. */
 export function listUsers(call: Call): number[] {
@@ -66,57 +97,84 @@ export function listUsers(call: Call): number[] {
 }
 
 /** Finds the version of a subject that has the schema in the body. */
-export function findSchema(call: Call): JsonObject {
-  const { body } = call;
+export async function findSchema(call: Call): Promise<JsonObject> {
   const includeDeleted = call.isSet('deleted');
-  const versions = versionsOf(call, includeDeleted);
-  const previous = versions.findLast(({ isDeleted }) => !isDeleted);
-  const found =
-    sameVersion(call, candidateOf(call, body), includeDeleted) ??
-    sameVersion(call, candidateOf(call, body, { previous }), includeDeleted);
-  if (found === undefined) throw schemaNotFound();
-  return whole(call, found);
+  for (const subject of call.state.namesakesOf(call.subject)) {
+    const versions = call.state.versions(subject, includeDeleted);
+    if (versions.length === 0) continue;
+    const sent = await candidateOf(call, { subject }).catch((error: unknown) => {
+      // The references of the schema may be missing in another context.
+      if (subject === call.subject || !(error instanceof RegistryError)) throw error;
+    });
+    const found =
+      sent &&
+      ((await sameVersion(call, sent, versions)) ?? (await sameVersion(call, inheriting(call, sent), versions)));
+    if (found) return whole(call, found);
+  }
+  versionsOf(call, includeDeleted);
+  throw schemaNotFound();
 }
 
 /** The latest version whose metadata has all properties of the query. */
-export function findByMetadata(call: Call): JsonObject {
+export function findByMetadata(call: Call): Promise<JsonObject> {
   const values = call.texts('value');
-  const wanted = call.texts('key').map((key, i): [string, string | undefined] => [key, values[i]]);
+  const keys = call.texts('key');
   const found = versionsOf(call, call.isSet('deleted')).findLast(({ metadata }) => {
-    const properties = metadata?.['properties'];
-    return isObject(properties) && wanted.every(([key, value]) => properties[key] === value);
+    return isObject(metadata?.['properties']) && keys.every((key, i) => propertyOf(metadata, key) === values[i]);
   });
   if (found === undefined) throw schemaNotFound();
   return whole(call, found);
 }
 
-export function listSchemas(call: Call): JsonObject[] {
+export async function listSchemas(call: Call): Promise<PlainText> {
+  const { state } = call;
   const isLatestOnly = call.isSet('latestOnly');
-  const schemas = call.state.schemas(call.isSet('deleted')).filter(startsWith(call.text('subjectPrefix')));
-  const listed = isLatestOnly ? schemas.filter(({ subject }, i) => schemas[i + 1]?.subject !== subject) : schemas;
-  return call.page(listed, MAX_LISTED_SCHEMAS).map((schema) => whole(call, schema));
+  const ruleType = call.text('ruleType');
+  const hasPrefix = startsWith(inContext(call.context, call.text('subjectPrefix')));
+  const aliasesOf = new Map<string, string[]>();
+  for (const alias of call.isSet('aliases') ? state.aliases.filter((subject) => hasPrefix({ subject })) : []) {
+    getOrInsert(aliasesOf, state.resolveAlias(alias), () => []).push(alias);
+  }
+  const listed = state
+    .schemas(call.isSet('deleted'))
+    .filter((schema) => hasPrefix(schema) || aliasesOf.has(schema.subject))
+    .filter(({ subject }, i, schemas) => !isLatestOnly || schemas[i + 1]?.subject !== subject)
+    .filter((schema) => ruleType === '' || hasRuleOfType(schema, ruleType));
+  const answers: string[] = [];
+  for (const schema of call.page(listed, MAX_LISTED_SCHEMAS)) {
+    const answer = { ...(await whole(call, schema)), aliases: aliasesOf.get(schema.subject) };
+    answers.push(await call.step(() => JSON.stringify(answer)));
+  }
+  return new PlainText(`[${answers.join(',')}]`);
+}
+
+function hasRuleOfType({ ruleSet }: StoredSchema, type: string): boolean {
+  return [...RULE_LISTS.keys()]
+    .flatMap((list) => ruleSet?.[list])
+    .some((rule) => isObject(rule) && rule['type'] === type);
 }
 
 /** The versions with an id. Ids are counted in each context, which the query can name by a subject. */
 function withId(call: Call): readonly StoredSchema[] {
-  return call.state.withId(call.id, contextOf(call.text('subject')));
+  return call.state.withIdFor(call.id, call.subjectOf(call.text('subject')));
 }
 
 function findById(call: Call): StoredSchema {
-  const subject = normalizeSubject(call.text('subject'));
+  const subjects = call.state.namesakesOf(call.subjectOf(call.text('subject')));
   const versions = withId(call);
-  const schema = versions.find((version) => version.subject === subject) ?? versions[0];
+  const schema = versions.find(({ subject }) => subjects.includes(subject)) ?? versions[0];
   if (schema === undefined) throw schemaNotFound(call.id);
   return schema;
 }
 
-export function getById(call: Call): JsonObject {
+export async function getById(call: Call): Promise<JsonObject> {
   const schema = findById(call);
   const { subject, version } = schema;
-  return { ...(call.text('subject') === '' ? {} : { subject, version }), ...contentOf(call, schema) };
+  const maxId = call.isSet('fetchMaxId') ? call.state.nextId(contextOf(subject)) - 1 : undefined;
+  return { ...(call.text('subject') === '' ? {} : { subject, version }), ...(await contentOf(call, schema)), maxId };
 }
 
-export const getTextById = (call: Call): PlainText => new PlainText(textOf(call, findById(call)));
+export const getTextById = async (call: Call): Promise<PlainText> => new PlainText(await textOf(call, findById(call)));
 
 export function listVersionsOfId(call: Call): { subject: string; version: number }[] {
   const versions = withId(call);
@@ -141,9 +199,8 @@ export function listIdsOfGuid(call: Call): { context: string; id: number }[] {
   });
 }
 
-export function getByGuid(call: Call): JsonObject {
-  const [place = { context: DEFAULT_CONTEXT, id: -1 }] = listIdsOfGuid(call);
-  const [schema] = call.state.withId(place.id, place.context);
+export function getByGuid(call: Call): Promise<JsonObject> {
+  const [schema] = call.state.withGuid(call.parameter(0), call.context);
   if (schema === undefined) throw schemaNotFound(call.parameter(0));
   return contentOf(call, schema);
 }

@@ -2,6 +2,7 @@ import { avroFormat } from './formats/avro/index.ts';
 import { jsonSchemaFormat } from './formats/json-schema/index.ts';
 import { protobufFormat } from './formats/protobuf/index.ts';
 import type { SchemaState, StoredSchema } from './state.ts';
+import { finish, type Work } from './steps.ts';
 import { referencedSubject } from './subject-names.ts';
 import {
   InvalidSchemaError,
@@ -20,6 +21,7 @@ export const FORMAT_TYPES: readonly string[] = [...FORMATS.keys()];
 /** The texts of the schemas that are kept, with those that they refer to. Parsed schemas need many times as much memory. */
 const MAX_CACHED_CHARACTERS = 5_000_000;
 const MAX_REFERENCED_SCHEMAS = 1000;
+const MAX_LENGTH_WITH_REFERENCES = 5_000_000;
 
 interface CachedSchema {
   readonly parsed: ParsedSchema;
@@ -37,17 +39,28 @@ export class ParsedSchemas {
   }
 
   /** Parses the text of a client. Throws {@link InvalidSchemaError}. */
-  parse(type: string, text: string, subject: string, references: readonly SchemaReference[]): ParsedSchema {
-    return this.#parse(type, text, subject, references).parsed;
+  *parse(type: string, text: string, subject: string, references: readonly SchemaReference[]): Work<ParsedSchema> {
+    return (yield* this.#parse(type, text, subject, references, MAX_LENGTH_WITH_REFERENCES)).parsed;
   }
 
-  #parse(type: string, text: string, subject: string, references: readonly SchemaReference[]): CachedSchema {
+  *#parse(
+    type: string,
+    text: string,
+    subject: string,
+    references: readonly SchemaReference[],
+    maxLength = Number.POSITIVE_INFINITY,
+  ): Work<CachedSchema> {
     const format = FORMATS.get(type);
     if (format === undefined) throw new InvalidSchemaError(`Invalid schema type ${type}`);
     const referenced = this.#resolve(subject, references);
     const characters = referenced.reduce((sum, reference) => sum + reference.text.length, text.length);
+    if (characters > maxLength) {
+      throw new InvalidSchemaError(
+        `The schema has ${characters} characters with its references; at most ${maxLength} are read`,
+      );
+    }
     try {
-      return { parsed: format.parse(text, referenced), characters };
+      return { parsed: yield* format.parseInSteps(text, referenced), characters };
     } catch (error) {
       // Text that is nested very deeply can exceed the stack.
       if (error instanceof InvalidSchemaError || !(error instanceof RangeError)) throw error;
@@ -57,9 +70,13 @@ export class ParsedSchemas {
 
   /** Parses a version of a subject. */
   of(schema: StoredSchema): ParsedSchema {
-    const known = this.#cache.get(schema);
-    const cached = known ?? this.#parse(schema.type, schema.text, schema.subject, schema.references);
-    if (known === undefined) this.#cachedCharacters += cached.characters;
+    return finish(this.inSteps(schema));
+  }
+
+  *inSteps(schema: StoredSchema): Work<ParsedSchema> {
+    const cached =
+      this.#cache.get(schema) ?? (yield* this.#parse(schema.type, schema.text, schema.subject, schema.references));
+    if (!this.#cache.has(schema)) this.#cachedCharacters += cached.characters;
     // The map has the order of the last use.
     this.#cache.delete(schema);
     this.#cache.set(schema, cached);

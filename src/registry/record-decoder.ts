@@ -4,7 +4,7 @@ import { ParsedSchemas } from './parsed-schemas.ts';
 import { type Part, schemaHeader } from './schema-marks.ts';
 import { SchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts';
 import type { StoredSchema } from './state.ts';
-import { DEFAULT_CONTEXT } from './subject-names.ts';
+import { contextOf, DEFAULT_CONTEXT, inContext } from './subject-names.ts';
 import type { EncodingChoices, ValueShape } from './types.ts';
 
 /** A key or value that was written with a schema. */
@@ -52,12 +52,21 @@ export class RecordDecoder {
   /** The ids that were not found, and when they were looked up. All unlikely ones together have one entry. */
   readonly #unknown = new Map<string, number>();
   readonly #shapes = new WeakMap<StoredSchema, ReadonlySet<ValueShape>>();
+  /** The context of ids that come without a subject. */
+  readonly #context: string;
   #isRefused = false;
 
-  constructor(topic: SchemasTopic, schemas: ParsedSchemas, monotonicMs: () => number) {
+  constructor(topic: SchemasTopic, schemas: ParsedSchemas, monotonicMs: () => number, context = DEFAULT_CONTEXT) {
+    this.#context = context;
     this.#topic = topic;
     this.#schemas = schemas;
     this.#monotonicMs = monotonicMs;
+  }
+
+  /** The decoder for the ids of a subject, which may be in another context. The topic must have been read. */
+  forSubject(subject: string): RecordDecoder {
+    const context = contextOf(this.#topic.state.findSubject(subject));
+    return context === this.#context ? this : new RecordDecoder(this.#topic, this.#schemas, this.#monotonicMs, context);
   }
 
   /** True when the last reading of the topic was refused. A schema that is not found may then exist. */
@@ -198,8 +207,10 @@ export class RecordDecoder {
 
   #lookUp(name: Buffer, subject: string): StoredSchema | undefined {
     const { state } = this.#topic;
-    const id = name[0] === ID_MAGIC ? name.readInt32BE(1) : state.idOf(guidText(name.subarray(1)), DEFAULT_CONTEXT);
-    const schemas = id === undefined ? [] : state.withId(id);
+    const schemas =
+      name[0] === ID_MAGIC
+        ? state.withIdFor(name.readInt32BE(1), state.resolveAlias(inContext(this.#context, subject)))
+        : state.withGuid(guidText(name.subarray(1)), this.#context);
     return schemas.find((schema) => schema.subject === subject) ?? schemas[0];
   }
 }
@@ -221,9 +232,10 @@ export class TopicDecoder extends RecordDecoder {
   async idsOf(schema: string): Promise<number[]> {
     await this.#topic.catchUp();
     const { state } = this.#topic;
-    const versions = state.versions(schema, false);
+    const subject = state.findSubject(schema);
+    const versions = state.versions(subject, false);
     // Records outlive the deletion of the version that wrote them.
-    const deleted = state.versions(schema, true).filter(({ isDeleted }) => isDeleted);
+    const deleted = state.versions(subject, true).filter(({ isDeleted }) => isDeleted);
     return (versions.length > 0 ? [...deleted, ...versions] : state.withId(Number(schema))).map(({ id }) => id);
   }
 

@@ -87,8 +87,10 @@ export const deleteSubjectRecord = (subject: string, version: number): SchemasRe
 /** Removes the versions that are marked as deleted. */
 export const clearSubjectRecord = (subject: string | undefined): SchemasRecord => record('CLEAR_SUBJECT', subject, {});
 
-/** Lets Confluent's registry list the context of subjects such as `:.staging:orders-value`. */
+/** Lists the context of subjects such as `:.staging:orders-value`. */
 export function contextRecord(context: string): SchemasRecord {
   const value = { tenant: 'default', context };
   return { key: JSON.stringify({ keytype: 'CONTEXT', ...value, magic: 0 }), value: JSON.stringify(value) };
 }
+
+export const contextTombstone = (context: string): SchemasRecord => ({ ...contextRecord(context), value: null });

@@ -25,7 +25,7 @@ export function deleteVersion(call: Call): Decision {
   const schema = versionToDelete(call);
   const { version, isDeleted } = schema;
   if (isDeleted && !isPermanent) throw errors.versionDeleted(subject, version);
-  checkWritable(call);
+  checkWritable(call, subject);
   if (state.usersOf(schema, isPermanent).length > 0) throw errors.isReferenced(schema);
   if (!isPermanent) return { records: [schemaRecord({ ...schema, isDeleted: true })], body: version };
   if (!isDeleted) throw errors.versionNotDeleted(subject, version);
@@ -38,7 +38,7 @@ export function deleteSubject(call: Call): Decision {
   const isPermanent = call.isSet('permanent');
   const all = state.versions(subject, true);
   const present = all.filter(({ isDeleted }) => !isDeleted);
-  checkWritable(call);
+  checkWritable(call, subject);
   if (all.length === 0) throw errors.subjectNotFound(subject);
   if (isPermanent && present.length > 0) throw errors.subjectNotDeleted(subject);
   if (!isPermanent && present.length === 0) throw errors.subjectDeleted(subject);
@@ -65,7 +65,7 @@ function settingsOf({ state, subject }: Call): SchemasRecord[] {
   ];
 }
 
-export function checkWritable({ state, scope }: Call): void {
+export function checkWritable({ state }: Call, scope: string | undefined): void {
   const mode = state.effectiveMode(scope);
   if (mode.startsWith('READONLY')) throw errors.notPermitted(`Subject ${scope ?? null} is in read-only mode`);
 }

@@ -1,10 +1,11 @@
-import type { Call, Decision } from './call.ts';
-import { badRequest, unknownRoute, wrongMethod } from './errors.ts';
+import type { Call, Decision, RegistryRequest, Target } from './call.ts';
+import { badRequest, missingFeature, notSupported, unknownRoute, wrongMethod } from './errors.ts';
 import * as lookups from './lookups.ts';
 import { FORMAT_TYPES } from './parsed-schemas.ts';
 import { checkCompatibility, register } from './registration.ts';
 import { deleteSubject, deleteVersion, versionToDelete } from './removal.ts';
 import * as settings from './settings.ts';
+import { DEFAULT_CONTEXT } from './subject-names.ts';
 
 /** A route that only reads. Its result is the body of the response. */
 export interface ReadingRoute {
@@ -73,7 +74,7 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
     PUT: { decide: settings.putMode },
     DELETE: { decide: settings.deleteMode },
   },
-  '/contexts': { GET: { read: (call) => call.page(call.state.contexts) } },
+  '/contexts': { GET: { read: settings.listContexts } },
   // Serializers ask here whether a topic has a subject of another name. Without one they use the name of the topic.
   '/associations/resources/{namespace}/{name}': { GET: { read: () => [] } },
   '/associations/resources/{id}': { GET: { read: () => [] } },
@@ -82,9 +83,26 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
   '/v1/metadata/version': { GET: { read: () => ({ version: INTERFACE_VERSION, commitId: 'ottla' }) } },
 };
 
+/** The paths of Confluent's registry that this one does not have. */
+const MISSING_FEATURES: readonly (readonly [RegExp, string])[] = [
+  [/^exporters(?:\/|$)/, 'exporters'],
+  [/^dek-registry(?:\/|$)/, 'keys for the encryption of fields'],
+  [/^associations/, 'associations'],
+  [/^subjects\/[^/]+\/versions\/[^/]+\/tags$/, 'changes of tags'],
+];
+const NO_ASSOCIATIONS = 'It has no associations';
+/** The parameters of `/schemas` and `/subjects` that would have no effect. */
+const MISSING_PARAMETERS: Readonly<Record<string, string>> = {
+  findTags: 'Read the tags from the schema',
+  resourceType: NO_ASSOCIATIONS,
+  associationType: NO_ASSOCIATIONS,
+  lifecycle: NO_ASSOCIATIONS,
+};
+const CONTEXT_ROUTES: Readonly<Record<string, Route>> = { DELETE: { decide: settings.deleteContext } };
+
 function compareWithVersion(call: Call): Promise<unknown> {
   const isFirst = call.version === -1 && call.state.versions(call.subject, false).length === 0;
-  return checkCompatibility(call, isFirst ? [] : [lookups.findVersion(call, false)]);
+  return checkCompatibility(call, isFirst ? [] : [lookups.findVersion(call, false, [call.subject])]);
 }
 
 function clusterIds({ clusterId }: Call): unknown {
@@ -111,19 +129,47 @@ function partsOf(path: string): string[] {
 }
 
 /** Finds the route of a request and the parameters in its path. Throws RegistryError. */
-export function findRoute(method: string, path: string): { readonly route: Route; readonly parameters: string[] } {
-  const parts = partsOf(path);
-  const pattern = PATTERNS.find((candidate) => {
-    return (
-      candidate.parts.length === parts.length &&
-      candidate.parts.every((part, i) => isParameter(part) || part === parts[i])
-    );
-  });
-  if (pattern === undefined) throw unknownRoute();
-  const route = pattern.methods[method === 'HEAD' ? 'GET' : method];
-  if (route === undefined || !Object.hasOwn(pattern.methods, method === 'HEAD' ? 'GET' : method)) throw wrongMethod();
+export function findRoute({ method, path, query }: RegistryRequest): Target & { readonly route: Route } {
+  const all = partsOf(path);
+  const contextName = all[0] === 'contexts' ? all[1] : undefined;
+  const parts = contextName === undefined ? all : all.slice(2);
+  const pattern =
+    contextName !== undefined && parts.length === 0 && method === 'DELETE'
+      ? { parts, methods: CONTEXT_ROUTES }
+      : PATTERNS.find((candidate) => {
+          return (
+            candidate.parts.length === parts.length &&
+            candidate.parts.every((part, i) => isParameter(part) || part === parts[i])
+          );
+        });
+  const name = method === 'HEAD' ? 'GET' : method;
+  const route = pattern !== undefined && Object.hasOwn(pattern.methods, name) ? pattern.methods[name] : undefined;
+  if (pattern === undefined || route === undefined) {
+    const feature = MISSING_FEATURES.find(([start]) => start.test(parts.join('/')))?.[1];
+    throw feature !== undefined ? missingFeature(feature) : pattern === undefined ? unknownRoute() : wrongMethod();
+  }
+  if (parts[0] !== 'associations') checkParameters(query);
   const parameters = parts.filter((_, i) => isParameter(pattern.parts[i] ?? '')).map(decode);
-  return { route, parameters };
+  return {
+    route,
+    parameters,
+    context: contextName === undefined ? DEFAULT_CONTEXT : contextNamed(decode(contextName)),
+  };
+}
+
+function checkParameters(query: URLSearchParams): void {
+  for (const [name, advice] of Object.entries(MISSING_PARAMETERS))
+    if (query.get(name)) throw notSupported(name, advice);
+  if (query.get('format')?.toLowerCase() === 'ignore_extensions') {
+    throw notSupported('format=ignore_extensions', 'Its formats are resolved for Avro and serialized for Protobuf');
+  }
+}
+
+/** A path can name the context `.staging` also as `staging` or `:.staging:`. */
+function contextNamed(text: string): string {
+  const name = text.replace(/^:|:$/g, '');
+  if (name.includes(':')) throw badRequest(`The name of a context cannot have a colon: ${name}`);
+  return name.startsWith('.') ? name : `.${name}`;
 }
 
 function decode(part: string): string {

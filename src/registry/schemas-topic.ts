@@ -26,6 +26,8 @@ export type Outcome = 'written' | 'refused';
 
 /** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
 const MAX_PLAIN_BYTES = 500_000;
+/** Others are served after this many bytes of records. One compressed response can hold hundreds of large schemas. */
+const MAX_TURN_BYTES = 1_000_000;
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 500;
 const POLL_MS = 1000;
@@ -164,11 +166,17 @@ export class SchemasTopic {
   /** Visits the records up to `end`, and maybe more. Returns false when `visit` does, or when the topic was replaced. */
   async #read({ client, fetcher }: Clients, end: number, visit: (cursor: RecordCursor) => boolean): Promise<boolean> {
     let isWhole = true;
+    let turnBytes = 0;
     for (let idleMs = 0; isWhole && (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
       const count = await fetcher.poll(POLL_MS, (cursor) => {
         isWhole = visit(cursor);
-        return isWhole;
+        turnBytes += cursor.valueLength;
+        return isWhole && turnBytes < MAX_TURN_BYTES;
       });
+      if (turnBytes >= MAX_TURN_BYTES) {
+        await client.sleep(1);
+        turnBytes = 0;
+      }
       if (await this.#isReplaced(client, fetcher)) return false;
       idleMs = count > 0 ? 0 : idleMs + POLL_MS;
       if (idleMs < TIMEOUT_MS) continue;

@@ -1,9 +1,18 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { guidOf, type SchemaContent } from './guid.ts';
-import { integerIn, isObject, type JsonObject, objectIn, parseObject, stringIn } from './json.ts';
+import { integerIn, type JsonObject, objectIn, parseObject, stringIn } from './json.ts';
 import { CONFIG_FIELDS, type SchemasRecord } from './records.ts';
-import { contextOf, DEFAULT_CONTEXT, referencedSubject } from './subject-names.ts';
-import type { SchemaReference } from './types.ts';
+import { referencesIn } from './request-fields.ts';
+import {
+  contextOf,
+  DEFAULT_CONTEXT,
+  isContext,
+  isWithin,
+  normalizeSubject,
+  qualified,
+  referencedSubject,
+  scopesAround,
+} from './subject-names.ts';
 
 /** A version of a subject. */
 export interface StoredSchema extends SchemaContent {
@@ -24,12 +33,15 @@ class Context {
   /** The highest id that was ever given, and the one that the record of the highest ids has. */
   highestId = 0;
   savedId = 0;
+  /** True while the context has a record of its own. */
+  isListed = false;
 }
 
 /** A record that is ignored, because an earlier one has its id for another schema. */
 export type Conflict = Pick<StoredSchema, 'subject' | 'version' | 'id' | 'text'>;
 
-const GLOBAL = '';
+/** The scope of the records without a subject: the default context. */
+const NO_SUBJECT = '';
 
 /**
  * Everything that the records of `_schemas` say. Only {@link SchemaState.apply} changes it. The state of a node that has
@@ -64,26 +76,26 @@ export class SchemaState {
         this.#applySchema(subject, integerIn(key, 'version'), value);
         break;
       case 'CONFIG':
-        if (value === null) this.#configs.delete(subject ?? GLOBAL);
-        else this.#configs.set(subject ?? GLOBAL, configOf(value));
+        if (value === null) this.#configs.delete(subject ?? NO_SUBJECT);
+        else this.#configs.set(subject ?? NO_SUBJECT, configOf(value));
         break;
       case 'MODE':
-        if (value === null) this.#modes.delete(subject ?? GLOBAL);
-        else this.#modes.set(subject ?? GLOBAL, stringIn(value, 'mode') ?? 'READWRITE');
+        if (value === null) this.#modes.delete(subject ?? NO_SUBJECT);
+        else this.#modes.set(subject ?? NO_SUBJECT, stringIn(value, 'mode') ?? 'READWRITE');
         break;
       case 'DELETE_SUBJECT':
         if (value !== null) this.#deleteUpTo(subject ?? '', integerIn(value, 'version') ?? 0);
         break;
       case 'CLEAR_SUBJECT':
         for (const schema of this.schemas(true)) {
-          if (schema.isDeleted && (subject === undefined || schema.subject === subject)) this.#remove(schema);
+          if (schema.isDeleted && isWithin(schema.subject, subject)) this.#remove(schema);
         }
         break;
       case 'NOOP':
         this.#applyHighestIds(objectIn(value ?? {}, 'highestIds') ?? {});
         break;
       case 'CONTEXT':
-        if (value !== null) this.#context(stringIn(value, 'context') ?? DEFAULT_CONTEXT);
+        this.#context(stringIn(key, 'context') ?? DEFAULT_CONTEXT).isListed = value !== null;
         break;
     }
   }
@@ -123,7 +135,13 @@ export class SchemaState {
     getOrInsert(this.#subjects, subject, () => new Map<number, StoredSchema>()).set(version, schema);
     const context = this.#context(contextOf(subject));
     getOrInsert(context.byId, id, () => new Set<StoredSchema>()).add(schema);
-    context.idOfGuid.set(guid, id);
+    if (
+      context.byId
+        .get(context.idOfGuid.get(guid) ?? id)
+        ?.values()
+        .next().value?.type === schema.type
+    )
+      context.idOfGuid.set(guid, id);
     context.highestId = Math.max(context.highestId, id);
     for (const reference of schema.references) {
       const key = versionKey(referencedSubject(subject, reference.subject), reference.version);
@@ -202,7 +220,57 @@ export class SchemaState {
   }
 
   get contexts(): readonly string[] {
-    return [...this.#contexts.keys()];
+    const listed = [...this.#contexts].filter(
+      ([name, { isListed, byId }]) => name === DEFAULT_CONTEXT || isListed || byId.size > 0,
+    );
+    return listed.map(([name]) => name).sort();
+  }
+
+  /** The subject itself and, if it names no context, the subjects of its name in the other contexts. Lookups try them in this order. */
+  namesakesOf(subject: string): string[] {
+    if (contextOf(subject) !== DEFAULT_CONTEXT || subject === '') return [subject];
+    return this.contexts.map((context) => qualified(context, subject));
+  }
+
+  /** The versions with the id that a client means who names this subject or context. Each context counts its own ids. */
+  withIdFor(id: number, subject: string): readonly StoredSchema[] {
+    const inContext = this.withId(id, contextOf(subject));
+    if (this.#contexts.size === 1) return inContext;
+    for (const name of this.namesakesOf(subject)) {
+      const versions = this.withId(id, contextOf(name));
+      if (versions.some((version) => version.subject === name)) return versions;
+    }
+    return inContext;
+  }
+
+  /** The versions with a GUID: those of a context, or else of any other. */
+  withGuid(guid: string, context: string): readonly StoredSchema[] {
+    const found =
+      this.idOf(guid, context) === undefined
+        ? this.contexts.find((name) => this.idOf(guid, name) !== undefined)
+        : context;
+    return found === undefined ? [] : this.withId(this.idOf(guid, found) ?? 0, found);
+  }
+
+  /** The subject whose versions a serializer gets when it asks for this name. */
+  findSubject(name: string): string {
+    const subject = this.resolveAlias(normalizeSubject(name));
+    return this.namesakesOf(subject).find((namesake) => this.versions(namesake, false).length > 0) ?? subject;
+  }
+
+  /** The subject that a name stands for: the `alias` in its config, or itself. */
+  resolveAlias(subject: string): string {
+    const alias = isContext(subject) ? undefined : this.config(subject)?.['alias'];
+    return typeof alias === 'string' && alias !== '' ? referencedSubject(subject, alias) : subject;
+  }
+
+  /** The names that stand for other subjects. */
+  get aliases(): string[] {
+    return [...this.#configs.keys()].filter((subject) => this.resolveAlias(subject) !== subject).sort();
+  }
+
+  get scopesWithMode(): string[] {
+    return [...this.#modes.keys()];
   }
 
   /** The versions that refer to a version. */
@@ -212,24 +280,27 @@ export class SchemaState {
     );
   }
 
-  /** The config of a subject, or the one for all subjects. */
+  /** The config of a subject or a context; without a name, that of the default context. */
   config(subject?: string): JsonObject | undefined {
-    return this.#configs.get(subject ?? GLOBAL);
+    return this.#configs.get(subject ?? NO_SUBJECT);
   }
 
-  /** The config that counts for a subject. */
+  /** The config that counts for a subject. Each field comes from the nearest scope that has it. */
   effectiveConfig(subject?: string): JsonObject {
-    return { compatibilityLevel: 'BACKWARD', ...this.config(), ...(subject === undefined ? {} : this.config(subject)) };
+    const configs = scopesAround(subject).map((scope) => this.config(scope));
+    return Object.assign({ compatibilityLevel: 'BACKWARD' }, ...configs.reverse());
   }
 
   mode(subject?: string): string | undefined {
-    return this.#modes.get(subject ?? GLOBAL);
+    return this.#modes.get(subject ?? NO_SUBJECT);
   }
 
   /** The mode that counts for a subject. */
   effectiveMode(subject?: string): string {
-    const globalMode = this.mode() ?? 'READWRITE';
-    return globalMode === 'READONLY_OVERRIDE' ? globalMode : (this.mode(subject) ?? globalMode);
+    const modes = scopesAround(subject).map((scope) => this.mode(scope));
+    return (
+      modes.find((mode) => mode === 'READONLY_OVERRIDE') ?? modes.find((mode) => mode !== undefined) ?? 'READWRITE'
+    );
   }
 }
 
@@ -258,20 +329,4 @@ function schemaOf(subject: string, version: number, value: JsonObject): StoredSc
   };
   const type = stringIn(value, 'schemaType') ?? 'AVRO';
   return { subject, version, id, type, isDeleted: value['deleted'] === true, guid: guidOf(content), ...content };
-}
-
-/** The references of a record or request; undefined when they are not a list of references. */
-export function referencesIn(value: JsonObject): readonly SchemaReference[] | undefined {
-  const list = value['references'] ?? [];
-  if (!Array.isArray(list)) return undefined;
-  const references: SchemaReference[] = [];
-  for (const item of list) {
-    if (!isObject(item)) return undefined;
-    const name = stringIn(item, 'name');
-    const subject = stringIn(item, 'subject');
-    const version = integerIn(item, 'version');
-    if (name === undefined || subject === undefined || version === undefined) return undefined;
-    references.push({ name, subject, version });
-  }
-  return references;
 }

@@ -1,7 +1,7 @@
-import type { StoredSchema } from './state.ts';
-
 /** The context of subjects without one. */
 export const DEFAULT_CONTEXT = '.';
+/** The name under which the config and the mode for all contexts are kept. */
+export const GLOBAL_SCOPE = ':.__GLOBAL:';
 /** A prefix that matches the subjects of all contexts. */
 const ANY_CONTEXT = ':*:';
 
@@ -17,10 +17,35 @@ export function contextOf(subject: string): string {
   return split(subject).context;
 }
 
+/** The full name of a subject of a context; without a name, that of the context itself. */
+export function qualified(context: string, name: string): string {
+  return context === DEFAULT_CONTEXT ? name : `:${context}:${name}`;
+}
+
 /** Removes the prefix `:.:`, which names the default context. */
 export function normalizeSubject(subject: string): string {
   const { context, name } = split(subject);
-  return context === DEFAULT_CONTEXT ? name : `:${context}:${name}`;
+  return qualified(context, name);
+}
+
+/** Puts a subject or a prefix into a context, unless it names one itself. */
+export function inContext(context: string, subject: string): string {
+  return subject.startsWith(':.') || subject.startsWith(ANY_CONTEXT) ? subject : qualified(context, subject);
+}
+
+/** True for a name such as `:.staging:`, which has no subject. */
+export const isContext = (scope: string): boolean => split(scope).name === '';
+
+/** True when a scope is the subject, its context, or all contexts. */
+export function isWithin(subject: string, scope: string | undefined): boolean {
+  return (
+    scope === undefined || scope === GLOBAL_SCOPE || scope === subject || scope === qualified(contextOf(subject), '')
+  );
+}
+
+/** The scopes whose settings count for a scope, the nearest one first. The default context is the empty text. */
+export function scopesAround(scope = ''): string[] {
+  return [...new Set([scope, qualified(contextOf(scope), ''), GLOBAL_SCOPE])];
 }
 
 /** The full name of a subject that a schema of `parent` refers to: without its own context it is in that of `parent`. */
@@ -31,7 +56,7 @@ export function referencedSubject(parent: string, subject: string): string {
 }
 
 /** Returns a test for subjects that begin with `prefix`, within its context. */
-export function startsWith(prefix: string): (schema: StoredSchema) => boolean {
+export function startsWith(prefix: string): (schema: { readonly subject: string }) => boolean {
   if (prefix.startsWith(ANY_CONTEXT)) {
     const name = prefix.slice(ANY_CONTEXT.length);
     return ({ subject }) => split(subject).name.startsWith(name);
@@ -44,11 +69,12 @@ export function startsWith(prefix: string): (schema: StoredSchema) => boolean {
 }
 
 /** False for names that Confluent's registry refuses: empty ones, control characters, and names of its own. */
-export function isValidSubject(subject: string): boolean {
-  const { name } = split(subject);
+export function isValidSubject(subject: string, { mayBeContext = false } = {}): boolean {
+  const { context, name } = split(subject);
   for (const character of subject) {
     const code = character.charCodeAt(0);
     if (code < 0x20 || (code >= 0x7f && code < 0xa0)) return false;
   }
-  return name !== '' && name !== '*' && name !== '__GLOBAL' && name !== '__EMPTY';
+  if (name === '') return mayBeContext;
+  return qualified(context, '') !== GLOBAL_SCOPE && name !== '*' && name !== '__GLOBAL' && name !== '__EMPTY';
 }

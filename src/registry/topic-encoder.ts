@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { PartNotes, RecordHeader } from '../client/record-json.ts';
 import { parseRecordJson, tryParseJson } from './formats/json-text.ts';
 import { restoreUnedited } from './formats/restore.ts';
-import type { DecodedRecord, TopicDecoder } from './record-decoder.ts';
+import type { DecodedRecord, RecordDecoder, TopicDecoder } from './record-decoder.ts';
 import { hasSchema, type Part, schemaHeader, withSchemaHeader } from './schema-marks.ts';
 import type { ValueShape } from './types.ts';
 
@@ -37,14 +37,18 @@ interface Given {
 
 /** Encodes the keys and values of one topic as serializers do. */
 export class TopicEncoder {
-  readonly #decoder: TopicDecoder;
+  /** The subjects of keys and values may be in different contexts. */
+  readonly #decoders: Readonly<Record<Part, RecordDecoder>>;
   readonly #topic: string;
   readonly #options: EncoderOptions;
   /** The versions of the schemas to write with, the newest last; empty when there is no subject. */
   readonly #ids: Readonly<Record<Part, readonly number[]>>;
 
   private constructor(decoder: TopicDecoder, topic: string, options: EncoderOptions, ids: Record<Part, number[]>) {
-    this.#decoder = decoder;
+    this.#decoders = {
+      key: decoder.forSubject(`${topic}-key`),
+      value: decoder.forSubject(options.schema ?? `${topic}-value`),
+    };
     this.#topic = topic;
     this.#options = options;
     this.#ids = ids;
@@ -66,7 +70,7 @@ export class TopicEncoder {
 
   /** The shapes that the newest schema states for a value. */
   async valueShapes(): Promise<ReadonlySet<ValueShape>> {
-    return this.#decoder.shapesOf(this.#ids.value.at(-1) ?? 0);
+    return this.#decoders.value.shapesOf(this.#ids.value.at(-1) ?? 0);
   }
 
   /**
@@ -85,7 +89,7 @@ export class TopicEncoder {
       if (!named) continue;
       if (header === undefined) result = { ...result, [part]: named };
       else {
-        const { name, payload } = this.#decoder.apart(named, header);
+        const { name, payload } = this.#decoders[part].apart(named, header);
         result = { ...result, [part]: payload, headers: withSchemaHeader(result.headers, part, name) };
       }
     }
@@ -97,15 +101,15 @@ export class TopicEncoder {
     const { part, content, notes, header } = given;
     const whole = header ? Buffer.concat([header, content]) : content;
     const original = notes?.original;
-    const source = original && (await this.#decoder.read(original));
+    const source = original && (await this.#decoders[part].read(original));
     const isOriginal = notes?.form !== 'json' && original?.equals(whole) === true;
     if (isOriginal && notes?.decoded === undefined) return undefined;
     // With a header, bytes have no mark. A string beside a named schema is decoded content, unless it is the original.
     const mayBeEncoded = !isOriginal && notes?.form !== 'json' && !(header && notes?.form === 'string');
-    const encoded = mayBeEncoded ? await this.#decoder.read(whole) : undefined;
+    const encoded = mayBeEncoded ? await this.#decoders[part].read(whole) : undefined;
     const [id, ...fallbacks] = this.#idsFor(
       part,
-      notes?.schemaId ?? (header && (await this.#decoder.read(header))?.schemaId),
+      notes?.schemaId ?? (header && (await this.#decoders[part].read(header))?.schemaId),
     );
     if (id === undefined && encoded?.json === undefined) {
       if (part === 'key' && original === undefined && this.#options.keyMessage === undefined) return undefined;
@@ -114,10 +118,10 @@ export class TopicEncoder {
     try {
       if (encoded?.json !== undefined) {
         // Reading JSON does not compare it with its schema.
-        if (encoded.type === 'JSON') await this.#decoder.encode(encoded.schemaId, encoded.json);
+        if (encoded.type === 'JSON') await this.#decoders[part].encode(encoded.schemaId, encoded.json);
         return undefined;
       }
-      const shapes = await this.#decoder.shapesOf(id ?? 0);
+      const shapes = await this.#decoders[part].shapesOf(id ?? 0);
       if (hasSchema(content) && !header && !isOriginal && !shapes.has('bytes') && notes?.form !== 'json') {
         throw new Error(encoded?.error ?? 'its bytes begin with the id of a schema that does not exist');
       }
@@ -144,10 +148,10 @@ export class TopicEncoder {
     const example = notes?.original ?? header;
     let failure: unknown;
     for (const id of ids) {
-      const isProtobuf = named !== undefined || (await this.#decoder.typeOf(id)) === 'PROTOBUF';
+      const isProtobuf = named !== undefined || (await this.#decoders[part].typeOf(id)) === 'PROTOBUF';
       const message = named ?? (isProtobuf ? (notes?.message ?? source?.message) : undefined);
       try {
-        return await this.#decoder.encode(id, text, example, { message, isAvroJson: this.#options.avroJson });
+        return await this.#decoders[part].encode(id, text, example, { message, isAvroJson: this.#options.avroJson });
       } catch (error) {
         failure ??= error;
       }

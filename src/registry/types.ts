@@ -1,5 +1,7 @@
 /** The schemas of the registry. Each format (Avro, JSON Schema, Protobuf) implements {@link SchemaFormat}. */
 
+import type { Work } from './steps.ts';
+
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
@@ -17,6 +19,14 @@ export interface ReferencedSchema {
   readonly text: string;
 }
 
+/** The rules for new schemas. The usual ones accept what some version of Confluent's registry accepts by default. */
+export type Strictness = 'usual' | 'strict';
+
+export interface ComparisonOptions {
+  /** True for the policy LENIENT, with which a JSON Schema may gain and lose optional properties. */
+  readonly isLenient?: boolean;
+}
+
 /** A schema that was found to be valid. */
 export interface ParsedSchema {
   readonly type: SchemaType;
@@ -24,14 +34,22 @@ export interface ParsedSchema {
   readonly canonicalText: string;
   /** The text for requests with `normalize=true`: equivalent schemas have the same one. */
   readonly normalizedText: string;
+  /** The same in steps, for formats in which it takes long. */
+  normalizedInSteps?(): Work<string>;
+  /** The names of the fields at the top level. */
+  readonly fieldNames: readonly string[];
+  /** Applies the rules that stored and imported schemas need not keep. Throws {@link InvalidSchemaError}. */
+  validate?(strictness: Strictness): void;
   /** The text in the form that `?format=` names, e.g. `serialized`; an unknown form gives the canonical text. */
   formatted(format: string): string;
+  /** The same in steps, for formats in which it takes long. */
+  formattedInSteps?(format: string): Work<string>;
   /**
    * The reasons why readers with this schema cannot read all data that was written with `writer`; empty when they can. The
    * texts are those of Confluent's registry as far as clients show them. They call this schema "the new schema" and the writer
    * "the old schema"; with `reader` "old" it is the other way round.
    */
-  problemsReading(writer: ParsedSchema, reader?: 'new' | 'old'): string[];
+  problemsReading(writer: ParsedSchema, reader?: 'new' | 'old', options?: ComparisonOptions): string[];
   /**
    * Decodes the payload of a record, without the bytes that name the schema, to JSON text. Numbers keep all their digits. Throws
    * Error when the payload does not fit.
@@ -63,6 +81,11 @@ export interface SchemaFormat {
   readonly type: SchemaType;
   /** Throws {@link InvalidSchemaError}. */
   parse(text: string, references: readonly ReferencedSchema[]): ParsedSchema;
+  /** The same for a broker, which has other clients to serve. */
+  parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema>;
 }
 
 export class InvalidSchemaError extends Error {}
+
+/** The characters of a schema as it is stored, which can be more than a client has sent. */
+export const MAX_TEXT_LENGTH = 2_000_000;

@@ -128,6 +128,12 @@ test('every answer forbids foreign scripts, frames and guessed content types', a
 });
 
 describe('broken and hostile requests', () => {
+  test('an address that is too long gets the limit as its answer', async () => {
+    const answer = await http('GET', `/subjects/${'s'.repeat(40_000)}/versions`, [here()]);
+    expect(statusOf(answer)).toBe(431);
+    expect(answer).toContain('at most 32768 bytes');
+  });
+
   test.each([
     ['a method that does not exist', 'GET / HTTP/9.9\r\n\r\n'],
     ['bytes that are no header', `GET / HTTP/1.1\r\n\0\0\0: x\r\n\r\n`],

@@ -364,8 +364,8 @@ describe('the other routes', () => {
   test.each([
     ['a body that is not JSON', '{', 400, 400],
     ['no body', '', 400, 400],
-    ['a body that is too large', `{"schema":"${'x'.repeat(2 ** 21)}"}`, 413, 413],
-    ['a schema that is too large', { schema: avroRecord('R', { ...name, doc: 'x'.repeat(10 ** 6) }) }, 422, 42209],
+    ['a body that is too large', `{"schema":"${'x'.repeat(2 ** 22)}"}`, 413, 413],
+    ['a schema that is too large', { schema: avroRecord('R', { ...name, doc: 'x'.repeat(1_200_000) }) }, 422, 42209],
     ['no schema', {}, 422, 42201],
     ['a schema that is not text', { schema: 5 }, 422, 42201],
     ['an unknown type', { schema: user, schemaType: 'XML' }, 422, 42201],

@@ -69,6 +69,20 @@ describe.each(RELEASES)('data of %s', (commit) => {
     await check();
   });
 
+  if (commit === '854bda8') {
+    upgrade('schemas in a topic that is not compacted', async (machine) => {
+      const broker = await machine.serve('--topic _schemas');
+      await writeSchema(machine);
+      await broker.stop();
+      machine.build = today;
+      await machine.serve(
+        '--override log.retention.ms=1 --override log.retention.check.interval.ms=1 --override log.initial.task.delay.ms=0',
+      );
+      expect(await machine.run('kafka-configs $AT --describe --topic _schemas')).toContain('cleanup.policy=compact');
+      expect(await machine.http('GET /subjects/items-value/versions/1')).toMatchObject({ id: 1 });
+    });
+  }
+
   upgrade('a secured broker', async (machine) => {
     // 58032be stores users and quotas, but has no logins, TLS or ACLs.
     const isSecured = machine.isAtLeast('854bda8');

@@ -14,9 +14,9 @@ export type Area = 'health' | 'metrics' | 'registry' | 'page';
 
 /** The first parts of the registry's addresses. */
 const REGISTRY_PATH =
-  /^\/(?:subjects|schemas|config|mode|compatibility|contexts|associations|exporters|v1\/metadata)(?:\/|$)/;
+  /^\/(?:subjects|schemas|config|mode|compatibility|contexts|associations|exporters|dek-registry|v1\/metadata)(?:\/|$)/;
 /** These POST requests only find and compare schemas. */
-const READING_POST = /^\/(?:subjects\/[^/]+\/?$|compatibility\/)/;
+const READING_POST = /^(?:\/contexts\/[^/]+)?\/(?:subjects\/[^/]+\/?$|compatibility\/)/;
 
 export function areaOf({ path, headers }: Pick<RequestHead, 'path' | 'headers'>): Area {
   if (path === '/healthz' || path === '/readyz') return 'health';

@@ -47,9 +47,16 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
   }
   if (!Array.isArray(headers)) throw wrong('headers', 'a list', headers);
   const source = isFields(original) ? await sources.findOriginal(original) : undefined;
+  // Each context of the registry has its own ids, so an edit stays in the context of the schema that wrote the original.
+  const decoderOf = async (part: 'key' | 'value'): Promise<RecordDecoder> => {
+    const decoder = await sources.decoder();
+    const sourceTopic = isFields(original) ? String(original['topic']) : topic;
+    const found = source && (await decoder.decode(sourceTopic, part, source[part], source.headers));
+    return found === undefined ? decoder : decoder.forSubject(found.subject);
+  };
   const encoded = {
-    key: await encodedPart('key', key, source, sources),
-    value: await encodedPart('value', value, source, sources),
+    key: await encodedPart('key', key, source, () => decoderOf('key')),
+    value: await encodedPart('value', value, source, () => decoderOf('value')),
   };
   const record = {
     key: encoded.key ?? bytesOf('key', key, source?.key),
@@ -76,7 +83,7 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
       continue;
     }
     // The schema is named in the header or in front of the bytes, never in both.
-    const { name, payload } = (await sources.decoder()).apart(named, header);
+    const { name, payload } = (await decoderOf(part)).apart(named, header);
     record[part] = payload;
     record.headers = withSchemaHeader(record.headers, part, name);
   }
@@ -88,7 +95,7 @@ async function encodedPart(
   part: 'key' | 'value',
   content: unknown,
   original: LogRecord | undefined,
-  sources: RecordSources,
+  decoder: () => Promise<RecordDecoder>,
 ): Promise<Buffer | undefined> {
   if (!isFields(content) || content['schemaId'] === undefined) return undefined;
   const { text, schemaId, message } = content;
@@ -102,7 +109,7 @@ async function encodedPart(
   const bytes = original?.[part] ?? undefined;
   try {
     const example = bytes && header ? Buffer.concat([header, bytes]) : bytes;
-    return await (await sources.decoder()).encode(Number(schemaId), text, example, { message });
+    return await (await decoder()).encode(Number(schemaId), text, example, { message });
   } catch (error) {
     if (error instanceof KafkaError) throw error;
     throw new HttpError(400, `the ${part} does not fit its schema: ${error instanceof Error ? error.message : error}`);

@@ -1,6 +1,6 @@
 /** JSON that keeps what `JSON.parse` changes: all digits of numbers, and the order of keys that look like numbers. */
 
-import { InvalidSchemaError } from '../types.ts';
+import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
 export type JsonObject = Map<string, Json>;
@@ -13,8 +13,6 @@ export class JsonNumber {
   }
 }
 
-/** Schemas are records of a topic, and by default a record has at most 1 MB. */
-const MAX_LENGTH = 1_048_576;
 /** A text is parsed and encoded in one turn of the event loop. The page lets people edit texts of up to 1 MB. */
 const MAX_RECORD_LENGTH = 2 * 1024 * 1024;
 const MAX_DEPTH = 500;
@@ -27,7 +25,8 @@ const SPACE = /[ \t\n\r]*/y;
 /** Reads the text of a schema. Throws {@link InvalidSchemaError}. With `comments`, comments as in Java are skipped. */
 export function parseJson(text: string, options: { comments?: boolean } = {}): Json {
   try {
-    if (text.length > MAX_LENGTH) throw new Error(`it has ${text.length} characters, and ${MAX_LENGTH} are allowed`);
+    if (text.length > MAX_TEXT_LENGTH)
+      throw new Error(`it has ${text.length} characters, and ${MAX_TEXT_LENGTH} are allowed`);
     return new JsonParser(text, options.comments ?? false).parseAll();
   } catch (error) {
     throw new InvalidSchemaError(`The schema is not valid JSON: ${error instanceof Error ? error.message : error}`);

@@ -34,7 +34,11 @@ async function setLevel(registry: ServedRegistry, wanted: string): Promise<strin
   if ((await ask(page)).compatibilityLevel === wanted) return undefined;
   // GET shows the default level, too. The answer to an empty change has only a level that was set.
   const { compatibility: own } = await ask(page, {});
-  if (own === undefined) return (await ask(page, { compatibility: wanted })).message;
+  if (own === undefined) {
+    // The level of a container is the default of its other contexts, too.
+    await ask(page, { compatibility: wanted }, '/config/:.__GLOBAL:');
+    return (await ask(page, { compatibility: wanted })).message;
+  }
   return `it was set to ${own} before; to change it: curl -X PUT -d '{"compatibility":"${wanted}"}' ${registryUrl(registry)}/config`;
 }
 
@@ -46,9 +50,9 @@ interface RegistryAnswer {
 }
 
 /** Reads the settings of a registry, or makes a change. */
-async function ask(page: OtherPage, change?: object): Promise<RegistryAnswer> {
+async function ask(page: OtherPage, change?: object, path = '/config'): Promise<RegistryAnswer> {
   const put = change === undefined ? {} : { method: 'PUT', body: Buffer.from(JSON.stringify(change)) };
-  return JSON.parse((await callPage(page, { path: '/config', timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;
+  return JSON.parse((await callPage(page, { path, timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;
 }
 
 /** The way to a registry. In a secured cluster the launcher can log in only on its own listener. */

@@ -272,10 +272,48 @@ const REFUSALS: readonly { readonly text: string; readonly message: string }[] =
   { text: `${'message A {'.repeat(40_000)}`, message: 'messages can be nested in 30 levels' },
   { text: `option (a) = ${'{ a: '.repeat(40_000)}`, message: 'the value of an option has more than 32 levels' },
   { text: `message ${'A'.repeat(40_000)} {}`, message: 'the name has more than 500 characters' },
-  { text: ' '.repeat(500_001), message: 'The schema has 500001 characters' },
+  { text: `${PROTO3} enum E { Z = 0; M = 2147483648; }`, message: 'more than 32 bits' },
+  { text: `${PROTO3} enum E { Z = 0; M = -2147483649; }`, message: 'more than 32 bits' },
+  { text: 'edition = "2023"; import option "a.proto";', message: 'needs edition 2024' },
+  { text: 'edition = "2024"; message A { local int32 a = 1; }', message: 'after "local"' },
+  {
+    text: `option (a) = ${'{ a: '.repeat(30)}[${'1,'.repeat(40_000)}1]${'}'.repeat(30)};`,
+    message: 'characters as it is stored',
+  },
 ];
 
 test.each(REFUSALS)('refused: $message', ({ text, message }) => {
-  expect(() => protobufFormat.parse(text, [])).toThrow(InvalidSchemaError);
-  expect(() => protobufFormat.parse(text, [])).toThrow(message);
+  expect(() => protobufFormat.parse(text, []).validate?.('usual')).toThrow(InvalidSchemaError);
+  expect(() => protobufFormat.parse(text, []).validate?.('usual')).toThrow(message);
+});
+
+test.each(['2024', '2026'])(
+  'edition %s keeps visibility and imports of options, also through a descriptor',
+  (edition) => {
+    const text = `edition = "${edition}";
+
+import option "google/protobuf/descriptor.proto";
+
+local message A {
+  export enum E {
+    Z = 0;
+    LOWEST = -2147483648;
+  }
+}
+`;
+    const parsed = protobufFormat.parse(text, []);
+    expect(parsed.canonicalText).toBe(text);
+    expect(parsed.normalizedText).toContain('local message A {\n  export enum E {');
+    expect(protobufFormat.parse(parsed.formatted('serialized'), []).canonicalText).toBe(text);
+  },
+);
+
+test.each([
+  'package shop-eu.orders; message M { M next-one = 1; }',
+  'option (a) = [1, 2,];',
+  'option (a) = { b.c: 1.5f, d: some.Value };',
+])("%s is accepted, as by the parser of Confluent's registry, and its stored forms are read again", (text) => {
+  const parsed = protobufFormat.parse(`${PROTO3} ${text}`, []);
+  expect(protobufFormat.parse(parsed.canonicalText, []).canonicalText).toBe(parsed.canonicalText);
+  expect(protobufFormat.parse(parsed.normalizedText, []).normalizedText).toBe(parsed.normalizedText);
 });

@@ -96,6 +96,7 @@ class RegistryScenario {
     await this.#settle();
     await this.#finish(working, 'the users do not end');
     await this.#finish(this.#deleteBehindTheBack(), 'the registries do not agree');
+    this.#checkTopic();
     for (const node of cluster.nodes) cluster.kill(node);
     const { compactions, removedTombstones } = this.#oracle.counts;
     const simulatedMs = cluster.clock.monotonicMs();
@@ -108,6 +109,16 @@ class RegistryScenario {
       events: this.#time.events,
       faults: this.#faults.count,
     };
+  }
+
+  /** No record that was ever committed gives an id to a second schema. Which of the two a reader finds would depend on compaction. */
+  #checkTopic(): void {
+    for (const committed of this.#oracle.partitions) {
+      for (let offset = 0; offset < committed.endOffset; offset++) {
+        const text = committed.textAt(offset) ?? '';
+        if (text.includes('"schema":')) this.#ledger.saw(JSON.parse(text), `the record at offset ${offset}`);
+      }
+    }
   }
 
   #user(name: string): RegistryUser {

@@ -1,8 +1,11 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { Budget } from '../budget.ts';
 import {
   type AvroType,
   type EnumType,
   type Field,
   fullNameOf,
+  isNamed,
   type NamedType,
   type RecordType,
   type UnionType,
@@ -27,7 +30,6 @@ export interface Problem {
 /** A type that is used in many places reports its problems in each of them, so there can be very many. */
 const MAX_PROBLEMS = 1_000;
 const MAX_DEPTH = 1_000;
-const MAX_COMPARISONS = 100_000;
 
 /** The types that a reader of numbers, strings or bytes can read besides its own. */
 const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
@@ -40,23 +42,24 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
 
 /** Compares with the rules of Apache Avro 1.12. Throws Error when the schemas are too complex. */
 export function problemsOfReading(reader: AvroType, writer: AvroType): readonly Problem[] {
-  return new Comparison().compare(reader, writer, []);
+  return new Comparison().compare(reader, writer, '');
 }
 
 class Comparison {
   /** The results of pairs. A pair that is still being compared has no problems, so that recursive types come to an end. */
   readonly #results = new Map<AvroType, Map<AvroType, readonly Problem[]>>();
   #depth = 0;
-  #comparisons = 0;
+  readonly #budget = new Budget();
+  /** The branches of each union of the reader by their names and aliases. Branches without a name are under the empty one. */
+  readonly #branches = new Map<UnionType, Map<string, AvroType[]>>();
 
-  compare(reader: AvroType, writer: AvroType, path: readonly string[]): readonly Problem[] {
+  compare(reader: AvroType, writer: AvroType, path: string): readonly Problem[] {
     const results = this.#results.get(reader) ?? new Map<AvroType, readonly Problem[]>();
     this.#results.set(reader, results);
     const known = results.get(writer);
+    this.#budget.spend(1 + (known?.length ?? sizeOf(reader) + sizeOf(writer)));
     if (known !== undefined) return known;
-    this.#comparisons++;
-    if (this.#comparisons > MAX_COMPARISONS || this.#depth > MAX_DEPTH)
-      throw new Error('The schemas are too complex to be compared');
+    Budget.checkDepth(this.#depth, MAX_DEPTH);
     results.set(writer, []);
     this.#depth++;
     const problems = this.#problems(reader, writer, path).slice(0, MAX_PROBLEMS);
@@ -65,22 +68,25 @@ class Comparison {
     return problems;
   }
 
-  #problems(reader: AvroType, writer: AvroType, path: readonly string[]): readonly Problem[] {
+  #problems(reader: AvroType, writer: AvroType, path: string): readonly Problem[] {
     if (writer.kind === 'union') return this.#readUnion(reader, writer, path);
     if (reader.kind === 'union') {
-      const isReadable = reader.branches.some((branch) => this.compare(branch, writer, []).length === 0);
-      return isReadable ? [] : [missingBranch(writer, path)];
+      const fits = (branch: AvroType): boolean => this.compare(branch, writer, '').length === 0;
+      const byName = this.#branchesOf(reader);
+      // A named type needs its name, so a large union is not searched. The same namespace fits most likely.
+      const names = isNamed(writer) ? [writer.fullName, writer.name.name] : [''];
+      return names.some((name) => byName.get(name)?.some(fits)) ? [] : [missingBranch(writer, path)];
     }
     if (reader.kind === 'array' && writer.kind === 'array')
-      return this.compare(reader.items, writer.items, [...path, 'items']);
+      return this.compare(reader.items, writer.items, `${path}/items`);
     if (reader.kind === 'map' && writer.kind === 'map')
-      return this.compare(reader.values, writer.values, [...path, 'values']);
+      return this.compare(reader.values, writer.values, `${path}/values`);
     if (reader.kind === 'fixed' && writer.kind === 'fixed') {
       const sizes = `expected: ${writer.size}, found: ${reader.size}`;
       const isSameSize = reader.size === writer.size;
       return [
         ...nameProblems(reader, writer, path),
-        ...(isSameSize ? [] : [problem('FIXED_SIZE_MISMATCH', [...path, 'size'], sizes)]),
+        ...(isSameSize ? [] : [problem('FIXED_SIZE_MISMATCH', `${path}/size`, sizes)]),
       ];
     }
     if (reader.kind === 'enum' && writer.kind === 'enum') {
@@ -93,37 +99,59 @@ class Comparison {
     return [typeMismatch(reader, writer, path)];
   }
 
-  #readUnion(reader: AvroType, writer: UnionType, path: readonly string[]): readonly Problem[] {
+  #branchesOf(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
+    return getOrInsert(this.#branches, union, () => {
+      const byName = new Map<string, AvroType[]>();
+      for (const branch of union.branches) {
+        const names = isNamed(branch) ? [branch.fullName, branch.name.name, ...branch.aliases.map(fullNameOf)] : [''];
+        this.#budget.spend(names.length);
+        for (const name of names) getOrInsert(byName, name, () => []).push(branch);
+      }
+      return byName;
+    });
+  }
+
+  #readUnion(reader: AvroType, writer: UnionType, path: string): readonly Problem[] {
     const problems: Problem[] = [];
     writer.branches.forEach((branch, index) => {
-      const branchPath = [...path, String(index)];
+      if (problems.length > MAX_PROBLEMS) return;
+      const branchPath = `${path}/${index}`;
       if (reader.kind !== 'union') problems.push(...this.compare(reader, branch, branchPath));
-      else if (this.compare(reader, branch, []).length > 0) problems.push(missingBranch(branch, branchPath));
+      else if (this.compare(reader, branch, '').length > 0) problems.push(missingBranch(branch, branchPath));
     });
     return problems;
   }
 
-  #fieldProblems(reader: RecordType, writer: RecordType, path: readonly string[]): readonly Problem[] {
+  #fieldProblems(reader: RecordType, writer: RecordType, path: string): readonly Problem[] {
     const writerFields = new Map(writer.fields.map((field) => [field.name, field]));
     const problems: Problem[] = [];
     reader.fields.forEach((field, index) => {
       if (problems.length > MAX_PROBLEMS) return;
-      const fieldPath = [...path, 'fields', String(index)];
+      const fieldPath = `${path}/fields/${index}`;
+      this.#budget.spend(field.aliases.length);
       const writerField = findWriterField(field, writerFields);
       if (writerField !== undefined) {
-        problems.push(...this.compare(field.type, writerField.type, [...fieldPath, 'type']));
+        problems.push(...this.compare(field.type, writerField.type, `${fieldPath}/type`));
       } else if (field.default === undefined) {
         // Avro compares an enum that has a default of its own with the whole record of the writer, which never fits.
         const isEnumWithDefault = field.type.kind === 'enum' && field.type.default !== undefined;
         problems.push(
           isEnumWithDefault
-            ? typeMismatch(field.type, writer, [...fieldPath, 'type'])
+            ? typeMismatch(field.type, writer, `${fieldPath}/type`)
             : problem('READER_FIELD_MISSING_DEFAULT_VALUE', fieldPath, field.name),
         );
       }
     });
     return problems;
   }
+}
+
+/** The number of parts that a comparison looks at in a type itself. */
+function sizeOf(type: AvroType): number {
+  if (!isNamed(type)) return 0;
+  return (
+    type.aliases.length + (type.kind === 'record' ? type.fields.length : type.kind === 'enum' ? type.symbols.length : 0)
+  );
 }
 
 /** Throws Error when the name and the aliases of a field mean different fields of the writer. */
@@ -134,28 +162,28 @@ function findWriterField(field: Field, writerFields: ReadonlyMap<string, Field>)
   return found;
 }
 
-function nameProblems(reader: NamedType, writer: NamedType, path: readonly string[]): readonly Problem[] {
+function nameProblems(reader: NamedType, writer: NamedType, path: string): readonly Problem[] {
   const isSame =
     reader.name.name === writer.name.name || reader.aliases.some((alias) => fullNameOf(alias) === writer.fullName);
-  return isSame ? [] : [problem('NAME_MISMATCH', [...path, 'name'], `expected: ${writer.fullName}`)];
+  return isSame ? [] : [problem('NAME_MISMATCH', `${path}/name`, `expected: ${writer.fullName}`)];
 }
 
-function symbolProblems(reader: EnumType, writer: EnumType, path: readonly string[]): readonly Problem[] {
+function symbolProblems(reader: EnumType, writer: EnumType, path: string): readonly Problem[] {
   const known = new Set(reader.symbols);
   const missing = writer.symbols.filter((symbol) => !known.has(symbol)).sort();
   if (missing.length === 0 || reader.default !== undefined) return [];
-  return [problem('MISSING_ENUM_SYMBOLS', [...path, 'symbols'], `[${missing.join(', ')}]`)];
+  return [problem('MISSING_ENUM_SYMBOLS', `${path}/symbols`, `[${missing.join(', ')}]`)];
 }
 
-function missingBranch(writer: AvroType, path: readonly string[]): Problem {
+function missingBranch(writer: AvroType, path: string): Problem {
   return problem('MISSING_UNION_BRANCH', path, `reader union lacking writer type: ${writer.kind.toUpperCase()}`);
 }
 
-function typeMismatch(reader: AvroType, writer: AvroType, path: readonly string[]): Problem {
+function typeMismatch(reader: AvroType, writer: AvroType, path: string): Problem {
   const [readerKind, writerKind] = [reader.kind.toUpperCase(), writer.kind.toUpperCase()];
   return problem('TYPE_MISMATCH', path, `reader type: ${readerKind} not compatible with writer type: ${writerKind}`);
 }
 
-function problem(type: ProblemType, path: readonly string[], message: string): Problem {
-  return { type, path: `/${path.join('/')}`, message };
+function problem(type: ProblemType, path: string, message: string): Problem {
+  return { type, path: path || '/', message };
 }

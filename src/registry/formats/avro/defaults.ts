@@ -4,21 +4,21 @@ import { printAvroJson, printType } from './printer.ts';
 import type { AvroType, Field } from './types.ts';
 
 /** A default of a record can use the defaults of its fields, and these can be records again. */
-const MAX_STEPS = 100_000;
+const MAX_STEPS = 2_000_000;
 const MAX_DEPTH = 500;
 
-/** Throws {@link InvalidSchemaError} when the default of a field does not have the type of the field. */
-export function checkDefault(field: Field): void {
-  if (field.default === undefined) return;
-  if (new DefaultCheck().fits(field.type, field.default, 0)) return;
-  const type = printType(field.type);
-  throw new InvalidSchemaError(
-    `Invalid default for field ${field.name}: ${printAvroJson(field.default)} not a ${type}`,
-  );
-}
-
-class DefaultCheck {
+/** Checks the defaults of one schema. */
+export class DefaultCheck {
   #steps = 0;
+
+  /** Throws {@link InvalidSchemaError} when the default of a field does not have the type of the field. */
+  check(field: Field): void {
+    if (field.default === undefined || this.fits(field.type, field.default, 0)) return;
+    const type = printType(field.type);
+    throw new InvalidSchemaError(
+      `Invalid default for field ${field.name}: ${printAvroJson(field.default)} not a ${type}`,
+    );
+  }
 
   fits(type: AvroType, value: Json | undefined, depth: number): boolean {
     this.#steps++;

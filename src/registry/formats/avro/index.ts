@@ -1,17 +1,31 @@
-import type { EncodingChoices, ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
+import { finish, type Work } from '../../steps.ts';
+import type {
+  EncodingChoices,
+  ParsedSchema,
+  ReferencedSchema,
+  SchemaFormat,
+  Strictness,
+  ValueShape,
+} from '../../types.ts';
 import { type Problem, type ProblemType, problemsOfReading } from './compatibility.ts';
 import { AvroParser } from './parser.ts';
 import { decodePayload, encodePayload, shapesOf } from './payload.ts';
 import { printNormalized, printType } from './printer.ts';
-import { type AvroType, isNamed } from './types.ts';
+import { type AvroType, isNamed, type NamedType } from './types.ts';
+import { validateTypes } from './validation.ts';
 
 export const avroFormat: SchemaFormat = {
   type: 'AVRO',
 
-  parse(text: string, references: readonly ReferencedSchema[]): ParsedSchema {
+  parse(text, references) {
+    return finish(this.parseInSteps(text, references));
+  },
+
+  *parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema> {
     const parser = new AvroParser();
-    const referenced = references.map((reference) => parser.parse(reference.text));
-    return new AvroSchema(parser.parse(text), referenced.filter(isNamed));
+    const referenced: AvroType[] = [];
+    for (const reference of references) referenced.push(yield* parser.parse(reference.text));
+    return new AvroSchema(yield* parser.parse(text), referenced.filter(isNamed), parser.defined);
   },
 };
 
@@ -19,9 +33,11 @@ class AvroSchema implements ParsedSchema {
   readonly type = 'AVRO';
   readonly canonicalText: string;
   readonly #root: AvroType;
+  readonly #defined: readonly NamedType[];
   readonly #referencedNames: readonly string[];
 
-  constructor(root: AvroType, referenced: readonly { readonly fullName: string }[]) {
+  constructor(root: AvroType, referenced: readonly { readonly fullName: string }[], defined: readonly NamedType[]) {
+    this.#defined = defined;
     this.#root = root;
     this.#referencedNames = referenced.map(({ fullName }) => fullName);
     this.canonicalText = printType(root, this.#referencedNames);
@@ -29,6 +45,14 @@ class AvroSchema implements ParsedSchema {
 
   get normalizedText(): string {
     return printNormalized(this.#root, this.#referencedNames);
+  }
+
+  get fieldNames(): string[] {
+    return this.#root.kind === 'record' ? this.#root.fields.map(({ name }) => name) : [];
+  }
+
+  validate(strictness: Strictness): void {
+    validateTypes(this.#defined, strictness);
   }
 
   formatted(format: string): string {

@@ -1,6 +1,6 @@
+import type { Work } from '../../steps.ts';
 import { InvalidSchemaError } from '../../types.ts';
 import { type Json, JsonNumber, type JsonObject, parseJson } from '../json-text.ts';
-import { checkDefault } from './defaults.ts';
 import { printAvroJson, printIdentity } from './printer.ts';
 import {
   type AvroType,
@@ -30,6 +30,8 @@ const ENUM_ATTRIBUTES = [...SCHEMA_ATTRIBUTES, 'default'];
 const FIELD_ATTRIBUTES = ['default', 'doc', 'name', 'order', 'type', 'aliases'];
 
 const ORDERS = ['ascending', 'descending', 'ignore'] as const;
+/** A namespace is repeated in the full name of every type within it. */
+const MAX_NAMESPACE_LENGTH = 1000;
 const MAX_FIXED_SIZE = 2 ** 31 - 1;
 
 /** Receives a type, at once or when the name that the schema uses is defined. */
@@ -39,19 +41,23 @@ type Assign = (type: AvroType) => void;
 const UNRESOLVED: AvroType = { kind: 'null', properties: new Map() };
 
 /**
- * Reads schemas with the rules of Apache Avro's Java library 1.12: strict names, valid defaults. Later schemas can use the
- * names of earlier ones. Throws {@link InvalidSchemaError}.
+ * Reads schemas with the rules of Apache Avro's Java library 1.12. Names and defaults are checked apart, because registries
+ * hold schemas that break those rules. Later schemas can use the names of earlier ones. Throws {@link InvalidSchemaError}.
  */
 export class AvroParser {
   readonly #types = new Map<string, NamedType>();
   readonly #waiting: { fullName: string; assign: Assign }[] = [];
   readonly #repetitions: NamedType[] = [];
   readonly #unions: UnionType[] = [];
-  readonly #fields: Field[] = [];
+  /** The named types that the last schema defines. */
+  #defined: NamedType[] = [];
 
-  parse(text: string): AvroType {
+  *parse(text: string): Work<AvroType> {
+    const json = parseJson(text, { comments: true });
+    yield;
+    this.#defined = [];
     let root = UNRESOLVED;
-    this.#parse(parseJson(text, { comments: true }), '', (type) => {
+    this.#parse(json, '', (type) => {
       root = type;
     });
     for (const { fullName, assign } of this.#waiting.splice(0)) {
@@ -66,8 +72,12 @@ export class AvroParser {
         throw new InvalidSchemaError(`Can't redefine: ${type.fullName}`);
       }
     }
-    for (const field of this.#fields.splice(0)) checkDefault(field);
+    yield;
     return root;
+  }
+
+  get defined(): readonly NamedType[] {
+    return this.#defined;
   }
 
   #parse(json: Json, namespace: string, assign: Assign): void {
@@ -119,6 +129,7 @@ export class AvroParser {
       assign(map);
     } else if (kind === 'record' || kind === 'error' || kind === 'enum' || kind === 'fixed') {
       const type = this.#parseNamed(json, kind, namespace, properties);
+      this.#defined.push(type);
       if (this.#types.has(type.fullName)) this.#repetitions.push(type);
       else this.#types.set(type.fullName, type);
       assign(type);
@@ -137,9 +148,10 @@ export class AvroParser {
       requiredText(json, 'name', 'No name in schema'),
       optionalText(json, 'namespace') ?? namespace,
     );
+    if (name.namespace.length > MAX_NAMESPACE_LENGTH)
+      throw new InvalidSchemaError(`The namespace of ${name.name} has more than ${MAX_NAMESPACE_LENGTH} characters`);
     const fullName = fullNameOf(name);
     if (isPrimitive(fullName)) throw new InvalidSchemaError(`Schemas may not be named after primitives: ${fullName}`);
-    for (const part of name.namespace === '' ? [] : name.namespace.split('.')) checkName(part);
     const aliases = aliasesOf(json).map((alias) => parseName(alias, name.namespace));
     const named = { name, fullName, doc: optionalText(json, 'doc'), aliases, properties };
     if (kind === 'fixed') return { ...named, kind, size: sizeOf(json) };
@@ -155,7 +167,6 @@ export class AvroParser {
   #parseField(json: Json, namespace: string): Field {
     if (!(json instanceof Map)) throw new InvalidSchemaError(`A field must be an object, not ${printAvroJson(json)}`);
     const name = requiredText(json, 'name', 'No field name');
-    checkName(name);
     const typeJson = required(json, 'type', 'No field type');
     const orderJson = json.get('order');
     const order = orderJson === undefined ? 'ascending' : ORDERS.find((one) => one === String(orderJson).toLowerCase());
@@ -174,7 +185,6 @@ export class AvroParser {
     this.#parse(typeJson, namespace, (type) => {
       field.type = type;
     });
-    this.#fields.push(field);
     return field;
   }
 }
@@ -199,14 +209,7 @@ function defaultOf(field: JsonObject): Json | undefined {
 function parseName(text: string, defaultNamespace: string): Name {
   const dot = text.lastIndexOf('.');
   const name = dot < 0 ? text : text.slice(dot + 1);
-  checkName(name);
   return { name, namespace: dot < 0 ? defaultNamespace : text.slice(0, dot) };
-}
-
-function checkName(name: string): void {
-  if (name === '') throw new InvalidSchemaError('Empty name');
-  if (/^[^A-Za-z_]/.test(name)) throw new InvalidSchemaError(`Illegal initial character: ${name}`);
-  if (/[^A-Za-z0-9_]/.test(name)) throw new InvalidSchemaError(`Illegal character in: ${name}`);
 }
 
 function checkUnion(union: UnionType): void {
@@ -223,7 +226,6 @@ function symbolsOf(json: JsonObject): { symbols: string[]; default: string | und
   const symbols = symbolsJson.map((symbol) => {
     if (typeof symbol !== 'string')
       throw new InvalidSchemaError(`An enum symbol must be a string: ${printAvroJson(symbol)}`);
-    checkName(symbol);
     return symbol;
   });
   const repeated = repeatedItem(symbols);

@@ -11,6 +11,14 @@ export interface Change {
 /** Compares two schemas that are part of the compared ones. */
 export type Compare = (before: SchemaNode | undefined, after: SchemaNode | undefined) => readonly Change[];
 
+/** The things that the rules for objects need from the comparison that runs. */
+export interface ObjectContext {
+  readonly compare: Compare;
+  /** True for the policy LENIENT: properties may come and go, as long as no new one is required. */
+  readonly isLenient: boolean;
+  matches(pattern: string, name: string): boolean;
+}
+
 /** Changes of limits such as `maxLength` or `minimum`: new ones, and those that allow less. */
 export function limitChanges(before: Limits, after: Limits): readonly Change[] {
   return Object.entries(after).flatMap(([keyword, limit]) => {

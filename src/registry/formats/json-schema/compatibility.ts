@@ -1,3 +1,5 @@
+import { RE2JS } from 're2js';
+import { Budget } from '../budget.ts';
 import { arrayChanges } from './array-rules.ts';
 import { type Change, type Compare, change, isSubset, limitChanges } from './changes.ts';
 import type { CombinedNode, NumberNode, SchemaNode, StringNode } from './nodes.ts';
@@ -5,20 +7,21 @@ import { objectChanges } from './object-rules.ts';
 
 /** A schema that is used in many places reports its changes in each of them, so there can be very many. */
 const MAX_CHANGES = 1_000;
-const MAX_COMPARISONS = 300_000;
+/** The cost of compiling one character of a pattern, in steps of the budget. */
+const COMPILE_STEPS = 20;
 const MAX_DEPTH = 500;
 
 /**
  * Finds the changes that break readers with the schema `after`, by the rules that Confluent documents for JSON Schema. Throws
  * Error when the schemas are too complex.
  */
-export function breakingChanges(before: SchemaNode, after: SchemaNode): readonly Change[] {
-  const budget = { comparisons: MAX_COMPARISONS };
+export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient = false): readonly Change[] {
+  const shared: Shared = { budget: new Budget(), isLenient, patterns: new Map() };
   // Recursive schemas are compared until the result stays the same, because the first time some results are only assumed.
-  let known = new Comparison(budget, undefined);
+  let known = new Comparison(shared, undefined);
   let changes = known.compare(before, after);
   while (known.hasAssumed) {
-    const next = new Comparison(budget, known);
+    const next = new Comparison(shared, known);
     changes = next.compare(before, after);
     if (next.breakingPairs === known.breakingPairs) break;
     known = next;
@@ -26,36 +29,45 @@ export function breakingChanges(before: SchemaNode, after: SchemaNode): readonly
   return changes;
 }
 
+/** The things that all rounds of a comparison have in common. */
+interface Shared {
+  readonly budget: Budget;
+  readonly isLenient: boolean;
+  /** The compiled patterns; undefined for those that are not valid. */
+  readonly patterns: Map<string, RE2JS | undefined>;
+}
+
 class Comparison {
-  readonly #budget: { comparisons: number };
+  readonly #shared: Shared;
   readonly #previous: Comparison | undefined;
   readonly #results = new Map<SchemaNode, Map<SchemaNode, readonly Change[] | 'running'>>();
   #depth = 0;
   hasAssumed = false;
   breakingPairs = 0;
 
-  constructor(budget: { comparisons: number }, previous: Comparison | undefined) {
-    this.#budget = budget;
+  constructor(shared: Shared, previous: Comparison | undefined) {
+    this.#shared = shared;
     this.#previous = previous;
   }
 
   compare(beforeNode: SchemaNode | undefined, afterNode: SchemaNode | undefined): readonly Change[] {
-    const [before, after] = [resolve(beforeNode), resolve(afterNode)];
+    const { budget } = this.#shared;
+    const [before, after] = [resolve(beforeNode, budget), resolve(afterNode, budget)];
     if (after === undefined) return [];
     if (before === undefined) return change('SCHEMA_ADDED');
     const results = this.#results.get(before) ?? new Map<SchemaNode, readonly Change[] | 'running'>();
     this.#results.set(before, results);
     const known = results.get(after);
+    budget.spend(1 + (known?.length ?? sizeOf(before) + sizeOf(after)));
     if (known === 'running') return this.#assume(before, after);
     if (known !== undefined) return known;
-    this.#budget.comparisons--;
-    if (this.#budget.comparisons < 0 || this.#depth > MAX_DEPTH)
-      throw new Error('The schemas are too complex to be compared');
+    Budget.checkDepth(this.#depth, MAX_DEPTH);
     results.set(after, 'running');
     this.#depth++;
     const changes = this.#changes(before, after).slice(0, MAX_CHANGES);
     this.#depth--;
     results.set(after, changes);
+    budget.spend(changes.length);
     if (changes.length > 0) this.breakingPairs++;
     return changes;
   }
@@ -98,7 +110,10 @@ class Comparison {
     const compare: Compare = (old, changed) => this.compare(old, changed);
     if (before.kind === 'string' && after.kind === 'string') return stringChanges(before, after);
     if (before.kind === 'number' && after.kind === 'number') return numberChanges(before, after);
-    if (before.kind === 'object' && after.kind === 'object') return objectChanges(before, after, compare);
+    if (before.kind === 'object' && after.kind === 'object') {
+      const matches = (pattern: string, name: string): boolean => this.#matches(pattern, name);
+      return objectChanges(before, after, { compare, matches, isLenient: this.#shared.isLenient });
+    }
     if (before.kind === 'array' && after.kind === 'array') return arrayChanges(before, after, compare);
     if (before.kind === 'not' && after.kind === 'not') {
       return this.#isCompatible(after.schema, before.schema) ? [] : change('NOT_TYPE_EXTENDED', '/not');
@@ -113,16 +128,32 @@ class Comparison {
     return [];
   }
 
+  /** Patterns come from clients, so they must not run in JavaScript's own engine, which can take exponential time. */
+  #matches(pattern: string, name: string): boolean {
+    const { budget, patterns } = this.#shared;
+    if (!patterns.has(pattern)) {
+      const repetitions = [...pattern.matchAll(/\{(?:\d*,)?(\d+),?\}/g)].reduce(
+        (sum, [, count]) => sum + Number(count),
+        0,
+      );
+      budget.spend(COMPILE_STEPS * pattern.length + repetitions);
+      patterns.set(pattern, compile(pattern));
+    }
+    budget.spend(8 + (pattern.length * name.length) / 64);
+    return patterns.get(pattern)?.test(name) ?? false;
+  }
+
   #combinedChanges(before: CombinedNode, after: CombinedNode): readonly Change[] {
     if (!canReplaceCriterion(before, after)) return change('COMBINED_TYPE_CHANGED');
     const changes: Change[] = [];
     const [oldCount, newCount] = [before.parts.length, after.parts.length];
     if (oldCount < newCount && after.criterion === 'allOf') changes.push(...change('PRODUCT_TYPE_EXTENDED'));
     if (oldCount > newCount && before.criterion !== 'allOf') changes.push(...change('SUM_TYPE_NARROWED'));
-    const partners = before.parts.map((old) =>
-      after.parts.flatMap((part, index) => (this.#isCompatible(old, part) ? [index] : [])),
-    );
-    if (largestMatching(partners) < Math.min(oldCount, newCount))
+    const fits = (left: number, right: number): boolean => {
+      const [old, part] = [before.parts[left], after.parts[right]];
+      return old !== undefined && part !== undefined && this.#isCompatible(old, part);
+    };
+    if (largestMatching(oldCount, newCount, fits, this.#shared.budget) < Math.min(oldCount, newCount))
       changes.push(...change('COMBINED_TYPE_SUBSCHEMAS_CHANGED'));
     return changes;
   }
@@ -160,36 +191,64 @@ function isMultiple(number: number, factor: number): boolean {
   return Math.abs(quotient - Math.round(quotient)) <= 1e-9 * Math.abs(quotient);
 }
 
-function resolve(node: SchemaNode | undefined): SchemaNode | undefined {
+function compile(pattern: string): RE2JS | undefined {
+  try {
+    return RE2JS.compile(pattern);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The number of parts that a comparison looks at in a schema itself. */
+function sizeOf(node: SchemaNode): number {
+  if (node.kind === 'enum') return node.values.size / 4;
+  if (node.kind === 'array') return 2 + node.firstItems.length;
+  if (node.kind !== 'object') return 1;
+  let size = 2 + node.properties.size + node.schemaDependencies.size;
+  for (const names of node.propertyDependencies.values()) size += 1 + names.size;
+  return size;
+}
+
+function resolve(node: SchemaNode | undefined, budget: Budget): SchemaNode | undefined {
+  if (node?.kind !== 'reference') return node;
   const seen = new Set<SchemaNode>();
-  let found = node;
+  let found: SchemaNode | undefined = node;
   while (found?.kind === 'reference' && !seen.has(found)) {
     seen.add(found);
     found = found.target.schema;
   }
+  budget.spend(seen.size);
   return found;
 }
 
-/**
- * The size of the largest set of pairs in which nobody is twice. `partners` has, for each item on the left side, the indexes on the
- * right side that fit.
- */
-function largestMatching(partners: readonly (readonly number[])[]): number {
+/** The size of the largest set of pairs that fit, of an item on the left side and one on the right side, in which nobody is twice. */
+function largestMatching(
+  leftCount: number,
+  rightCount: number,
+  fits: (left: number, right: number) => boolean,
+  budget: Budget,
+): number {
   const leftOf = new Map<number, number>();
+  // Most changes keep the order of the parts, so the search begins after the last partner.
+  let start = 0;
 
   /** Gives an item a partner. Items that have one already move to another where this is possible. */
   const assign = (left: number, tried: Set<number>): boolean => {
-    for (const right of partners[left] ?? []) {
-      if (tried.has(right)) continue;
+    for (let i = 0; i < rightCount; i++) {
+      const right = (start + i) % rightCount;
+      budget.spend(1 / 8);
+      if (tried.has(right) || !fits(left, right)) continue;
       tried.add(right);
       const rival = leftOf.get(right);
       if (rival === undefined || assign(rival, tried)) {
         leftOf.set(right, left);
+        if (rival === undefined) start = right + 1;
         return true;
       }
     }
     return false;
   };
 
-  return partners.filter((_partners, left) => assign(left, new Set())).length;
+  for (let left = 0; left < leftCount && leftOf.size < rightCount; left++) assign(left, new Set());
+  return leftOf.size;
 }

@@ -3,6 +3,8 @@ import type { Json } from '../json-text.ts';
 
 /** The address of schemas that do not name their own. */
 const DEFAULT_ADDRESS = 'mem://input/';
+/** An address is a part of every address that is relative to it. */
+const MAX_BASE_LENGTH = 500;
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
 /** A schema inside a document. */
@@ -54,6 +56,10 @@ export class Documents {
     );
   }
 
+  isMetaSchema(reference: string, from: Located): boolean {
+    return META_SCHEMA.test(reference) && this.find(reference, from) === undefined;
+  }
+
   /** Draft 4 calls the address of a document `id`. */
   #addDocument(json: Json, address: string, path: string): Located {
     const id = json instanceof Map ? json.get('id') : undefined;
@@ -66,16 +72,27 @@ export class Documents {
 
   #addParts(schema: Located): void {
     const { json } = schema;
-    if (Array.isArray(json)) for (const item of json) this.#addParts({ ...schema, json: item });
+    if (Array.isArray(json)) this.#addAll(json, schema, schema.base);
     if (!(json instanceof Map)) return;
-    const [id, anchor] = [json.get('$id'), json.get('$anchor')];
+    const [id, oldId] = [json.get('$id'), json.get('id')];
     const base = baseOf(schema);
+    if (base.length > MAX_BASE_LENGTH)
+      throw new InvalidSchemaError(`Invalid JSON schema: an $id has more than ${MAX_BASE_LENGTH} characters`);
+    const anchors = [json.get('$anchor'), json.get('$dynamicAnchor')].filter((anchor) => typeof anchor === 'string');
     const addresses = [
       typeof id === 'string' ? resolve(id, schema.base) : undefined,
-      typeof anchor === 'string' ? `${base}#${anchor}` : undefined,
+      ...anchors.map((anchor) => `${base}#${anchor}`),
     ];
+    // Draft 4 has `id` for all of these. It is also a usual name for data, so it never takes the address of another schema.
+    const oldAddress = typeof oldId === 'string' ? resolve(oldId, base) : undefined;
+    if (oldAddress !== undefined && !this.#schemas.has(oldAddress)) addresses.push(oldAddress);
     for (const address of addresses) if (address !== undefined) this.#schemas.set(address, schema);
-    for (const value of json.values()) this.#addParts({ ...schema, json: value, base });
+    this.#addAll(json.values(), schema, base);
+  }
+
+  #addAll(values: Iterable<Json>, { document, path }: Located, base: string): void {
+    for (const json of values)
+      if (json instanceof Map || Array.isArray(json)) this.#addParts({ json, document, base, path });
   }
 }
 
@@ -95,13 +112,22 @@ function followPointer(document: Located, pointer: string): Located | undefined 
 export function child(schema: Located, key: string): Located | undefined {
   const { json, path } = schema;
   const value = Array.isArray(json) ? json[Number(key)] : json instanceof Map ? json.get(key) : undefined;
-  return value === undefined ? undefined : { ...schema, json: value, base: baseOf(schema), path: `${path}/${key}` };
+  return value === undefined
+    ? undefined
+    : { json: value, document: schema.document, base: baseOf(schema), path: `${path}/${key}` };
 }
 
+/** Every part of a schema asks for its address. */
+const bases = new WeakMap<Located, string>();
+
 /** The address that the references in a schema are relative to: its own when it has one. */
-export function baseOf({ json, base }: Located): string {
+export function baseOf(schema: Located): string {
+  const { json, base } = schema;
   const id = json instanceof Map ? json.get('$id') : undefined;
-  return withoutFragment((typeof id === 'string' ? resolve(id, base) : undefined) ?? base);
+  if (typeof id !== 'string') return base;
+  const own = bases.get(schema) ?? withoutFragment(resolve(id, base) ?? base);
+  bases.set(schema, own);
+  return own;
 }
 
 /** Is undefined for texts that are not addresses. */

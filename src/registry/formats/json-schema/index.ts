@@ -1,4 +1,5 @@
-import type { ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
+import { finish, type Work } from '../../steps.ts';
+import type { ComparisonOptions, ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
 import { parseJson, parseRecordJson, printJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
 import { describe } from './descriptions.ts';
@@ -10,11 +11,22 @@ import { ValueCheck } from './value-check.ts';
 export const jsonSchemaFormat: SchemaFormat = {
   type: 'JSON',
 
-  parse(text: string, references: readonly ReferencedSchema[]): ParsedSchema {
+  parse(text, references) {
+    return finish(this.parseInSteps(text, references));
+  },
+
+  *parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema> {
     const json = parseJson(text);
+    yield;
     const documents = new Documents(json);
-    for (const reference of references) documents.add(reference.name, parseJson(reference.text));
-    return new JsonSchema(documents, readSchema(documents));
+    for (const reference of references) {
+      yield;
+      documents.add(reference.name, parseJson(reference.text));
+    }
+    yield;
+    const root = yield* readSchema(documents);
+    yield;
+    return new JsonSchema(documents, root);
   },
 };
 
@@ -35,14 +47,24 @@ class JsonSchema implements ParsedSchema {
     return printJson(this.#documents.root.json, { number: printDecimal, sorted: true });
   }
 
+  get fieldNames(): string[] {
+    const { json } = this.#documents.root;
+    const properties = json instanceof Map ? json.get('properties') : undefined;
+    return properties instanceof Map ? [...properties.keys()] : [];
+  }
+
   formatted(): string {
     return this.canonicalText;
   }
 
-  problemsReading(writer: ParsedSchema, reader: 'new' | 'old' = 'new'): string[] {
+  problemsReading(
+    writer: ParsedSchema,
+    reader: 'new' | 'old' = 'new',
+    { isLenient = false }: ComparisonOptions = {},
+  ): string[] {
     if (!(writer instanceof JsonSchema)) return ['Incompatible because of different schema type'];
     try {
-      return breakingChanges(writer.#root, this.#root).map((change) => describe(change, reader));
+      return breakingChanges(writer.#root, this.#root, isLenient).map((change) => describe(change, reader));
     } catch (error) {
       return [
         `Unexpected exception during compatibility check: ${error instanceof Error ? error.message : String(error)}`,

@@ -1,19 +1,38 @@
-import { RE2JS } from 're2js';
-import { below, type Change, type Compare, change, isSubset, limitChanges, othersChanges } from './changes.ts';
-import type { ObjectNode, SchemaNode } from './nodes.ts';
+import {
+  below,
+  type Change,
+  type Compare,
+  change,
+  isSubset,
+  limitChanges,
+  type ObjectContext,
+  othersChanges,
+} from './changes.ts';
+import type { ObjectNode, OthersRule, SchemaNode } from './nodes.ts';
 
-export function objectChanges(before: ObjectNode, after: ObjectNode, compare: Compare): readonly Change[] {
+export function objectChanges(before: ObjectNode, after: ObjectNode, context: ObjectContext): readonly Change[] {
+  const { compare, isLenient } = context;
   const names = new Set([...before.properties.keys(), ...after.properties.keys()]);
+  const ofOthers = (keyword: string, old: OthersRule, changed: OthersRule): readonly Change[] =>
+    isLenient && (typeof old !== 'object' || typeof changed !== 'object')
+      ? []
+      : othersChanges(keyword, old, changed, compare);
   return [
-    ...[...names].flatMap((name) => propertyChanges(name, before, after, compare)),
+    ...[...names].flatMap((name) => propertyChanges(name, before, after, context)),
     ...dependencyChanges(before, after, compare),
-    ...othersChanges('additionalProperties', before.additional, after.additional, compare),
-    ...othersChanges('unevaluatedProperties', before.unevaluated, after.unevaluated, compare),
+    ...ofOthers('additionalProperties', before.additional, after.additional),
+    ...ofOthers('unevaluatedProperties', before.unevaluated, after.unevaluated),
     ...limitChanges(before.limits, after.limits),
   ];
 }
 
-function propertyChanges(name: string, before: ObjectNode, after: ObjectNode, compare: Compare): readonly Change[] {
+function propertyChanges(
+  name: string,
+  before: ObjectNode,
+  after: ObjectNode,
+  context: ObjectContext,
+): readonly Change[] {
+  const { compare, isLenient } = context;
   const [old, changed] = [before.properties.get(name), after.properties.get(name)];
   const isNewlyRequired = after.required.has(name) && !before.required.has(name) && !changed?.hasDefault;
   const path = `/properties/${name}`;
@@ -21,25 +40,28 @@ function propertyChanges(name: string, before: ObjectNode, after: ObjectNode, co
     const changes = below(path, compare(old, changed));
     return isNewlyRequired ? [...change('REQUIRED_ATTRIBUTE_ADDED', `/required/${name}`), ...changes] : changes;
   }
-  if (old !== undefined) return below(path, removalChanges(name, old, after, compare));
+  if (old !== undefined) return below(path, removalChanges(name, old, after, context));
   if (changed === undefined) return [];
-  if (isOpen(before)) return changed.kind === 'any' ? [] : change('PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL', path);
-  const rule = ruleFor(name, before);
+  const isRequired = after.required.has(name) && !changed.hasDefault;
+  if (isOpen(before))
+    return changed.kind === 'any' || (isLenient && !isRequired)
+      ? []
+      : change('PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL', path);
+  const rule = ruleFor(name, before, context);
   const changes = rule === undefined ? [] : compare(rule, changed);
   return below(path, [
     ...changes,
     ...(changes.length > 0 ? change('PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL') : []),
-    ...(after.required.has(name) && !changed.hasDefault
-      ? change('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL')
-      : []),
+    ...(isRequired ? change('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL') : []),
   ]);
 }
 
-function removalChanges(name: string, old: SchemaNode, after: ObjectNode, compare: Compare): readonly Change[] {
+function removalChanges(name: string, old: SchemaNode, after: ObjectNode, context: ObjectContext): readonly Change[] {
   if (isOpen(after)) return [];
-  const rule = ruleFor(name, after);
-  if (rule === undefined) return old.kind === 'never' ? [] : change('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL');
-  const changes = compare(old, rule);
+  const rule = ruleFor(name, after, context);
+  if (rule === undefined)
+    return old.kind === 'never' || context.isLenient ? [] : change('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL');
+  const changes = context.compare(old, rule);
   if (changes.length === 0) return [];
   return [...changes, ...change('PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL')];
 }
@@ -56,21 +78,16 @@ function allowsAll(rule: ObjectNode['unevaluated']): boolean {
 }
 
 /** The schema for a property that is not listed. Is undefined when the property is not allowed. */
-function ruleFor(name: string, { additional, unevaluated, patternProperties }: ObjectNode): SchemaNode | undefined {
-  for (const [pattern, schema] of patternProperties) if (matches(pattern, name)) return schema;
+function ruleFor(
+  name: string,
+  { additional, unevaluated, patternProperties }: ObjectNode,
+  context: ObjectContext,
+): SchemaNode | undefined {
+  for (const [pattern, schema] of patternProperties) if (context.matches(pattern, name)) return schema;
   if (typeof additional === 'object') return additional;
   return additional !== false && typeof unevaluated === 'object' && unevaluated.kind !== 'any'
     ? unevaluated
     : undefined;
-}
-
-/** Patterns come from clients, so they must not run in JavaScript's own engine, which can take exponential time. */
-function matches(pattern: string, name: string): boolean {
-  try {
-    return RE2JS.compile(pattern).matcher(name).find();
-  } catch {
-    return false;
-  }
 }
 
 function dependencyChanges(before: ObjectNode, after: ObjectNode, compare: Compare): readonly Change[] {

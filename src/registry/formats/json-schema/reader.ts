@@ -1,3 +1,4 @@
+import type { Work } from '../../steps.ts';
 import { InvalidSchemaError } from '../../types.ts';
 import { type Json, printJson } from '../json-text.ts';
 import type { Documents, Located } from './documents.ts';
@@ -47,35 +48,40 @@ export function statedDraft(document: Json): number | undefined {
 }
 
 /** Reads JSON schemas of the drafts 4, 6, 7, 2019-09 and 2020-12. Throws {@link InvalidSchemaError}. */
-export function readSchema(documents: Documents): SchemaNode {
+export function readSchema(documents: Documents): Work<SchemaNode> {
   return new SchemaReader(documents).readRoot();
 }
 
 class SchemaReader {
   readonly #documents: Documents;
   readonly #draft: number;
-  /** The nodes of the schemas that others refer to. */
-  readonly #targets = new Map<Json, SchemaNode>();
+  /** Each schema is read once, also when others refer to it, or to one around it. */
+  readonly #nodes = new Map<Json, SchemaNode>();
   readonly #identities = new Identities();
-  readonly #unresolved: { reference: ReferenceNode; schema: Located }[] = [];
+  readonly #unresolved: { reference: ReferenceNode; address: string; from: Located }[] = [];
 
   constructor(documents: Documents) {
     this.#documents = documents;
     this.#draft = statedDraft(documents.root.json) ?? DEFAULT_DRAFT;
   }
 
-  readRoot(): SchemaNode {
+  *readRoot(): Work<SchemaNode> {
     const root = this.#read(this.#documents.root);
     for (let next = this.#unresolved.pop(); next !== undefined; next = this.#unresolved.pop()) {
-      const { reference, schema } = next;
-      const target = this.#targets.get(schema.json) ?? this.#read(schema);
-      this.#targets.set(schema.json, target);
-      reference.target.schema = target;
+      yield;
+      const schema = this.#documents.find(next.address, next.from);
+      next.reference.target.schema = schema === undefined ? { kind: 'any' } : this.#read(schema);
     }
     return root;
   }
 
   #read(schema: Located): SchemaNode {
+    const node = this.#nodes.get(schema.json) ?? this.#readNew(schema);
+    this.#nodes.set(schema.json, node);
+    return node;
+  }
+
+  #readNew(schema: Located): SchemaNode {
     const { json } = schema;
     if (typeof json === 'boolean') return { kind: json ? 'any' : 'never' };
     if (!(json instanceof Map)) throw invalid(schema, 'an object, true or false');
@@ -92,14 +98,15 @@ class SchemaReader {
     };
     const [first, second] = parts;
     if (first === undefined) return { kind: 'any', ...common };
-    return second === undefined ? { ...first, ...common } : { kind: 'combined', criterion: 'allOf', parts, ...common };
+    return second === undefined
+      ? Object.assign(first, common)
+      : { kind: 'combined', criterion: 'allOf', parts, ...common };
   }
 
   #reference(address: string, from: Located): SchemaNode {
-    const schema = this.#documents.find(address, from);
-    if (schema === undefined) return { kind: 'any' };
+    if (this.#documents.isMetaSchema(address, from)) return { kind: 'any' };
     const reference: ReferenceNode = { kind: 'reference', target: {} };
-    this.#unresolved.push({ reference, schema });
+    this.#unresolved.push({ reference, address, from });
     return reference;
   }
 
@@ -130,7 +137,7 @@ class SchemaReader {
   }
 
   #typed({ names, isList }: { names: readonly string[]; isList: boolean }, keywords: Keywords): SchemaNode {
-    const parts = names.map((name): SchemaNode => {
+    const parts = [...new Set(names)].map((name): SchemaNode => {
       if (name === 'null' || name === 'boolean') return { kind: name };
       const kind = name === 'integer' ? 'number' : RESTRICTED.find((restricted) => restricted === name);
       if (kind === undefined) throw keywords.invalid('type', 'a type of JSON Schema');

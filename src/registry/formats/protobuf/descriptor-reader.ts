@@ -1,5 +1,6 @@
 /** Reads a FileDescriptorProto as a `.proto` file, written as Confluent's registry writes it: full names, and maps as their entries. */
 
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import type {
   EnumDescriptor,
   FieldDescriptor,
@@ -15,11 +16,14 @@ import {
   type Enum,
   type Extend,
   type Field,
+  type Import,
   type Label,
   type Message,
   type NumberRange,
   type ProtoFile,
   type ProtoOption,
+  VISIBILITIES,
+  type Visibility,
 } from './model.ts';
 import { objectToOptions } from './options-codec.ts';
 
@@ -33,6 +37,7 @@ class DescriptorReader {
   readonly #types: MessageTypes;
   readonly #isProto3: boolean;
   readonly #hasEdition: boolean;
+  readonly #indexes = new Map<readonly MessageDescriptor[], ReadonlyMap<string | undefined, MessageDescriptor>>();
 
   constructor(file: FileDescriptor, types: MessageTypes) {
     this.#file = file;
@@ -49,7 +54,10 @@ class DescriptorReader {
       syntax: this.#isProto3 ? 'proto3' : undefined,
       edition: this.#hasEdition ? file.edition?.replace('EDITION_', '') : undefined,
       package: file.package ?? '',
-      imports: (file.dependency ?? []).map((path, index) => ({ path, kind: kindOf(index) })),
+      imports: [
+        ...(file.dependency ?? []).map((path, index): Import => ({ path, kind: kindOf(index) })),
+        ...(file.option_dependency ?? []).map((path): Import => ({ path, kind: 'option' })),
+      ],
       options: this.#readOptions('FileOptions', file.options),
       messages: this.#readMessages(file.message_type, file.extension ?? []),
       enums: (file.enum_type ?? []).map((one) => this.#readEnum(one)),
@@ -85,15 +93,16 @@ class DescriptorReader {
     const nested = message.nested_type ?? [];
     const isInOneof = (field: FieldDescriptor) => field.oneof_index !== undefined && field.proto3_optional !== true;
     const fields = message.field ?? [];
+    const members = new Map<number | undefined, FieldDescriptor[]>();
+    for (const field of fields.filter(isInOneof)) getOrInsert(members, field.oneof_index, () => []).push(field);
     const oneofs = (message.oneof_decl ?? []).map((oneof, index) => ({
       name: oneof.name ?? '',
       options: this.#readOptions('OneofOptions', oneof.options),
-      fields: fields
-        .filter((field) => isInOneof(field) && field.oneof_index === index)
-        .map((field) => ({ ...this.#readField(field, nested), label: undefined })),
+      fields: (members.get(index) ?? []).map((field) => ({ ...this.#readField(field, nested), label: undefined })),
     }));
     return {
       name: message.name ?? '',
+      visibility: visibilityOf(message),
       options: this.#readOptions('MessageOptions', message.options),
       reserved: readReserved(message.reserved_range, message.reserved_name, closeRange),
       fields: fields.filter((field) => !isInOneof(field)).map((field) => this.#readField(field, nested)),
@@ -113,8 +122,7 @@ class DescriptorReader {
       field.type === undefined || field.type_name
         ? (field.type_name ?? '')
         : field.type.replace('TYPE_', '').toLowerCase();
-    const group =
-      field.type === 'TYPE_GROUP' ? siblings.find(({ name }) => name === lastName(field.type_name)) : undefined;
+    const group = field.type === 'TYPE_GROUP' ? this.#byName(siblings).get(lastName(field.type_name)) : undefined;
     return {
       label: this.#readLabel(field),
       type: group?.name ?? type,
@@ -124,6 +132,10 @@ class DescriptorReader {
       number: field.number ?? 0,
       options: [...this.#readOptions('FieldOptions', field.options), ...readPseudoOptions(field)],
     };
+  }
+
+  #byName(messages: readonly MessageDescriptor[]): ReadonlyMap<string | undefined, MessageDescriptor> {
+    return getOrInsert(this.#indexes, messages, () => new Map(messages.map((message) => [message.name, message])));
   }
 
   #readLabel({ label, proto3_optional: isOptionalOfProto3 }: FieldDescriptor): Label | undefined {
@@ -151,6 +163,7 @@ class DescriptorReader {
   #readEnum(declaration: EnumDescriptor): Enum {
     return {
       name: declaration.name ?? '',
+      visibility: visibilityOf(declaration),
       options: this.#readOptions('EnumOptions', declaration.options),
       reserved: readReserved(declaration.reserved_range, declaration.reserved_name, ({ start, end }) => ({
         first: start ?? 0,
@@ -207,3 +220,6 @@ function unescapeBytes(text: string): string {
         : String.fromCharCode(Number.parseInt(octal, 8) & 0xff),
   );
 }
+
+const visibilityOf = ({ visibility }: MessageDescriptor | EnumDescriptor): Visibility | undefined =>
+  VISIBILITIES.find((word) => visibility === `VISIBILITY_${word.toUpperCase()}`);

@@ -47,11 +47,13 @@ class DescriptorWriter {
   createFile(): FileDescriptor {
     const { file } = this.#linked;
     const scope = file.package;
-    const importsOfKind = (kind: string) => file.imports.flatMap((one, index) => (one.kind === kind ? [index] : []));
+    const imports = file.imports.filter(({ kind }) => kind !== 'option');
+    const importsOfKind = (kind: string) => imports.flatMap((one, index) => (one.kind === kind ? [index] : []));
     return {
       name: FILE_NAME,
       package: scope === '' ? undefined : scope,
-      dependency: file.imports.map(({ path }) => path),
+      dependency: imports.map(({ path }) => path),
+      option_dependency: file.imports.filter(({ kind }) => kind === 'option').map(({ path }) => path),
       public_dependency: importsOfKind('public'),
       weak_dependency: importsOfKind('weak'),
       message_type: [
@@ -108,6 +110,7 @@ class DescriptorWriter {
     }
     return {
       name: message.name,
+      visibility: visibilityName(message),
       field: fields,
       extension: this.#createExtensions(message.extends, scope),
       // Declared messages come first: records name their type by its place among them.
@@ -179,6 +182,7 @@ class DescriptorWriter {
   #createEnum(declaration: Enum, scope: string): EnumDescriptor {
     return {
       name: declaration.name,
+      visibility: visibilityName(declaration),
       value: declaration.values.map(({ name, number, options }) => ({
         name,
         number,
@@ -222,3 +226,6 @@ function defaultValueOf({ type, options }: Field): string | undefined {
 function escapeBytes(bytes: string): string {
   return bytes.replace(/[^ !#-&(-[\]-~]/g, (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`);
 }
+
+const visibilityName = ({ visibility }: Message | Enum): string | undefined =>
+  visibility && `VISIBILITY_${visibility.toUpperCase()}`;

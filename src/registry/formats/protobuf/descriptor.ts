@@ -26,6 +26,7 @@ export interface RangeDescriptor {
 }
 
 export interface EnumDescriptor {
+  visibility?: string | undefined;
   name?: string | undefined;
   value?: { name?: string | undefined; number?: number | undefined; options?: OptionsObject | undefined }[] | undefined;
   options?: OptionsObject | undefined;
@@ -34,6 +35,7 @@ export interface EnumDescriptor {
 }
 
 export interface MessageDescriptor {
+  visibility?: string | undefined;
   name?: string | undefined;
   field?: FieldDescriptor[] | undefined;
   extension?: FieldDescriptor[] | undefined;
@@ -60,6 +62,7 @@ export interface FileDescriptor {
   package?: string | undefined;
   dependency?: string[] | undefined;
   public_dependency?: number[] | undefined;
+  option_dependency?: string[] | undefined;
   weak_dependency?: number[] | undefined;
   message_type?: MessageDescriptor[] | undefined;
   enum_type?: EnumDescriptor[] | undefined;

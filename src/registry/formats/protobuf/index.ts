@@ -1,5 +1,6 @@
 /** Protobuf schemas, as Confluent's registry treats them. Clients register `.proto` text or a FileDescriptorProto in base64. */
 
+import { finish, type Work } from '../../steps.ts';
 import {
   type EncodingChoices,
   InvalidSchemaError,
@@ -8,12 +9,12 @@ import {
   type SchemaFormat,
   type ValueShape,
 } from '../../types.ts';
-import { checkFile } from './checks.ts';
+import { checkRules, checkTypes } from './checks.ts';
 import { findIncompatibilities, type SchemaAge } from './compatibility.ts';
 import type { FileDescriptor, OptionsObject } from './descriptor.ts';
 import { readFileDescriptor } from './descriptor-reader.ts';
 import { createFileDescriptor } from './descriptor-writer.ts';
-import { LinkedFile } from './linker.ts';
+import { allFields, LinkedFile } from './linker.ts';
 import { decodeMessage, type MessageValue } from './message-decoder.ts';
 import { encodeMessage } from './message-encoder.ts';
 import { type FieldType, findValueName, MessageTypes } from './message-types.ts';
@@ -23,24 +24,22 @@ import { parseProtoFile } from './parser.ts';
 import { decodePayload, encodePayload, messageOf } from './payload.ts';
 import { printProtoFile } from './printer.ts';
 
-/** A schema and all that it imports are parsed in one turn of the event loop. This is room for 10,000 fields and more. */
-const MAX_TEXT_LENGTH = 500_000;
 const FILE_DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
 const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'plain' } as const;
 
 export const protobufFormat: SchemaFormat = {
   type: 'PROTOBUF',
-  parse(text: string, references: readonly ReferencedSchema[]): ParsedSchema {
-    const length = references.reduce((sum, reference) => sum + reference.text.length, text.length);
-    if (length > MAX_TEXT_LENGTH) {
-      throw new InvalidSchemaError(
-        `The schema has ${length} characters with its references; at most ${MAX_TEXT_LENGTH} are read`,
-      );
-    }
+  parse(text, references) {
+    return finish(this.parseInSteps(text, references));
+  },
+
+  *parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema> {
     const files = new Map<string, ProtoFile>();
-    for (const reference of references) files.set(reference.name, readSchema(reference.text, files));
-    const linked = new LinkedFile(readSchema(text, files), files);
-    checkFile(linked);
+    for (const reference of references) files.set(reference.name, yield* readSchema(reference.text, files));
+    const linked = new LinkedFile(yield* readSchema(text, files), files);
+    yield;
+    checkTypes(linked);
+    yield;
     return new ProtobufSchema(linked, files);
   },
 };
@@ -52,7 +51,6 @@ class ProtobufSchema implements ParsedSchema {
   readonly canonicalText: string;
   readonly #linked: LinkedFile;
   readonly #references: Files;
-  #normalizedText: string | undefined;
   #messageTypes: MessageTypes | undefined;
 
   constructor(linked: LinkedFile, references: Files) {
@@ -62,16 +60,41 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   get normalizedText(): string {
-    this.#normalizedText ??= printProtoFile(normalizeFile(this.#linked));
-    return this.#normalizedText;
+    return finish(this.normalizedInSteps());
+  }
+
+  *normalizedInSteps(): Work<string> {
+    const file = normalizeFile(this.#linked);
+    yield;
+    return printProtoFile(file);
+  }
+
+  get fieldNames(): string[] {
+    return this.#linked.file.messages.flatMap((message) => allFields(message).map(({ name }) => name));
+  }
+
+  validate(): void {
+    checkRules(this.#linked.file);
   }
 
   formatted(format: string): string {
+    return finish(this.formattedInSteps(format));
+  }
+
+  *formattedInSteps(format: string): Work<string> {
     if (format !== 'serialized') return this.canonicalText;
     const types = createDescriptorTypes(this.#linked, this.#references);
-    return encodeMessage(types, types.get(FILE_DESCRIPTOR), { ...createFileDescriptor(this.#linked, types) }).toString(
-      'base64',
-    );
+    yield;
+    const type = types.get(FILE_DESCRIPTOR);
+    const parts: Buffer[] = [];
+    // A message is the sequence of its fields, so each declaration can be encoded alone.
+    for (const [name, value] of Object.entries(createFileDescriptor(this.#linked, types))) {
+      for (const item of [value].flat()) {
+        yield;
+        parts.push(encodeMessage(types, type, { [name]: item }));
+      }
+    }
+    return Buffer.concat(parts).toString('base64');
   }
 
   problemsReading(writer: ParsedSchema, reader: SchemaAge = 'new'): string[] {
@@ -101,19 +124,26 @@ class ProtobufSchema implements ParsedSchema {
   }
 }
 
-function readSchema(text: string, references: Files): ProtoFile {
+function* readSchema(text: string, references: Files): Work<ProtoFile> {
   const isBase64 = /^\s*[A-Za-z0-9+/]+=*\s*$/.test(text);
-  return isBase64 ? readSerializedFile(Buffer.from(text, 'base64'), references) : parseProtoFile(text);
+  // The text is what is stored and read again, so a descriptor must pass the parser, too.
+  const source = isBase64 ? yield* textOfDescriptor(Buffer.from(text, 'base64'), references) : text;
+  yield;
+  const file = parseProtoFile(source);
+  yield;
+  return file;
 }
 
-function readSerializedFile(bytes: Buffer, references: Files): ProtoFile {
+function* textOfDescriptor(bytes: Buffer, references: Files): Work<string> {
   // The types of custom options can be in the imports and in the file itself, so it is read without them first.
   const plainTypes = getPlainDescriptorTypes();
   const withoutCustomOptions = decodeFile(bytes, plainTypes);
+  yield;
   const types = createDescriptorTypes(new LinkedFile(withoutCustomOptions, references), references);
+  yield;
   const file = types === plainTypes ? withoutCustomOptions : decodeFile(bytes, types);
-  // The text is what is stored and read again, so it must pass the parser.
-  return parseProtoFile(printProtoFile(file));
+  yield;
+  return printProtoFile(file);
 }
 
 function decodeFile(bytes: Buffer, types: MessageTypes): ProtoFile {

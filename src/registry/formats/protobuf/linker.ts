@@ -63,7 +63,8 @@ export class LinkedFile {
       this.#found.set(scope, found);
     }
     if (!found.has(name)) {
-      const type = resolve(name, scope, (fullName) => this.#types.get(fullName));
+      const around = scope.slice(0, Math.max(0, scope.lastIndexOf('.')));
+      const type = this.#types.get(join(scope, name)) ?? (scope === '' ? undefined : this.findType(name, around));
       found.set(name, type);
       return type;
     }

@@ -25,6 +25,10 @@ export interface ProtoOption {
 
 export type Label = 'optional' | 'required' | 'repeated';
 
+/** From edition 2024 on, a type says whether other files can use it. */
+export const VISIBILITIES = ['export', 'local'] as const;
+export type Visibility = (typeof VISIBILITIES)[number];
+
 /** Both ends belong to the range. */
 export interface NumberRange {
   readonly first: number;
@@ -61,6 +65,7 @@ export interface ExtensionRanges {
 }
 
 export interface Message {
+  readonly visibility?: Visibility | undefined;
   readonly name: string;
   readonly options: readonly ProtoOption[];
   /** Each inner list is one `reserved` statement. */
@@ -81,6 +86,7 @@ export interface EnumValue {
 }
 
 export interface Enum {
+  readonly visibility?: Visibility | undefined;
   readonly name: string;
   readonly options: readonly ProtoOption[];
   readonly reserved: readonly (readonly (NumberRange | string)[])[];
@@ -104,7 +110,7 @@ export interface Service {
 
 export interface Import {
   readonly path: string;
-  readonly kind: 'plain' | 'public' | 'weak';
+  readonly kind: 'plain' | 'public' | 'weak' | 'option';
 }
 
 export interface ProtoFile {

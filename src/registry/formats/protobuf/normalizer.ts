@@ -50,6 +50,7 @@ function normalizeMessage(linked: LinkedFile, message: Message, around: string):
   const mapEntries = new Set(allFields(message).map(({ type }) => linked.findMapEntry(type, scope)));
   return {
     name: message.name,
+    visibility: message.visibility,
     options: sortOptions(message.options),
     reserved: splitReserved(message.reserved),
     fields: fields(message.fields),

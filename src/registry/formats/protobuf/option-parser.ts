@@ -46,7 +46,10 @@ function parseValue(tokens: Tokenizer, depth: number): OptionValue {
   const sign = tokens.takeIf('-') ? '-' : '';
   if (sign === '') tokens.takeIf('+');
   if (tokens.next.kind !== 'name' && tokens.next.kind !== 'number') tokens.fail('expected the value of an option');
-  return { kind: 'word', word: sign + tokens.take().text };
+  return {
+    kind: 'word',
+    word: sign + (tokens.next.kind === 'name' ? tokens.takeFullName('a name') : tokens.take().text),
+  };
 }
 
 /**
@@ -80,7 +83,7 @@ function unite(values: readonly OptionValue[], isList: boolean): OptionValue {
 }
 
 function parseEntryName(tokens: Tokenizer): OptionNamePart {
-  if (!tokens.takeIf('[')) return { name: tokens.takeName('the name of a field'), isExtension: false };
+  if (!tokens.takeIf('[')) return { name: tokens.takeFullName('the name of a field'), isExtension: false };
   let name = tokens.takeFullName('the name of an extension');
   // The type of an Any: [type.googleapis.com/google.protobuf.Duration].
   if (tokens.takeIf('/')) name += `/${tokens.takeFullName('the name of a type')}`;
@@ -92,7 +95,7 @@ function parseList(tokens: Tokenizer, depth: number): OptionValue {
   const values: OptionValue[] = [];
   if (tokens.takeIf(']')) return { kind: 'list', values };
   do values.push(parseValue(tokens, depth + 1));
-  while (tokens.takeIf(','));
+  while (tokens.takeIf(',') && (tokens.next.kind !== 'sign' || tokens.next.text !== ']'));
   tokens.expect(']');
   return { kind: 'list', values };
 }

@@ -18,6 +18,7 @@ import {
   type ProtoOption,
   type Service,
   textOfBytes,
+  VISIBILITIES,
 } from './model.ts';
 import { parseBracketOptions, parseOptionStatement } from './option-parser.ts';
 import { Tokenizer } from './tokenizer.ts';
@@ -44,6 +45,8 @@ class Parser {
   readonly #tokens: Tokenizer;
   #isProto3 = false;
   #hasEdition = false;
+  /** True from edition 2024 on, which has `export`, `local` and `import option`. */
+  #hasVisibility = false;
 
   constructor(text: string) {
     this.#tokens = new Tokenizer(text);
@@ -83,6 +86,7 @@ class Parser {
       const edition = tokens.takeString('the year of an edition');
       tokens.expect(';');
       this.#hasEdition = true;
+      this.#hasVisibility = edition !== '2023';
       return { syntax: undefined, edition };
     }
     if (!tokens.takeIf('syntax')) return { syntax: undefined, edition: undefined };
@@ -97,7 +101,9 @@ class Parser {
 
   #parseImport(): Import {
     const tokens = this.#tokens;
-    const kind = tokens.takeIf('public') ? 'public' : tokens.takeIf('weak') ? 'weak' : 'plain';
+    if (tokens.next.text === 'option' && !this.#hasVisibility)
+      tokens.refuse('"import option" needs edition 2024', tokens.next);
+    const kind = (['public', 'weak', 'option'] as const).find((word) => tokens.takeIf(word)) ?? 'plain';
     const path = textOfBytes(tokens.takeString('the path of a file'));
     tokens.expect(';');
     return { path, kind };
@@ -106,10 +112,12 @@ class Parser {
   /** Parses a message, an enum or an extend block if one comes next. */
   #parseType(parent: { messages: Message[]; enums: Enum[]; extends: Extend[] }, depth: number): boolean {
     const tokens = this.#tokens;
+    const visibility = this.#hasVisibility ? VISIBILITIES.find((word) => tokens.takeIf(word)) : undefined;
     if (tokens.takeIf('message')) {
       const name = tokens.takeName('the name of a message');
-      parent.messages.push(this.#parseMessageBody(name, depth + 1));
-    } else if (tokens.takeIf('enum')) parent.enums.push(this.#parseEnum());
+      parent.messages.push({ ...this.#parseMessageBody(name, depth + 1), visibility });
+    } else if (tokens.takeIf('enum')) parent.enums.push({ ...this.#parseEnum(), visibility });
+    else if (visibility !== undefined) tokens.fail(`expected "message" or "enum" after "${visibility}"`);
     else if (tokens.takeIf('extend')) parent.extends.push(this.#parseExtend(depth));
     else return false;
     return true;
@@ -214,8 +222,6 @@ class Parser {
     const start = tokens.next;
     const number = tokens.takeInteger('the number of a field');
     if (number < 1 || number > MAX_FIELD_NUMBER) tokens.refuse(`field numbers go from 1 to ${MAX_FIELD_NUMBER}`, start);
-    if (number >= 19_000 && number <= 19_999)
-      tokens.refuse('Protobuf keeps the field numbers 19000 to 19999 for itself', start);
     return number;
   }
 
@@ -271,7 +277,7 @@ class Parser {
     tokens.expect('=');
     const start = tokens.next;
     const number = tokens.takeInteger('the number of a value');
-    if (Math.abs(number) > MAX_ENUM_NUMBER) tokens.refuse('the number of a value has more than 32 bits', start);
+    if ((number | 0) !== number) tokens.refuse('the number of a value has more than 32 bits', start);
     const options = parseBracketOptions(tokens);
     tokens.expect(';');
     return { name, number, options };

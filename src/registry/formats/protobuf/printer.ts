@@ -3,6 +3,7 @@
  * between the kinds. Clients read this text back, and the same schema must always give the same text.
  */
 
+import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../../types.ts';
 import {
   bytesOfText,
   type Enum,
@@ -23,7 +24,7 @@ import {
   textOfBytes,
 } from './model.ts';
 
-const IMPORT_KINDS = ['plain', 'public', 'weak'] as const;
+const IMPORT_KINDS = ['plain', 'public', 'weak', 'option'] as const;
 
 export function printProtoFile(file: ProtoFile): string {
   const head = [
@@ -48,7 +49,10 @@ export function printProtoFile(file: ProtoFile): string {
 
 /** Indents every line. Blank lines get spaces, too: Confluent's texts have them within nested messages. */
 function indent(text: string): string {
-  return text.replace(/^(?=[\s\S])/gm, '  ');
+  if (text.length > MAX_TEXT_LENGTH)
+    throw new InvalidSchemaError(`The schema has more than ${MAX_TEXT_LENGTH} characters as it is stored`);
+  const indented = `  ${text.replaceAll('\n', '\n  ')}`;
+  return text === '' || text.endsWith('\n') ? indented.slice(0, -2) : indented;
 }
 
 function printBlock(head: string, sections: readonly (readonly string[])[]): string {
@@ -58,7 +62,7 @@ function printBlock(head: string, sections: readonly (readonly string[])[]): str
 }
 
 function printMessage(message: Message): string {
-  return printBlock(`message ${message.name}`, messageSections(message));
+  return printBlock(`${printVisibility(message)}message ${message.name}`, messageSections(message));
 }
 
 function messageSections(message: Message): string[][] {
@@ -95,9 +99,12 @@ function printExtend({ type, fields }: Extend): string {
   return printBlock(`extend ${type}`, [fields.map(printField)]);
 }
 
-function printEnum({ name, reserved, options, values }: Enum): string {
+const printVisibility = ({ visibility }: Message | Enum): string => (visibility === undefined ? '' : `${visibility} `);
+
+function printEnum(declaration: Enum): string {
+  const { name, reserved, options, values } = declaration;
   const lines = values.map((value) => `${value.name} = ${value.number}${printBracketOptions(value.options)};\n`);
-  return printBlock(`enum ${name}`, [
+  return printBlock(`${printVisibility(declaration)}enum ${name}`, [
     [...reserved.map(printReservedValues), ...options.map(printOptionStatement), ...lines],
   ]);
 }

@@ -14,8 +14,9 @@ export interface Token {
 export const MAX_NAME_LENGTH = 500;
 
 const SPACE = /[\s\uFEFF]+/y;
-const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
-const NUMBER = /0[xX][0-9a-fA-F]+|(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?/y;
+/** Confluent's parser takes hyphens, and converters make names from those of topics. */
+const NAME = /[A-Za-z_][A-Za-z0-9_-]*/y;
+const NUMBER = /0[xX][0-9a-fA-F]+|(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?[fF]?/y;
 const PLAIN_CHARACTERS = /[^\\\n"']+/y;
 const NUMERIC_ESCAPE = /[xX]([0-9a-fA-F]{1,2})|([0-7]{1,3})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})/y;
 const LETTER_ESCAPES: Readonly<Record<string, string>> = {

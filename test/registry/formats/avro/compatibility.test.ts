@@ -118,7 +118,7 @@ test('the verdicts are those of avsc for 500 random pairs', () => {
 
 test('schemas that would take very long to compare are incompatible', () => {
   const union = (prefix: string): unknown[] =>
-    Array.from({ length: 2_000 }, (_, index) => ({ type: 'record', name: `${prefix}${index}`, fields: [] }));
+    Array.from({ length: 2_000 }, (_, index) => ({ type: 'enum', name: `n${index}.E`, symbols: [prefix] }));
   expect(problems(union('a'), union('b'))).toEqual([
     'Unexpected exception during compatibility check: The schemas are too complex to be compared',
   ]);

@@ -199,8 +199,8 @@ describe('an invalid schema', () => {
     ],
     ['a type with the name of a primitive', { type: 'record', name: 'int', fields: [] }, /named after primitives/],
   ])('with %s is refused', (_name, schema, message) => {
-    expect(() => parse(schema)).toThrow(InvalidSchemaError);
-    expect(() => parse(schema)).toThrow(message);
+    expect(() => parse(schema).validate?.('strict')).toThrow(InvalidSchemaError);
+    expect(() => parse(schema).validate?.('strict')).toThrow(message);
   });
 
   test.each<[string, () => string]>([
@@ -209,7 +209,7 @@ describe('an invalid schema', () => {
     ['defaults that use defaults', () => JSON.stringify({ type: 'record', name: 'Top', fields: doublingRecords(60) })],
     ['too much text', () => `"${'x'.repeat(2_000_000)}"`],
   ])('with %s is refused before it takes much time or the whole stack', (_name, makeText) => {
-    expect(() => parse(makeText())).toThrow(InvalidSchemaError);
+    expect(() => parse(makeText()).validate?.('strict')).toThrow(InvalidSchemaError);
   });
 });
 

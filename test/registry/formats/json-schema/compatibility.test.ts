@@ -162,11 +162,7 @@ describe('not allowed is', () => {
       'a change in a recursive schema, which is reported on each way to it',
       object({ child: { $ref: '#' }, a: string }),
       object({ child: { $ref: '#' }, a: integer }),
-      [
-        'TYPE_CHANGED #/properties/child/properties/child/properties/a',
-        'TYPE_CHANGED #/properties/child/properties/a',
-        'TYPE_CHANGED #/properties/a',
-      ],
+      ['TYPE_CHANGED #/properties/child/properties/a', 'TYPE_CHANGED #/properties/a'],
     ],
     [
       'an item less in a closed tuple of draft 2020-12',

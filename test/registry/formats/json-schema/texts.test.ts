@@ -143,3 +143,12 @@ describe('a payload', () => {
     expect(() => parse(true).toJson(payload)).toThrow();
   });
 });
+
+test.each([
+  ['a dynamic anchor', { $defs: { a: { $dynamicAnchor: 'node', type: 'string' } } }],
+  ['the id of draft 4', { definitions: { a: { id: '#node', type: 'string' } } }],
+])('a reference finds %s', (_, definitions) => {
+  const referring = jsonSchemaFormat.parse(JSON.stringify({ items: { $ref: '#node' }, ...definitions }), []);
+  expect(referring.problemsReading(jsonSchemaFormat.parse('{"items":{"type":"string"}}', []))).toEqual([]);
+  expect(referring.problemsReading(jsonSchemaFormat.parse('{"items":{"type":"null"}}', []))).toHaveLength(1);
+});

@@ -1,0 +1,33 @@
+import { InvalidSchemaError, type Strictness } from '../../types.ts';
+import { DefaultCheck } from './defaults.ts';
+import type { NamedType } from './types.ts';
+
+/** Java takes letters and digits of all scripts, if they have 16 bits. Avro's specification has only those of ASCII. */
+const ILLEGAL: Readonly<Record<Strictness, { readonly first: RegExp; readonly any: RegExp }>> = {
+  usual: { first: /^[^\p{L}_]/u, any: /[^\p{L}\p{Nd}_]|[\u{10000}-\u{10ffff}]/u },
+  strict: { first: /^[^A-Za-z_]/, any: /[^A-Za-z0-9_]/ },
+};
+
+/** Checks the names of a new schema; when it is strict, also its namespaces and defaults. Throws {@link InvalidSchemaError}. */
+export function validateTypes(types: readonly NamedType[], strictness: Strictness): void {
+  const illegal = ILLEGAL[strictness];
+  const checkName = (name: string): void => {
+    if (name === '') throw new InvalidSchemaError('Empty name');
+    if (illegal.first.test(name)) throw new InvalidSchemaError(`Illegal initial character: ${name}`);
+    if (illegal.any.test(name)) throw new InvalidSchemaError(`Illegal character in: ${name}`);
+  };
+  const namespaces = new Set<string>();
+  const defaults = new DefaultCheck();
+  for (const type of types) {
+    checkName(type.name.name);
+    if (strictness === 'strict') for (const alias of type.aliases) checkName(alias.name);
+    namespaces.add(type.name.namespace);
+    if (type.kind === 'enum') type.symbols.forEach(checkName);
+    for (const field of type.kind === 'record' ? type.fields : []) {
+      checkName(field.name);
+      if (strictness === 'strict') defaults.check(field);
+    }
+  }
+  if (strictness !== 'strict') return;
+  for (const namespace of namespaces) if (namespace !== '') namespace.split('.').forEach(checkName);
+}
