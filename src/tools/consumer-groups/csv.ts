@@ -38,10 +38,18 @@ export function csvLine(planned: PlannedOffset, withGroup: boolean): string {
  * Reads a plan. Lines are `group,topic,partition,offset`. For a single group they may also be `topic,partition,offset`; the first
  * line decides. Missing fields at the end of a line are empty or 0. Throws JavaException.
  */
-export function parsePlan(text: string, groups: readonly string[]): PlannedOffset[] {
+export function parsePlan(text: string, groups: readonly string[], warn?: (problem: string) => void): PlannedOffset[] {
   const lines = splitLines(text);
   const [group] = groups;
   const isShort = groups.length === 1 && group !== undefined && (lines.length === 0 || isReadable(lines[0] ?? ''));
+  const offsetColumn = (isShort ? SHORT_RECORD : LONG_RECORD).columns - 1;
+  const incomplete = lines.find((line) => line.includes(',') && !splitCells(line)[offsetColumn]?.text.trim());
+  if (incomplete !== undefined) {
+    const form = `${isShort ? '' : 'group,'}topic,partition,offset`;
+    warn?.(
+      `has no offset in the line ${JSON.stringify(incomplete.slice(0, 200))}, read as ${form}; a missing number counts as 0`,
+    );
+  }
   if (isShort) return lines.map((line) => ({ group, ...readLine(line, SHORT_RECORD).fields }));
   return lines.map((line) => {
     const { first, fields } = readLine(line, LONG_RECORD);

@@ -12,6 +12,7 @@ import { illegalArgument, JavaException } from '../shared/java/errors.ts';
 import { logLine } from '../shared/java/log-line.ts';
 import { readToolFile } from '../shared/json-file.ts';
 import { printJson } from '../shared/json-output.ts';
+import { warnOfFile } from '../shared/options/command-config.ts';
 import { type Progress, withProgress } from '../shared/terminal/progress.ts';
 import { askYesNo, draw, terminalTable } from '../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../shared/tool.ts';
@@ -370,8 +371,9 @@ const PLANS = new WeakMap<GroupsContext, Map<string, PlannedOffset[]>>();
 function readPlan(context: GroupsContext, path: string, groups: readonly string[]): Map<string, PlannedOffset[]> {
   const byGroup = PLANS.get(context) ?? new Map<string, PlannedOffset[]>();
   if (PLANS.has(context)) return byGroup;
+  const warn = (problem: string) => warnOfFile(context.io, `${path} ${problem}`);
   try {
-    for (const planned of parsePlan(readToolFile(path, context.io), groups))
+    for (const planned of parsePlan(readToolFile(path, context.io), groups, warn))
       getOrInsert(byGroup, planned.group, () => []).push(planned);
   } catch (error) {
     throw error instanceof JavaException ? runtimeException(error) : error;
