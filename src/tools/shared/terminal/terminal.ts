@@ -193,7 +193,7 @@ export async function writeTable(
   rows: readonly (readonly Cell[])[],
   whenEmpty: string,
 ): Promise<void> {
-  draw(io, rows.length === 0 ? `${safeLine(whenEmpty)}\n` : await terminalTable(head, rows, io.columns));
+  draw(io, rows.length === 0 ? `${safeText(whenEmpty)}\n` : await terminalTable(head, rows, io.columns));
 }
 
 /** Loads the colours for a terminal when they are first needed. NO_COLOR turns them off. */
