@@ -1,12 +1,10 @@
-import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { listConsumerGroupOffsets } from '../client/admin/group-offsets.ts';
 import { describeConsumerGroups } from '../client/admin/groups.ts';
 import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
-import { fetchReplicas, type ReplicaFetch } from '../client/replica-fetch.ts';
 import type { CallOptions } from '../client/types.ts';
-import * as batch from '../records/record-batch.ts';
+import { type Backlog, countRecords } from '../inspect/backlog.ts';
 import { ifAnswered, QUESTION_MS, succeeded } from './collect-cluster.ts';
 import { collectShareGroups, collectStreamsGroups, type GroupOffset } from './collect-other-groups.ts';
 import type { DescribedGroup, GroupFacts, GroupPartitionFacts, LogFacts, TopicFacts } from './facts.ts';
@@ -14,8 +12,6 @@ import type { DescribedGroup, GroupFacts, GroupPartitionFacts, LogFacts, TopicFa
 /** The number of groups or partitions in one request, so that a broker answers it in a moment. */
 const GROUPS_AT_ONCE = 10;
 const PARTITIONS_AT_ONCE = 100;
-/** The batch of a marker fits into this size. */
-const MARKER_BYTES = 128;
 
 type Topics = ReadonlyMap<string, TopicFacts>;
 
@@ -53,17 +49,18 @@ export async function collectGroups(
     const all = placed.flatMap(({ partitions }) => partitions);
     const topics = await topicsOf([...new Set(all.map(({ topic }) => topic))]);
     const logs = await collectLogs(client, topics, all, patience);
-    const beforeLast = (entry: GroupPartitionFacts): boolean =>
-      entry.committed === (logs.get(partitionName(entry.topic, entry.partition))?.endOffset ?? 0) - 1;
-    const endWithMarker = await findMarkers(client, all.filter(beforeLast), patience);
+    const backlogOf = ({ topic, partition, committed }: GroupPartitionFacts): Backlog => {
+      const endOffset = logs.get(partitionName(topic, partition))?.endOffset ?? 0;
+      return { topic, partition, offset: committed ?? endOffset, endOffset };
+    };
+    const committing = placed.flatMap(({ group, partitions }) => (group.share === undefined ? partitions : []));
+    const countOf = await countRecords(client, committing.map(backlogOf));
     for (const { group, partitions } of placed) {
       const withLogs = partitions.map((entry) => {
-        const name = partitionName(entry.topic, entry.partition);
-        const log = logs.get(name);
-        // Applications get no markers, so many of them never commit past the last one.
-        if (endWithMarker.has(name) && beforeLast(entry)) return { ...entry, log, unfinishedCount: 0 };
+        const log = logs.get(partitionName(entry.topic, entry.partition));
+        if (group.share === undefined) return { ...entry, log, unfinishedCount: countOf(backlogOf(entry)).count };
         // A share group that begins with the oldest record stores no start offset until it finishes or releases a record.
-        const firstOffset = group.share?.startsAtEarliest === true ? log?.startOffset : undefined;
+        const firstOffset = group.share.startsAtEarliest ? log?.startOffset : undefined;
         return { ...entry, committed: entry.committed ?? firstOffset ?? null, log };
       });
       groups.push({ ...group, partitions: withLogs });
@@ -143,29 +140,6 @@ async function collectLogs(
     }
   }
   return logs;
-}
-
-/** The names of the partitions that have the marker of a transaction at their committed offset. */
-async function findMarkers(
-  client: KafkaClient,
-  partitions: readonly GroupPartitionFacts[],
-  { timeoutMs }: Patience,
-): Promise<Set<string>> {
-  const byLeader = new Map<number, ReplicaFetch[]>();
-  for (const { topic, partition, committed } of partitions.slice(0, PARTITIONS_AT_ONCE)) {
-    const leader = client.metadata.leader(topic, partition);
-    const topicId = client.metadata.topics.get(topic)?.topicId;
-    if (leader === undefined || topicId === undefined || committed === null) continue;
-    getOrInsert(byLeader, leader.id, () => []).push({ topic, partition, topicId, fetchOffset: committed });
-  }
-  const names = new Set<string>();
-  const limits = { partitionMaxBytes: MARKER_BYTES, maxWaitMs: 0, timeoutMs };
-  for (const [leaderId, fetches] of byLeader) {
-    for (const [name, { records }] of (await ifAnswered(fetchReplicas(client, leaderId, fetches, limits))) ?? []) {
-      if (records !== null && records.length >= batch.BATCH_HEADER_SIZE && batch.isControl(records, 0)) names.add(name);
-    }
-  }
-  return names;
 }
 
 /** The time of the newest record in the topics of a group. */

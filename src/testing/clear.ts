@@ -4,11 +4,10 @@ import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '
 import { deleteGroups, listGroups } from '../client/admin/groups.ts';
 import { deleteRecords } from '../client/admin/offsets.ts';
 import { deleteTopics, describeTopics, listTopics } from '../client/admin/topics.ts';
-import { fenceProducers } from '../client/admin/transactions.ts';
+import { fenceProducers, listTransactions } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';
 import type { ClearOptions } from './options.ts';
-import { transactionalIds } from './transactions.ts';
 
 const UP_TO_THE_END = -1;
 /** Errors that mean that there is nothing left to remove. */
@@ -89,4 +88,12 @@ async function clearGroups(client: KafkaClient): Promise<void> {
 
 function throwFirst(results: readonly unknown[]): void {
   for (const result of results) if (result instanceof KafkaError && !GONE.has(result.errorName)) throw result;
+}
+
+/** The transactional ids of all brokers that answer; with `states`, only those in one of the states. */
+async function transactionalIds(client: KafkaClient, states: readonly string[] = []): Promise<string[]> {
+  const results = [...(await listTransactions(client, { states })).values()];
+  return results.flatMap((listed) =>
+    listed instanceof KafkaError ? [] : listed.map(({ transactionalId }) => transactionalId),
+  );
 }

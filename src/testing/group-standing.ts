@@ -5,7 +5,7 @@ import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
 import { describeShareGroups, listShareGroupOffsets } from '../client/admin/share-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type TopicPartition } from '../client/types.ts';
-import { type Backlog, countRecords, transactionalIds } from './transactions.ts';
+import { type Backlog, countRecords } from '../inspect/backlog.ts';
 
 /** The expected state of a consumer group or share group. */
 export interface GroupExpectation {
@@ -24,13 +24,14 @@ export interface GroupStanding {
   readonly lag: number | undefined;
 }
 
+/** A test waits for an exact number, so more is read than for a view. */
+const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000, maxTotalBytes: 256_000_000, timeoutMs: 10_000 };
 const NO_SHARE_GROUP = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
 const NO_GROUP: GroupStanding = { state: 'Dead', members: 0, lag: undefined };
 
 /** Reads the state of a group. A missing group has no members. */
 export async function groupStanding(
   client: KafkaClient,
-  properties: ReadonlyMap<string, string>,
   groupId: string,
   expected: GroupExpectation,
 ): Promise<GroupStanding> {
@@ -48,8 +49,9 @@ export async function groupStanding(
   const backlogs = await uncommittedBacklogs(client, groupId, assigned);
   if (backlogs === undefined) return standing;
   const lag = totalLag(backlogs);
-  if (lag <= expected.lag || (await transactionalIds(client)).length === 0) return { ...standing, lag };
-  return { ...standing, lag: await countRecords(client, properties, backlogs, expected.lag) };
+  if (lag <= expected.lag) return { ...standing, lag };
+  const countOf = await countRecords(client, backlogs, COUNT_LIMITS);
+  return { ...standing, lag: backlogs.reduce((sum, backlog) => sum + countOf(backlog).count, 0) };
 }
 
 async function uncommittedBacklogs(

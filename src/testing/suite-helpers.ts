@@ -255,7 +255,7 @@ class NetworkHelpers implements SuiteHelpers {
     const describeResult = () => `${found ?? `no broker answered about the group ${groupId}`} after ${timeoutMs} ms`;
     await this.#withClient((client) => {
       const attempt = async (): Promise<true | undefined> => {
-        const standing = await groupStanding(client, this.#properties, groupId, expected);
+        const standing = await groupStanding(client, groupId, expected);
         if (isExpected(standing, expected)) return true;
         found = standingText(groupId, standing, expected);
         await client.sleep(POLL_MS);

@@ -61,8 +61,10 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   client: ['network', 'protocol', 'records', 'base'],
   cluster: ['client', 'network', 'security', 'protocol', 'configs', 'base'],
   registry: ['client', 'network', 'protocol', 'records', 'base'],
-  doctor: ['client', 'network', 'protocol', 'records', 'configs', 'base'],
+  inspect: ['client', 'protocol', 'records', 'base'],
+  doctor: ['inspect', 'client', 'network', 'protocol', 'records', 'configs', 'base'],
   page: [
+    'inspect',
     'doctor',
     'registry',
     'cluster',
@@ -76,8 +78,9 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'base',
   ],
   node: ['broker', 'security', 'configs', 'base'],
-  tools: ['page', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
+  tools: ['inspect', 'page', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
   testing: [
+    'inspect',
     'node',
     'security',
     'page',

@@ -12,10 +12,12 @@ import {
   type CommitRates,
   type EndOffsets,
   type GroupFacts,
+  lagOf,
   ownersOf,
   partitionsOf,
   readGroups,
   summaryOf,
+  withLags,
 } from './group-facts.ts';
 import { askForDeliveries, explainDeliveries } from './share-deliveries.ts';
 import { notReadyReason } from './streams-groups.ts';
@@ -28,7 +30,8 @@ export async function readGroup(
   rates: CommitRates,
 ): Promise<GroupDetail | null> {
   const { broker, clock } = context;
-  const [facts] = await readGroups(await context.admin(), groupId);
+  const client = await context.admin();
+  const [facts] = await withLags(client, await readGroups(client, groupId), ends);
   if (facts === undefined) return null;
   const { description } = facts;
   const coordinator = description?.coordinator.id ?? -1;
@@ -86,10 +89,7 @@ function partitionDetails(facts: GroupFacts, ends: EndOffsets, times: ReadingTim
         partition,
         committedOffset,
         endOffset,
-        lag:
-          committedOffset === null || endOffset === null
-            ? null
-            : (facts.shareLags?.get(name) ?? endOffset - committedOffset),
+        lag: committedOffset === null || endOffset === null ? null : lagOf(facts, name, endOffset - committedOffset),
         memberId,
         lastCommitMs: times?.ofCommit(topic, partition) ?? null,
         lastFetchMs: (member && times?.ofFetch(topic, partition, member)) ?? null,

@@ -8,6 +8,7 @@ import {
 } from '../../client/admin/groups.ts';
 import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import { type Backlog, countRecords } from '../../inspect/backlog.ts';
 import type { GroupSummary } from '../api.ts';
 import { readStreamsGroups } from './streams-groups.ts';
 
@@ -35,6 +36,8 @@ export interface GroupFacts {
   readonly offsets: ReadonlyMap<string, CommittedOffset>;
   /** The unfinished records of a share group, whose `offsets` are start offsets. It finishes records in any order. */
   readonly shareLags?: ReadonlyMap<string, number | undefined>;
+  /** The records after the committed offsets of the other types of groups, see {@link withLags}. */
+  readonly lags?: ReadonlyMap<string, number>;
   /** The topics that a streams group reads, also while it has no tasks. */
   readonly topology?: { readonly inputTopics: readonly string[]; readonly missingSourceTopics: readonly string[] };
 }
@@ -123,6 +126,29 @@ export function topicsOf(facts: GroupFacts): Set<string> {
   return new Set([...partitions.map(({ topic }) => topic), ...(facts.topology?.inputTopics ?? [])]);
 }
 
+/** Counts the waiting records of groups. */
+export async function withLags(
+  client: KafkaClient,
+  groups: readonly GroupFacts[],
+  ends: EndOffsets,
+): Promise<GroupFacts[]> {
+  const backlogsOf = ({ offsets, shareLags }: GroupFacts): Backlog[] =>
+    [...(shareLags === undefined ? offsets : [])].flatMap(([name, { topic, partition, committed }]) =>
+      committed === null ? [] : { topic, partition, offset: committed.offset, endOffset: ends.get(name) ?? 0 },
+    );
+  const countOf = await countRecords(client, groups.flatMap(backlogsOf));
+  return groups.map((facts) => ({
+    ...facts,
+    lags: new Map(
+      backlogsOf(facts).map((backlog) => [partitionName(backlog.topic, backlog.partition), countOf(backlog).count]),
+    ),
+  }));
+}
+
+export function lagOf({ shareLags, lags }: GroupFacts, name: string, offsetsBehind: number): number {
+  return (shareLags ?? lags)?.get(name) ?? Math.max(0, offsetsBehind);
+}
+
 export function summaryOf(facts: GroupFacts, ends: EndOffsets, rates: CommitRates): GroupSummary {
   const { listing, description, offsets } = facts;
   let lag: number | null = null;
@@ -133,7 +159,7 @@ export function summaryOf(facts: GroupFacts, ends: EndOffsets, rates: CommitRate
     const committed = offsets.get(name)?.committed?.offset;
     committedSum += committed ?? 0;
     if (committed === undefined) isLagPartial ||= (end ?? 0) > 0;
-    else if (end !== undefined) lag = (lag ?? 0) + (facts.shareLags?.get(name) ?? Math.max(0, end - committed));
+    else if (end !== undefined) lag = (lag ?? 0) + lagOf(facts, name, end - committed);
   }
   const type = listing.groupType || description?.groupType || 'classic';
   return {

@@ -7,7 +7,7 @@ import { LiveLoop } from '../live-loop.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { registryDecoding } from '../records/schema-decoding.ts';
 import { readGroup } from './group-detail.ts';
-import { CommitRates, type EndOffsets, readGroups, summaryOf } from './group-facts.ts';
+import { CommitRates, type EndOffsets, readGroups, summaryOf, withLags } from './group-facts.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
 
 /** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */
@@ -68,7 +68,9 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
   const loop = new LiveLoop(context, async () => {
     const found = await readGroups(await context.admin());
     const ends = await endOffsets(logs);
-    const summaries = found.map((facts) => summaryOf(facts, ends, rates));
+    const summaries = (await withLags(await context.admin(), found, ends)).map((facts) =>
+      summaryOf(facts, ends, rates),
+    );
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
     const event: GroupsEvent = { groups: summaries };

@@ -29,7 +29,8 @@ export function moment(io: ToolIo): (text: string) => number {
   return (text) => {
     const nowMs = io.clock.nowMs();
     const momentMs = parseMoment(text, nowMs);
-    if (momentMs === undefined) throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}, and a time that exists.`);
+    if (momentMs === undefined)
+      throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}, and a time that exists.`);
     if (momentMs > nowMs) throw new InvalidArgumentError('It must be in the past.');
     return momentMs;
   };

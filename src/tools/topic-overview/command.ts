@@ -38,7 +38,7 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
   if (options.output === 'json') printJson(io, topics);
   else if (topics.length > 0) draw(io, await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
   else io.stderr.write(`${none}\n`);
-  if (io.terminal.stdout && options.output !== 'json') io.stdout.write(transactionsNote(topics));
+  if (options.output !== 'json') (io.terminal.stdout ? io.stdout : io.stderr).write(transactionsNote(topics));
 }
 
 async function empty(names: readonly string[], options: Options, io: ToolIo): Promise<void> {

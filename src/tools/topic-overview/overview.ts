@@ -11,8 +11,9 @@ import { listShareGroupOffsets } from '../../client/admin/share-groups.ts';
 import { describeTopics, listTopics, type TopicDescription } from '../../client/admin/topics.ts';
 import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../../client/index.ts';
 import { allowedTo } from '../../client/refusals/allowed.ts';
+import { type Backlog, countRecords } from '../../inspect/backlog.ts';
+import { isOpen, transactionalProducers } from '../../inspect/producers.ts';
 import { kindOf } from '../shared/admin/group-tools.ts';
-import { isOpen, transactionalProducers } from '../shared/records/open-transactions.ts';
 
 /** A group that reads a topic. */
 export interface TopicReader {
@@ -27,8 +28,10 @@ export interface TopicOverview {
   readonly partitions: number;
   /** Null when a partition has no leader. */
   readonly records: number | null;
-  /** Set when producers use transactions. `records` then also counts their markers and aborted records. */
+  /** Set when producers use transactions. */
   readonly openTransactions?: number;
+  /** Set when `records` includes markers or aborted records, because the topic is too large to count or has an open transaction. */
+  readonly isEstimate?: true;
   /** The size of the partitions, with one replica of each; null when no broker reported it. */
   readonly sizeBytes: number | null;
   readonly cleanupPolicy: string;
@@ -42,6 +45,9 @@ type Offsets = ReadonlyMap<string, number>;
 
 /** For requests to every broker: one that has just died is still in the metadata, and must not hold up the others. */
 const EACH_BROKER = { timeoutMs: 2000 };
+
+/** The records of topics with transactions are counted by reading, as far as that takes only a moment. */
+const TOPIC_LIMITS = { maxOffsets: 2_000_000, maxBytes: 64_000_000, maxTotalBytes: 64_000_000, timeoutMs: 3000 };
 
 function valuesOf<K, T>(results: Results<K, T>): [K, T][] {
   return [...results].flatMap(([key, result]) => (result instanceof KafkaError ? [] : [[key, result] as [K, T]]));
@@ -124,13 +130,16 @@ async function readersOf(admin: KafkaClient, ends: Offsets): Promise<Map<string,
   ]);
   const members = new Map(valuesOf(described).map(([groupId, group]) => [groupId, group.members]));
   const offsets = new Map(valuesOf(committed));
+  const backlogsOf = (group: string): Backlog[] =>
+    [...(offsets.get(group) ?? [])].flatMap(([name, { topic, partition, committed: at }]) =>
+      at === null ? [] : { topic, partition, offset: at.offset, endOffset: ends.get(name) ?? at.offset },
+    );
+  const countOf = await countRecords(admin, groupIds.flatMap(backlogsOf));
   for (const group of groupIds.toSorted()) {
     const lags = new Map<string, number | null>();
     for (const { topic } of (members.get(group) ?? []).flatMap(({ assignment }) => assignment)) lags.set(topic, null);
-    for (const [name, { topic, committed: at }] of offsets.get(group) ?? []) {
-      const behind = at === null ? undefined : (ends.get(name) ?? at.offset) - at.offset;
-      if (behind !== undefined) lags.set(topic, (lags.get(topic) ?? 0) + Math.max(behind, 0));
-    }
+    for (const backlog of backlogsOf(group))
+      lags.set(backlog.topic, (lags.get(backlog.topic) ?? 0) + countOf(backlog).count);
     for (const [topic, lag] of lags) readers.set(topic, [...(readers.get(topic) ?? []), { group, lag }]);
   }
   return readers;
@@ -174,6 +183,17 @@ export async function topicOverviews(
     transactionalProducers(admin, readable).then(byTopic),
   ]);
   const readers = await readersOf(admin, ends);
+  const wholeLogs = new Map(
+    readable.flatMap(({ topic, partition }) => {
+      const name = partitionName(topic, partition);
+      const [offset, endOffset] = [starts.get(name), ends.get(name)];
+      return !producers.has(topic) || offset === undefined || endOffset === undefined
+        ? []
+        : [[name, { topic, partition, offset, endOffset }] as const];
+    }),
+  );
+  const countOf = await countRecords(admin, [...wholeLogs.values()], TOPIC_LIMITS);
+  const counts = new Map([...wholeLogs].map(([name, backlog]) => [name, countOf(backlog)]));
   return described.map(({ name, partitions: infos }) => {
     const partitionNames = infos.map(({ partition }) => partitionName(name, partition));
     const config = configs.get(name);
@@ -183,9 +203,12 @@ export async function topicOverviews(
       partitions: infos.length,
       records: sumOf(partitionNames, (partition) => {
         const [start, end] = [starts.get(partition), ends.get(partition)];
-        return start === undefined || end === undefined ? undefined : end - start;
+        return start === undefined || end === undefined ? undefined : (counts.get(partition)?.count ?? end - start);
       }),
       ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
+      ...(partitionNames.some((partition) => counts.get(partition)?.isExact === false)
+        ? { isEstimate: true as const }
+        : {}),
       sizeBytes: sumOf(partitionNames, (partition) => sizes?.get(partition)),
       cleanupPolicy: config?.get('cleanup.policy') ?? '',
       retentionMs: Number(config?.get('retention.ms') ?? Number.NaN),

@@ -79,12 +79,18 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
 
 /** Tells a person what transactions do to the numbers of the table; empty when no topic has any. */
 export function transactionsNote(topics: readonly TopicOverview[]): string {
-  const line = (leastOpen: number, text: string): string => {
-    const names = topics.filter(({ openTransactions = -1 }) => openTransactions >= leastOpen).map(({ topic }) => topic);
+  const line = (isMeant: (topic: TopicOverview) => boolean, text: string): string => {
+    const names = topics.filter(isMeant).map(({ topic }) => topic);
     return names.length === 0 ? '' : `${names.join(', ')}: ${text}\n`;
   };
   return (
-    line(0, 'the numbers include aborted records, and one for the end of each transaction') +
-    line(1, 'a transaction is open, and readers of committed records wait for it (ottla transactions list)')
+    line(
+      ({ isEstimate }) => isEstimate === true,
+      'the numbers may include aborted records, and one for the end of each transaction',
+    ) +
+    line(
+      ({ openTransactions = 0 }) => openTransactions > 0,
+      'a transaction is open, and readers of committed records wait for it (ottla transactions list)',
+    )
   );
 }

@@ -89,9 +89,9 @@ describe('readers', () => {
 
   test('ottla topics explains its numbers', async () => {
     expect((await run(topics, 'orders', true)).stdout).toMatch(
-      /orders: the numbers include aborted.*\norders: a transaction is open/,
+      /orders: the numbers may include aborted.*\norders: a transaction is open/,
     );
-    expect(await json(topics, 'orders')).toMatchObject([{ records: 6, openTransactions: 1 }]);
+    expect(await json(topics, 'orders')).toMatchObject([{ records: 3, openTransactions: 1, isEstimate: true }]);
   });
 
   test('the console consumer commits the leader epoch, and a reader without new records keeps it', async () => {

@@ -1,9 +1,9 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
-import { describeProducers, type ProducerState } from '../../../client/admin/producers.ts';
 import { listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { isOpen, type PartitionProducer, transactionalProducers } from '../../../inspect/producers.ts';
 import { siblingTool } from '../admin/group-tools.ts';
 import type { ToolIo } from '../tool.ts';
 
@@ -11,28 +11,6 @@ import type { ToolIo } from '../tool.ts';
 const QUICKLY = { timeoutMs: 2000 };
 /** A transaction that is open at two checks in a row holds readers up long enough to be noticed. */
 const CHECK_INTERVAL_MS = 2000;
-
-type PartitionProducer = TopicPartition & ProducerState;
-
-/** The producers that have used transactions in some partitions. Partitions that give no answer are left out. */
-export async function transactionalProducers(
-  client: KafkaClient,
-  partitions: readonly TopicPartition[],
-): Promise<PartitionProducer[]> {
-  const results = await describeProducers(client, partitions, QUICKLY);
-  return partitions.flatMap(({ topic, partition }) => {
-    const producers = results.get(partitionName(topic, partition)) ?? [];
-    if (producers instanceof KafkaError) return [];
-    // Only a marker gives a producer the epoch of a coordinator.
-    return producers
-      .filter((producer) => isOpen(producer) || producer.coordinatorEpoch >= 0)
-      .map((producer) => ({ topic, partition, ...producer }));
-  });
-}
-
-export function isOpen({ currentTransactionStartOffset }: ProducerState): boolean {
-  return currentTransactionStartOffset >= 0;
-}
 
 /** Names the open transaction with the lowest offset, and the command that shows more. */
 async function holdUpText(

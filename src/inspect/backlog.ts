@@ -1,0 +1,180 @@
+/**
+ * Counts the records between two offsets, for all of ottla's own views. The marker of a transaction takes an offset, and aborted
+ * records keep theirs. An application never gets these, so many clients never commit past them, and a difference of offsets would
+ * call a group behind that has read everything.
+ */
+import { getOrInsert } from '../base/get-or-insert.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { allowedTo } from '../client/refusals/allowed.ts';
+import { ErrorCode } from '../protocol/error-codes.ts';
+import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
+import * as batch from '../records/record-batch.ts';
+import { transactionalProducers } from './producers.ts';
+
+/** The offsets of a partition from `offset` up to `endOffset`, which is not included. */
+export interface Backlog extends TopicPartition {
+  readonly offset: number;
+  readonly endOffset: number;
+}
+
+export interface RecordCount {
+  readonly count: number;
+  /** False when a limit or an error ended the reading. The offsets that were not read then count as records. */
+  readonly isExact: boolean;
+}
+
+export interface CountLimits {
+  /** A longer backlog is not read. */
+  readonly maxOffsets: number;
+  /** The bytes that are read of one backlog, and of all together. */
+  readonly maxBytes: number;
+  readonly maxTotalBytes: number;
+  readonly timeoutMs: number;
+}
+
+const MIB = 1024 * 1024;
+/** Live views count again and again, and a few markers do not matter in a long backlog. */
+export const LAG_LIMITS: CountLimits = { maxOffsets: 10_000, maxBytes: MIB, maxTotalBytes: 16 * MIB, timeoutMs: 2000 };
+
+const READ_COMMITTED = 1;
+const LAST_VERSION_WITH_TOPIC_NAMES = 12;
+
+type Fetched = FetchResponse['responses'][number]['partitions'][number];
+
+/** The exact counts of each client's last question. They do not change while a backlog stays the same. */
+const known = new WeakMap<KafkaClient, Map<string, RecordCount>>();
+
+const keyOf = ({ topic, partition, offset, endOffset }: Backlog): string =>
+  `${topic} ${partition} ${offset} ${endOffset}`;
+const sizeOf = ({ offset, endOffset }: Backlog): number => Math.max(0, endOffset - offset);
+
+/**
+ * Returns a function that gives the count of each of the backlogs. Only partitions with transactions are read. All offsets from the
+ * start of an open transaction on count as records.
+ */
+export async function countRecords(
+  client: KafkaClient,
+  backlogs: readonly Backlog[],
+  limits = LAG_LIMITS,
+): Promise<(backlog: Backlog) => RecordCount> {
+  const counts = new Map<string, RecordCount>();
+  const budget = { bytes: limits.maxTotalBytes, endMs: client.environment.clock.monotonicMs() + limits.timeoutMs };
+  for (const backlog of await withTransactions(client, backlogs, limits)) {
+    const key = keyOf(backlog);
+    const before = known.get(client)?.get(key);
+    if (!counts.has(key)) counts.set(key, before?.isExact ? before : await readCount(client, backlog, limits, budget));
+  }
+  known.set(client, counts);
+  return (backlog) =>
+    counts.get(keyOf(backlog)) ?? { count: sizeOf(backlog), isExact: sizeOf(backlog) <= limits.maxOffsets };
+}
+
+async function withTransactions(
+  client: KafkaClient,
+  backlogs: readonly Backlog[],
+  limits: CountLimits,
+): Promise<Backlog[]> {
+  const short = backlogs.filter((backlog) => sizeOf(backlog) > 0 && sizeOf(backlog) <= limits.maxOffsets);
+  if (short.length === 0) return [];
+  try {
+    const allowed = await allowedTo(client, limits);
+    const readable = short.filter(({ topic }) => allowed.onTopic('READ', topic));
+    const partitions = new Map(
+      readable.map(({ topic, partition }) => [partitionName(topic, partition), { topic, partition }]),
+    );
+    const producers = await transactionalProducers(client, [...partitions.values()]);
+    const names = new Set(producers.map(({ topic, partition }) => partitionName(topic, partition)));
+    // Brokers forget a producer after a day, and its last marker stays.
+    return readable.filter(
+      (backlog) => names.has(partitionName(backlog.topic, backlog.partition)) || sizeOf(backlog) === 1,
+    );
+  } catch (error) {
+    if (error instanceof KafkaError) return [];
+    throw error;
+  }
+}
+
+async function readCount(
+  client: KafkaClient,
+  backlog: Backlog,
+  { maxBytes }: CountLimits,
+  budget: { bytes: number; readonly endMs: number },
+): Promise<RecordCount> {
+  let { offset } = backlog;
+  let count = 0;
+  for (let bytesLeft = maxBytes; offset < backlog.endOffset && bytesLeft > 0 && budget.bytes > 0; ) {
+    const timeoutMs = budget.endMs - client.environment.clock.monotonicMs();
+    // A broker always sends the first batch, so a backlog of one offset takes no more than that.
+    const fetchBytes = backlog.endOffset - offset === 1 ? 1 : Math.min(bytesLeft, MIB);
+    const fetched =
+      timeoutMs > 0 ? await fetchCommitted(client, { ...backlog, offset }, fetchBytes, timeoutMs) : undefined;
+    if (fetched === undefined) break;
+    const found = countIn(fetched, offset, backlog.endOffset);
+    if (found.nextOffset <= offset) break;
+    count += found.count;
+    offset = found.nextOffset;
+    bytesLeft -= fetched.records?.length ?? 0;
+    budget.bytes -= fetched.records?.length ?? 0;
+  }
+  return { count: count + sizeOf({ ...backlog, offset }), isExact: offset >= backlog.endOffset };
+}
+
+async function fetchCommitted(
+  client: KafkaClient,
+  { topic, partition, offset }: Backlog,
+  partitionMaxBytes: number,
+  timeoutMs: number,
+): Promise<Fetched | undefined> {
+  const leader = client.metadata.leader(topic, partition);
+  if (leader === undefined) return undefined;
+  try {
+    const { responses } = await client.request({
+      name: 'fetch',
+      node: leader.id,
+      timeoutMs,
+      request: fetchRequest,
+      response: fetchResponse,
+      maxVersion: LAST_VERSION_WITH_TOPIC_NAMES,
+      body: () => ({
+        maxWaitMs: 0,
+        isolationLevel: READ_COMMITTED,
+        topics: [{ topic, partitions: [{ partition, fetchOffset: offset, partitionMaxBytes }] }],
+      }),
+    });
+    return responses[0]?.partitions.find(({ errorCode }) => errorCode === ErrorCode.NONE);
+  } catch (error) {
+    if (error instanceof KafkaError) return undefined;
+    throw error;
+  }
+}
+
+/** Counts by the headers of the batches; no record is opened. */
+function countIn({ records, abortedTransactions }: Fetched, offset: number, endOffset: number) {
+  const abortedStarts = new Map<number, number[]>();
+  for (const { producerId, firstOffset } of (abortedTransactions ?? []).toSorted(
+    (a, b) => a.firstOffset - b.firstOffset,
+  ))
+    getOrInsert(abortedStarts, producerId, () => []).push(firstOffset);
+  let count = 0;
+  let nextOffset = offset;
+  for (let at = 0; records !== null && at + batch.BATCH_HEADER_SIZE <= records.length && nextOffset < endOffset; ) {
+    const sizeBytes = batch.batchSizeBytes(records, at);
+    if (
+      sizeBytes < batch.BATCH_HEADER_SIZE ||
+      at + sizeBytes > records.length ||
+      batch.magic(records, at) !== batch.CURRENT_MAGIC
+    )
+      break;
+    const from = Math.max(offset, batch.baseOffset(records, at));
+    nextOffset = batch.lastOffset(records, at) + 1;
+    const starts = batch.isTransactional(records, at) ? abortedStarts.get(batch.producerId(records, at)) : undefined;
+    const isAborted = (starts?.[0] ?? nextOffset) < nextOffset;
+    // The next marker of a producer ends its aborted transaction.
+    if (isAborted && batch.isControl(records, at)) starts?.shift();
+    if (!isAborted && !batch.isControl(records, at))
+      count += Math.max(0, Math.min(batch.recordCount(records, at), Math.min(nextOffset, endOffset) - from));
+    at += sizeBytes;
+  }
+  return { count, nextOffset };
+}
