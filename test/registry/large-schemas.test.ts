@@ -2,7 +2,6 @@
  * Goal: schemas of 1 MB are stored, normalized, compared and read again. A comparison has a budget of steps, so a quadratic one
  * fails here. With OTTLA_FIGURES=1 the longest stall of the event loop is checked, too.
  */
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { defaultEnvironment } from '../../src/client/environment.ts';
@@ -18,22 +17,33 @@ beforeAll(async () => {
 });
 afterAll(() => broker.close());
 
+/** Watches the event loop. A stall counts with its processor time where that is less, so that other programs change it little. */
+function watchStalls(): { longestMs: number; stop(): void } {
+  let [startMs, startUsage] = [performance.now(), process.cpuUsage()];
+  const timer = setInterval(() => {
+    const { user, system } = process.cpuUsage(startUsage);
+    watch.longestMs = Math.max(watch.longestMs, Math.min(performance.now() - startMs, (user + system) / 1000));
+    [startMs, startUsage] = [performance.now(), process.cpuUsage()];
+  }, 1);
+  const watch = { longestMs: 0, stop: () => clearInterval(timer) };
+  return watch;
+}
+
 test.each(LARGE_SCHEMAS)('%s with %s', { timeout: 120_000 }, async (schemaType, shape, make) => {
   const registry = registryAt(broker.bootstrapServers);
   const subject = `:.${schemaType}:${shape.replaceAll(' ', '-')}`;
   const bodies = [0, 1].map((variant) => ({ schemaType, schema: make(variant) }));
-  const delays = monitorEventLoopDelay();
-  delays.enable();
+  const stalls = watchStalls();
   try {
     for (const [i, query] of ['', '?normalize=true&format=serialized'].entries()) {
       const { status, body } = await ask(registry, `POST /subjects/${subject}/versions${query}`, bodies[i]);
       expect([status, (body as { message?: string }).message?.slice(0, 400)]).toEqual([200, undefined]);
     }
     expect(await ask(registry, `GET /subjects/${subject}/versions`)).toMatchObject({ body: [1, 2] });
-    if (CHECKS_FIGURES) process.stdout.write(`${schemaType} with ${shape}: ${Math.round(delays.max / 1e6)} ms\n`);
-    expectFigureBelow('the longest stall in ms', delays.max / 1e6, 1000);
+    if (CHECKS_FIGURES) process.stdout.write(`${schemaType} with ${shape}: ${Math.round(stalls.longestMs)} ms\n`);
+    expectFigureBelow('the longest stall in ms', stalls.longestMs, 1000);
   } finally {
-    delays.disable();
+    stalls.stop();
     registry.close();
   }
 });

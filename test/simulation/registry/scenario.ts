@@ -115,8 +115,8 @@ class RegistryScenario {
   #checkTopic(): void {
     for (const committed of this.#oracle.partitions) {
       for (let offset = 0; offset < committed.endOffset; offset++) {
-        const text = committed.textAt(offset) ?? '';
-        if (text.includes('"schema":')) this.#ledger.saw(JSON.parse(text), `the record at offset ${offset}`);
+        const value = /^\{"keytype":"SCHEMA".*?\}=(.*)$/.exec(committed.textAt(offset) ?? '')?.[1];
+        if (value !== undefined) this.#ledger.saw(JSON.parse(value), `the record at offset ${offset}`);
       }
     }
   }
