@@ -211,7 +211,8 @@ function headersOf(headers: string | undefined, onUnknownField: OnUnknownField):
 
 function bytesOf(members: Members, name: 'key' | 'value'): Buffer | null {
   const { encoding: field } = FIELDS_OF[name];
-  const [text = 'null', encoding = 'null'] = [members.get(name), members.get(field)];
+  const text = members.get(name) ?? 'null';
+  const encoding = members.get(field) ?? 'null';
   if (encoding === 'null') return plainBytes(name, text);
   if (unquoted(encoding) !== BASE64)
     throw new RecordFormatError(`"${field}" must be "${BASE64}", received ${shown(encoding)}`);
@@ -246,9 +247,9 @@ function base64Bytes(json: string): Buffer | undefined {
 
 function notesOf(members: Members, name: 'key' | 'value', onUnknownField: OnUnknownField): PartNotes | undefined {
   const fields = FIELDS_OF[name];
-  const [text = '""', encoding = 'null', schema = 'null'] = [name, fields.encoding, fields.schema].map((one) =>
-    members.get(one),
-  );
+  const text = members.get(name) ?? '""';
+  const encoding = members.get(fields.encoding) ?? 'null';
+  const schema = members.get(fields.schema) ?? 'null';
   const form = text === 'null' ? 'json' : encoding !== 'null' ? BASE64 : text.startsWith('"') ? 'string' : 'json';
   if (schema === 'null') return form === 'string' || text === 'null' ? undefined : { form };
   if (!schema.startsWith('{'))

@@ -127,7 +127,7 @@ export class TopicEncoder {
       }
       let text = isOriginal ? (notes?.decoded ?? '') : this.#jsonOf(given, shapes, source?.json);
       if (source?.json !== undefined) text = restored(text, source.json, notes?.decoded);
-      const isSameMessage = (notes?.message ?? source?.message) === source?.message;
+      const isSameMessage = (this.#messageFor(part) ?? notes?.message ?? source?.message) === source?.message;
       if (isOriginal && text === source?.json && isSameMessage) return undefined;
       return await this.#write([id ?? 0, ...fallbacks], text, given, source);
     } catch (error) {
@@ -142,9 +142,13 @@ export class TopicEncoder {
     return [...new Set([...(isAllowed ? [ownId] : []), ...ids.slice(-1)])];
   }
 
+  #messageFor(part: Part): string | undefined {
+    return part === 'key' ? this.#options.keyMessage : this.#options.message;
+  }
+
   async #write(ids: readonly number[], text: string, given: Given, source: DecodedRecord | undefined): Promise<Buffer> {
     const { part, notes, header } = given;
-    const named = part === 'key' ? this.#options.keyMessage : this.#options.message;
+    const named = this.#messageFor(part);
     const example = notes?.original ?? header;
     let failure: unknown;
     for (const id of ids) {

@@ -3,14 +3,21 @@ import { LineError } from '../shared/records/line-scanner.ts';
 /** Receives a line or a JSON value, with the number of its first line. */
 export type EntryHandler = (entry: Buffer, lineNumber: number) => void;
 
-const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = Buffer.from('"\\,:{}[]');
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const OPEN_ARRAY = 0x5b;
+const BACKSLASH = 0x5c;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 const LINE_FEED = Buffer.from('\n');
 
 const isBlank = (byte: number | undefined): boolean => byte === 0x20 || byte === 0x09 || byte === 0x0d;
 
 function skipBlanks(line: Buffer, from: number): number {
   let at = from;
-  while (isBlank(line[at])) at++;
+  while (at < line.length && isBlank(line[at])) at++;
   return at;
 }
 
@@ -94,8 +101,9 @@ export class JsonSplitter {
       this.#last = byte;
     }
     if (end >= 0 || this.#depth === 0) {
-      this.#emit(line.subarray(start, end < 0 ? length : end));
-      return end < 0 ? length : end;
+      if (end < 0) end = length;
+      this.#emit(end - start === length ? line : line.subarray(start, end));
+      return end;
     }
     this.#pieces.push(line.subarray(start), LINE_FEED);
     // Each line also takes the room of its object.
