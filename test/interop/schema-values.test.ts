@@ -45,3 +45,27 @@ test.skipIf(isMissing(python, 'jq'))('ottla and the serializers agree', { timeou
     expect(() => jsonSchemaFormat.parse(schema, []).fromJson(value), `${schema} ${value}`).toThrow('is needed');
   }
 });
+
+test.skipIf(isMissing('jq', 'sh'))('the recipe of docs/records.md changes the total and nothing else', async () => {
+  const broker = await serve();
+  onTestFinished(async () => void (await broker.stop()));
+  const shell = async (script: string, input = ''): Promise<string> => {
+    const env = { OTTLA_BOOTSTRAP_SERVERS: broker.bootstrap, NODE: process.execPath };
+    const { stdout, stderr, code } = await run('sh', ['-c', `ottla() { "$NODE" bin/ottla "$@"; }\n${script}`], {
+      env,
+      input,
+    });
+    expect(code, stderr).toBe(0);
+    return stdout;
+  };
+  const body = JSON.stringify({ schemaType: 'JSON', schema: '{"type":"object"}' });
+  await fetch(`http://${broker.bootstrap}/subjects/orders-value/versions`, { method: 'POST', body });
+  const order = (total: number): string => `{"id":202601180000000014,"price":1.10,"total":${total}}`;
+  await shell(
+    'ottla produce orders --create 1 --input json --schema',
+    `{"value":${order(7)}}\n{"key":"gone","value":null}`,
+  );
+  const recipe = /^ {4}ottla consume orders --exit --output json \|\n.*\n.*--schema.*$/m;
+  await shell(recipe.exec(readFileSync(join(repository, 'docs/records.md'), 'utf8'))?.[0] ?? 'false');
+  expect(await shell('ottla consume copy --exit')).toBe(`${order(0)}\nnull\n`);
+});

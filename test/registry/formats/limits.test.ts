@@ -23,6 +23,7 @@ test.each([
   ['{"format":"date-time"}', '"2024-02-29T12:00:00+01:00"', '"2023-02-29T12:00:00Z"'],
   [`{${NEWEST},"format":"uuid","maxLength":1}`, '"x"', '"xx"'],
   [`{${NEWEST},"anyOf":[{"properties":{"a":true}}],"unevaluatedProperties":false}`, '{"a":1}', '{"b":1}'],
+  [`{${NEWEST},"$dynamicAnchor":"n","type":"array","items":{"$dynamicRef":"#n"}}`, '[[]]', '[[1]]'],
 ])('JSON Schema %s takes %s and refuses the other value', (text, right, wrong) => {
   const schema = jsonSchemaFormat.parse(text, []);
   expect(schema.fromJson(right).toString()).toBe(right);
