@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
 import type { BrokerEnvironment } from '../broker/broker-options.ts';
+import type { BrokerServer } from '../broker/broker-server.ts';
 import { isSecured, type SecurityChoice } from '../security/setup/choice.ts';
 import type { Waiver } from './folder-protection.ts';
 import type { SecuredBroker } from './secure-broker.ts';
@@ -36,4 +37,15 @@ export async function prepareSecurity(
   if (!isSecured(request.choice) && !hadSome && !mayHaveSome) return undefined;
   const { secureBroker } = await import('./secure-broker.ts');
   return secureBroker(properties, request, environment);
+}
+
+/** The warning for a started broker that is less protected than its folder was; undefined when there is none. */
+export function protectionWarning(
+  { node, internals }: BrokerServer,
+  secured: SecuredBroker | undefined,
+): string | undefined {
+  if (secured !== undefined) return secured.warning();
+  // A folder of Apache Kafka has no record of its protection, but only an authorizer stores ACLs.
+  if (internals.loader.image.security.acls.size === 0) return undefined;
+  return `${node.logDirs[0]} has ACLs, but this start has no authorizer, so everybody who reaches the port may do everything`;
 }

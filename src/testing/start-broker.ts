@@ -12,7 +12,7 @@ import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
 import { ownName } from '../cluster/own-name.ts';
 import type { SecuredBroker } from '../node/secure-broker.ts';
-import { prepareSecurity } from '../node/start-security.ts';
+import { prepareSecurity, protectionWarning } from '../node/start-security.ts';
 import { PageDoor } from '../page/door.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
@@ -170,7 +170,7 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
       onFatal: options.onFatal ?? warnOfEnd,
     });
     const door = hasPage ? pageDoor(server, environmentOf(options, logger)) : undefined;
-    const warning = secured?.warning();
+    const warning = protectionWarning(server, secured);
     if (warning !== undefined) server.logger.warn(warning);
     const access = secured?.accessOf(server) ?? OPEN_ACCESS;
     const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);

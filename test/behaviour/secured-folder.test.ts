@@ -1,5 +1,5 @@
 /** Goal: a folder that was served with logins or ACLs is not served without them, unless the user says so. */
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type StartBrokerOptions, startBroker } from '../../src/index.ts';
@@ -46,6 +46,12 @@ test('the library refuses to forget users or ACLs, and remembers when they were 
   expect(await served()).toEqual([]);
   expect(await served({ users: { bob: 'b' } })).toEqual([expect.stringMatching(/^alice .* cannot log in any more$/)]);
   await expect(served()).rejects.toThrow('was served with users');
+});
+
+test('a folder with ACLs and no record of its protection, as Apache Kafka leaves it, gets a warning', async () => {
+  await served({ users, acls: [{ principal: 'User:bob', operation: 'Read', topic: 't' }] });
+  for (const name of ['ottla-security.json', 'ottla-security.properties']) rmSync(join(dataDir, name));
+  expect(await served()).toEqual([expect.stringContaining('has ACLs, but this start has no authorizer')]);
 });
 
 test('the loss of TLS alone is a warning', async () => {

@@ -156,7 +156,10 @@ describe('messages for people', () => {
     expect(await refusal.text()).toContain('--page');
     // A container's health check comes from the same machine.
     expect((await fetch(`http://127.0.0.1:${port}/healthz`)).status).toBe(200);
-    expect((await fetch(`http://127.0.0.1:${port}/subjects`)).status).toBe(403);
+    expect((await fetch(`http://127.0.0.1:${port}/subjects`)).status).toBe(200);
+    expect((await fetch(`http://127.0.0.1:${port}/_/doctor`)).status).toBe(200);
+    expect((await fetch(`http://127.0.0.1:${port}/_/hello`)).status).toBe(403);
+    await closed.untilPrinted(/schema registry on http:\/\/localhost:\d+, only for this machine/);
     const open = start(['--port', '0', '--host', '0.0.0.0', '--ephemeral', '--page']);
     const [, url = ''] = await open.untilPrinted(/open (http:\/\/\S+)/);
     expect((await fetch(url)).status).toBe(200);

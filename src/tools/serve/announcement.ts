@@ -75,7 +75,7 @@ export async function announce(
   io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
   if (wayIn !== undefined) io.stdout.write(`ottla: ${protectionText(wayIn)}\n`);
   if (page?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${page.url}\n`);
-  else if (page?.localUrl !== undefined)
+  else if (page?.localUrl !== undefined && page.registryUrls.length === 0)
     io.stdout.write(
       `ottla: schema registry on ${page.localUrl}, only for this machine; --page opens it and the page to all\n`,
     );

@@ -12,6 +12,7 @@ import { isTextError } from '../../base/text/decode.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
+import { protectionWarning } from '../../node/start-security.ts';
 import { userChangesIn } from '../../security/setup/user-changes.ts';
 import { announceFlagsChange } from '../flags-change.ts';
 import { systemFailure, systemFailureOf } from '../shared/options/own-command.ts';
@@ -166,7 +167,7 @@ async function runBroker(options: ServeOptions, temporary: TemporaryDir | undefi
       onOpened,
     });
     try {
-      const warning = secured?.warning();
+      const warning = protectionWarning(broker, secured);
       await page?.openRegistryPorts();
       await announce(broker, { page, access: secured?.accessOf(broker) }, options, io);
       // The warning comes last, where the user looks.
