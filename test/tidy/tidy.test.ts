@@ -277,8 +277,8 @@ describe('bans', () => {
     `^(?:${[
       'base/(?:system/|package-version)',
       'log/|raft/|records/zstd|page/assets|node/folder-protection|security/certificates/|testing/security',
-      'cluster/(?:compose/|launcher-lock|cuts|layout|node-process)',
-      'tools/(?:dump-log/|load-bundle|serve/fault-file|compose/(?:project|up)|shared/admin/running-nodes)',
+      'cluster/(?:launcher-lock|cuts|layout|node-process)',
+      'tools/(?:dump-log/|load-bundle|serve/fault-file|compose/project|shared/admin/running-nodes)',
     ].join('|')})`,
   );
   const BANS: Ban[] = [
