@@ -239,10 +239,11 @@ export class SchemasTopic {
     await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + TIMEOUT_MS);
   }
 
-  /** Creates the topic. The controller gives it one partition and up to three replicas, and has it compacted. */
+  /** Creates the topic. The controller chooses the replicas. The rest is stated, because the controller may be Apache Kafka's. */
   async create(): Promise<void> {
     const { client } = await this.#connect();
-    const result = (await createTopics(client, [{ name: TOPIC }])).get(TOPIC);
+    const configs = new Map([['cleanup.policy', 'compact']]);
+    const result = (await createTopics(client, [{ name: TOPIC, numPartitions: 1, configs }])).get(TOPIC);
     if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
     await this.refreshLeader();
   }
