@@ -232,6 +232,13 @@ services:
     ]);
   });
 
+  test('the last value of a chain wins, also when it is the first one again', () => {
+    const link = (name: string, base: string, value: number) => `${name}: { ${base} environment: { A: ${value} } }`;
+    const links = [link('a', '', 1), link('b', 'extends: a,', 2), link('c', 'extends: b,', 1)];
+    const { services } = read([`services: { ${links.join(', ')} }`]);
+    expect(services.map(({ environment }) => environment['A'])).toEqual(['1', '2', '1']);
+  });
+
   test('an included file uses the .env of its own folder', () => {
     const { services } = read(
       ['include: [kafka/compose.yml, { path: [ui.yml] }]\nservices: { app: { image: app } }'],

@@ -130,6 +130,11 @@ test('a project keeps the data that it has under the name of an included file', 
   expect((await compose('create')).stderr).toMatch(/has data of kafka.* ottla compose -p inner-\w{8} up/);
 });
 
+test('up names a variable that is not set before the failure that it causes', async () => {
+  write({ 'compose.yaml': `${KAFKA}    environment: { KAFKA_LISTENERS: "SASL_SSL://:$PORT" }` });
+  expect((await compose('create')).stderr).toMatch(/the variable PORT is not set.*\n.*kafka cannot start/);
+});
+
 test('a missing --env-file stops the real command, although Node looks at this option, too', async () => {
   write({ 'compose.yaml': USES_A, 'a.env': `A='it\\'s'` });
   const config = (file: string) => ottla('ottla', ['compose', '--env-file', file, 'config'], { cwd: folder });

@@ -89,6 +89,8 @@ export interface PlanContext<F extends FormerCluster> {
   /** Returns the name of another user of a port, if known. */
   readonly holderOf: (port: number) => string | undefined;
   readonly fileSystem: FileSystem;
+  /** Receives the warnings about the file at once, because they may explain why the plan fails. */
+  readonly warnOfFile?: (text: string) => void;
   /** Tells whether a host name leads to this machine's loopback address. */
   readonly isThisMachine: (host: string) => Promise<boolean>;
 }
@@ -139,7 +141,8 @@ export async function planCompose<F extends FormerCluster>(
   context: PlanContext<F>,
 ): Promise<ComposePlan<F>> {
   const ports = new PortChoice(context.heldPorts, context.holderOf);
-  const warnings = warningsOf(file);
+  for (const warning of warningsOf(file)) context.warnOfFile?.(warning);
+  const warnings: string[] = [];
   const resultsOf = (service: ComposeService) => {
     const files = new MountedFiles(service, context.fileSystem);
     return resultsOfCommand(service, (path) => {

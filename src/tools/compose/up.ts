@@ -91,8 +91,8 @@ async function startAll(
     holderOf: (port) => holderOf(port, context),
     fileSystem: nodeFileSystem,
     isThisMachine,
+    warnOfFile: (text) => warn(context, text),
   });
-  // They come first, because they may explain why the start fails.
   for (const warning of plan.warnings) warn(context, warning);
   const refused = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
   if (refused !== undefined) {
