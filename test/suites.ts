@@ -19,6 +19,7 @@ export const SLOW = [
   'test/registry/large-schemas.test.ts',
   'test/simulation/cluster.test.ts',
   'test/testing/process-end.test.ts',
+  'test/tools/hostile-names.test.ts',
 ];
 
 /** `npm run test:interop` */
@@ -35,5 +36,6 @@ export function isolatedFiles(): string[] {
       /\bvi\.(?:mock|doMock|resetModules)\(/.test(readFileSync(join(import.meta.dirname, path), 'utf8')),
     )
     .map((path) => `test/${path.replaceAll('\\', '/')}`)
+    .filter((path) => !SLOW.includes(path))
     .concat('test/behaviour/start-up.test.ts');
 }
