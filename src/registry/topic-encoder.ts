@@ -104,8 +104,8 @@ export class TopicEncoder {
     const source = original && (await this.#decoders[part].read(original));
     const isOriginal = notes?.form !== 'json' && original?.equals(whole) === true;
     if (isOriginal && notes?.decoded === undefined) return undefined;
-    // With a header, bytes have no mark. A string beside a named schema is decoded content, unless it is the original.
-    const mayBeEncoded = !isOriginal && notes?.form !== 'json' && !(header && notes?.form === 'string');
+    // A string beside a named schema is decoded content, whatever it looks like, unless it is the original.
+    const mayBeEncoded = !isOriginal && (notes === undefined || notes.form === 'base64');
     const encoded = mayBeEncoded ? await this.#decoders[part].read(whole) : undefined;
     const [id, ...fallbacks] = this.#idsFor(
       part,
@@ -122,7 +122,7 @@ export class TopicEncoder {
         return undefined;
       }
       const shapes = await this.#decoders[part].shapesOf(id ?? 0);
-      if (hasSchema(content) && !header && !isOriginal && !shapes.has('bytes') && notes?.form !== 'json') {
+      if (mayBeEncoded && hasSchema(content) && !header && !shapes.has('bytes')) {
         throw new Error(encoded?.error ?? 'its bytes begin with the id of a schema that does not exist');
       }
       let text = isOriginal ? (notes?.decoded ?? '') : this.#jsonOf(given, shapes, source?.json);

@@ -236,6 +236,22 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.getByRole('article').getByText('JSON, 11 B').waitFor();
   });
 
+  test('a Protobuf message is named in the form, and shown with its name', async () => {
+    const schema = 'syntax = "proto3"; message Created { string id = 1; } message Cancelled { string id = 2; }';
+    await broker.produce('events', ['first']);
+    const body = JSON.stringify({ schemaType: 'PROTOBUF', schema });
+    await fetch(`${broker.url}/subjects/events-value/versions`, { method: 'POST', body });
+    const page = await open('/');
+    await page.getByRole('button', { name: 'Write a record' }).click();
+    await page.getByLabel('Topic').fill('events');
+    await page.getByLabel('Value', { exact: true }).fill('{"id":"o7"}');
+    await page.getByLabel('Protobuf message of the value').fill('Cancelled');
+    await page.getByRole('button', { name: 'Send', exact: true }).click();
+    await page.getByRole('article').getByText('Protobuf Cancelled').waitFor();
+    const [, sent] = await broker.waitForRecords('events', 2);
+    expect(sent?.valueBytes?.toString('hex', 5)).toBe('020212026f37');
+  });
+
   test('the marks of a record follow its transaction', async () => {
     const producer = await RawProducer.start(broker.bootstrapServers, 'payments');
     await producer.untilWritten('orders', 'two teas');

@@ -145,6 +145,12 @@ describe('Avro', () => {
     expect(await sent(topic, stdout + stdout.replace('{"n":1}', '{"n":2}'), '--input', 'json')).toEqual(['02', '04']);
   });
 
+  test('a string that looks like a record with a schema stays a string', async () => {
+    const { topic, id } = await topicWith('AVRO', 'string');
+    const value = `${id}0c000000000100`;
+    expect(await edited(topic, { value })).toEqual({ value });
+  });
+
   test('a long is not decoded with the schema of another topic', async () => {
     const { id } = await topicWith('AVRO', 'long');
     await broker.produce('numbers', [{ value: Buffer.from(`${id}828304`, 'hex') }]);
