@@ -5,6 +5,8 @@ import { compactJson, depthOfJson, jsonMembers, unquoted } from '../base/json-me
 /** A header of a record. */
 export interface RecordHeader {
   readonly key: string;
+  /** The bytes of a name that is not UTF-8. */
+  readonly keyBytes?: Buffer;
   readonly value: Buffer | null;
 }
 
@@ -62,7 +64,11 @@ export function recordToJson(record: ReadRecord): string {
     offset,
     timestamp: timestampMs ?? null,
     timestampType,
-    headers: record.headers.map((header) => ({ key: header.key, ...field('value', header.value) })),
+    headers: record.headers.map((header) => ({
+      key: header.key,
+      ...(header.keyBytes && field('key', header.keyBytes)),
+      ...field('value', header.value),
+    })),
     ...field('key', key),
     ...field('value', value),
   });
@@ -104,7 +110,7 @@ const RECORD: Fields = {
   ],
   ignored: ['offset', 'timestampType', 'deliveryCount'],
 };
-const HEADER: Fields = { used: ['key', 'value', 'valueEncoding'], ignored: [] };
+const HEADER: Fields = { used: ['key', 'keyEncoding', 'value', 'valueEncoding'], ignored: [] };
 const SCHEMA: Fields = { used: ['id', 'type', 'message', 'original'], ignored: [] };
 /** The names that other tools have for the fields, in lower case and without separators. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
@@ -205,7 +211,11 @@ function headersOf(headers: string | undefined, onUnknownField: OnUnknownField):
     if (!key?.startsWith('"')) {
       throw new RecordFormatError(`a header must be {"key": "name", "value": "text"}, received ${shown(text)}`);
     }
-    return { key: wellFormed('headers', unquoted(key)), value: bytesOf(members, 'value') };
+    const value = bytesOf(members, 'value');
+    const keyBytes = members.has('keyEncoding') ? bytesOf(members, 'key') : null;
+    return keyBytes === null
+      ? { key: wellFormed('headers', unquoted(key)), value }
+      : { key: keyBytes.toString(), keyBytes, value };
   });
 }
 

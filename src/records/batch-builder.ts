@@ -7,6 +7,8 @@ import { sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint
 
 /** A header to write; a null value stays null. */
 export interface HeaderToWrite {
+  /** Replaces `key`, for a name that is not UTF-8. */
+  readonly keyBytes?: Uint8Array;
   readonly key: string | Uint8Array;
   readonly value: Uint8Array | null;
 }
@@ -287,7 +289,9 @@ export class BatchBuilder {
 const EMPTY_VIEW = new DataView(new ArrayBuffer(0));
 
 function encodeHeaders(headers: readonly HeaderToWrite[]): Buffer {
-  const keys = headers.map((header) => (typeof header.key === 'string' ? Buffer.from(header.key) : header.key));
+  const keys = headers.map(
+    (header) => header.keyBytes ?? (typeof header.key === 'string' ? Buffer.from(header.key) : header.key),
+  );
   let capacity = 5;
   headers.forEach((header, i) => {
     capacity += MAX_HEADERS_OVERHEAD + (keys[i]?.length ?? 0) + (header.value?.length ?? 0);

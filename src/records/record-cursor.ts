@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { codecName, decompress } from './compression.ts';
@@ -7,6 +8,8 @@ import * as batch from './record-batch.ts';
 /** A header of a record; `value` is null when it has none. */
 export interface RecordHeader {
   readonly key: string;
+  /** The bytes of a name that is not UTF-8. */
+  readonly keyBytes?: Buffer;
   readonly value: Buffer | null;
 }
 
@@ -219,7 +222,9 @@ export class RecordCursor {
       if (at > end) throw invalidRecord('a header reaches beyond its record');
       if (into === undefined) continue;
       const value = valueLength < 0 ? null : buffer.subarray(valueStart, at);
-      into.push({ key: buffer.toString('utf8', keyStart, keyStart + keyLength), value });
+      const key = buffer.toString('utf8', keyStart, keyStart + keyLength);
+      const keyBytes = key.includes('\ufffd') ? buffer.subarray(keyStart, keyStart + keyLength) : undefined;
+      into.push(keyBytes === undefined || isUtf8(keyBytes) ? { key, value } : { key, keyBytes, value });
     }
     if (at !== end) throw invalidRecord(`there are ${end - at} bytes after its headers`);
   }

@@ -188,6 +188,21 @@ export class TopicEncoder {
   }
 }
 
+/** True when a line has other decoded content than its bytes. False also when the schema is not known. */
+export async function hasEditedContent(decoder: TopicDecoder, topic: string, record: RecordToEncode): Promise<boolean> {
+  for (const part of ['key', 'value'] as const) {
+    const { original, decoded, form } = record[`${part}Notes`] ?? {};
+    const content = record[part];
+    // The key or value itself may have been replaced, and that is what the user wants to send.
+    const isOriginal =
+      form !== 'json' && content !== null && original?.subarray(-content.length).equals(content) === true;
+    if (!isOriginal || decoded === undefined) continue;
+    const json = (await decoder.forSubject(`${topic}-${part}`).read(original))?.json;
+    if (json !== undefined && json !== decoded && restoreUnedited(decoded, json, decoded) !== json) return true;
+  }
+  return false;
+}
+
 function isPlainText(text: string): boolean {
   return !/^\s*[[{"]/.test(text) && tryParseJson(text) === undefined;
 }

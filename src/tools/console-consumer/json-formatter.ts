@@ -34,7 +34,7 @@ export class JsonMessageFormatter implements MessageFormatter {
       offset: record.offset,
       timestampMs: hasTimestamp ? record.timestamp : undefined,
       timestampType,
-      headers: record.headers().map(({ key, value }) => ({ key, value: readBytes(value, this.#headers) })),
+      headers: record.headers().map((header) => ({ ...header, value: readBytes(header.value, this.#headers) })),
       key: readBytes(record.key(), this.#key),
       value: readBytes(record.value(), this.#value),
     });

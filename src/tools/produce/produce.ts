@@ -51,8 +51,6 @@ function contradiction(topic: string | undefined, options: ProduceOptions): stri
   if (key !== undefined && keySeparator !== undefined) {
     return '--key gives all records one key, --key-separator reads it from each line; give one of them';
   }
-  if (keySeparator !== undefined && input === 'json')
-    return 'lines of JSON have their keys in the field "key"; leave out --key-separator';
   if (schema === undefined && (message ?? keyMessage ?? avroJson) !== undefined)
     return '--message, --key-message and --avro-json need --schema';
   if (topic === undefined && typeof schema === 'string' && input === 'text') {
@@ -65,6 +63,10 @@ function contradiction(topic: string | undefined, options: ProduceOptions): stri
 export async function produce(given: string | undefined, options: ProduceOptions, io: ToolIo): Promise<number> {
   const problem = contradiction(given, options);
   if (problem !== undefined) throw refusal(COMMAND, problem);
+  if (options.keySeparator !== undefined && options.input === 'json')
+    io.stderr.write(
+      `${COMMAND}: --key-separator has no effect, because lines of JSON have their keys in the field "key"\n`,
+    );
   const properties = await clientProperties(COMMAND, options, io);
   const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
   const isTyped = io.terminal.stdin && io.terminal.stdout;
@@ -139,6 +141,7 @@ class Sending {
   readonly #unknownFields = new Set<string>();
   #lineNumber = 0;
   #emptyCount = 0;
+  #hasToldOfEdit = false;
   #typed: TypedLines | undefined;
   /** Tells about `--schema`. It is started with the first record that could need it. */
   #hint: Promise<void> | undefined;
@@ -297,14 +300,32 @@ class Sending {
     const topic = this.#topic ?? record.topic;
     if (topic === undefined) throw new RecordFormatError('it names no topic; give one: ottla produce TOPIC');
     const count = this.#partitionCounts.get(topic);
-    if (count === undefined || this.#options.schema !== undefined) return this.#sendLater(topic, record);
+    if (count === undefined || this.#options.schema !== undefined || this.#mayBeEdited(record))
+      return this.#sendLater(topic, record);
     return this.#sendTo(topic, count, record);
   }
 
   async #sendLater(topic: string, record: RecordFromJson): Promise<void> {
     const count = this.#partitionCounts.get(topic) ?? (await this.#connect(topic));
+    // This is no refusal, because the same id may mean another schema in this cluster.
+    if (
+      this.#mayBeEdited(record) &&
+      (await this.#schemas.isEdited(topic, record, this.#producer.client).catch(() => false))
+    ) {
+      this.#hasToldOfEdit = true;
+      const remedy = 'The bytes are sent as they are, here and in later lines; --schema sends the edited content';
+      this.#remark(`line ${this.#lineNumber}: its decoded content is not that of its bytes. ${remedy}`);
+    }
     const encoded = this.#options.schema === undefined ? record : await this.#schemas.encode(topic, record);
     await this.#sendTo(topic, count, encoded);
+  }
+
+  #mayBeEdited({ keyNotes, valueNotes }: RecordFromJson): boolean {
+    return (
+      (keyNotes?.decoded ?? valueNotes?.decoded) !== undefined &&
+      this.#options.schema === undefined &&
+      !this.#hasToldOfEdit
+    );
   }
 
   /** Tells once that a topic has a schema, because readers would fail on records without it. */

@@ -17,6 +17,7 @@ export class Schemas {
   readonly #logger: Logger;
   readonly #options: EncoderOptions;
   readonly #encoders = new Map<string, TopicEncoder>();
+  #readable: Promise<boolean> | undefined;
   #decoder: Promise<TopicDecoder> | undefined;
 
   constructor(properties: Properties, io: ToolIo, logger: Logger, options: EncoderOptions) {
@@ -52,10 +53,23 @@ export class Schemas {
 
   /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes two requests. */
   async existFor(topic: string, client: KafkaClient): Promise<boolean> {
-    if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return false;
-    const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
-    if (found === undefined || found instanceof Error) return false;
-    return (await (await this.#open()).idsOf(`${topic}-value`)).length > 0;
+    return (await this.#areReadable(client)) && (await (await this.#open()).idsOf(`${topic}-value`)).length > 0;
+  }
+
+  /** True when somebody has changed `decodedKey` or `decodedValue` of a line. */
+  async isEdited(topic: string, record: RecordFromJson, client: KafkaClient): Promise<boolean> {
+    if (!(await this.#areReadable(client))) return false;
+    const { hasEditedContent } = await import('../../registry/index.ts');
+    return hasEditedContent(await this.#open(), topic, record);
+  }
+
+  #areReadable(client: KafkaClient): Promise<boolean> {
+    this.#readable ??= (async () => {
+      if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return false;
+      const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
+      return found !== undefined && !(found instanceof Error);
+    })();
+    return this.#readable;
   }
 
   close(): void {

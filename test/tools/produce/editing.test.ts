@@ -186,3 +186,19 @@ test('a line that does not fit is never sent as a string', async () => {
   ]);
   expect(await sent((await topicWith('AVRO', 'bytes')).topic, '"hello"\né')).toEqual([hex('hello'), hex('é')]);
 });
+
+test('without --schema, an edit of decodedValue is not sent, and the user is told', async () => {
+  const { topic } = await topicWith('AVRO', record('R', { n: 'long', m: 'int' }));
+  await run(produceTool, [topic, '--create', '--schema'], '{"n":202601180000000014,"m":1}');
+  const line = JSON.parse((await run(consumeTool, [topic, '--exit', '--output', 'json'])).stdout);
+  const restore = (changed: Line) => run(produceTool, [topic, '--input', 'json'], JSON.stringify(changed));
+  expect(await restore(line)).toMatchObject({ code: 0, stderr: '' });
+  const { stderr } = await restore({ ...line, decodedValue: { ...line.decodedValue, m: 2 } });
+  expect(stderr).toMatch(/line 1: its decoded content is not that of its bytes.*--schema/);
+});
+
+test('the name of a header keeps bytes that are not UTF-8', async () => {
+  const headers = [{ key: Buffer.from('caf\xe9', 'latin1').toString('base64'), keyEncoding: 'base64', value: 'v' }];
+  await run(produceTool, ['names', '--create', '--input', 'json'], JSON.stringify({ value: 'a', headers }));
+  expect(JSON.parse((await run(consumeTool, ['names', '--exit', '--output', 'json'])).stdout).headers).toEqual(headers);
+});
