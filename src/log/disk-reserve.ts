@@ -66,9 +66,9 @@ class Reserve {
       if (isNeeded && !exists) {
         // Without some room beside the reserve, the disk would be full again at once.
         if (usableBytes < sizeBytes * 1.25) {
- this.#spend(Math.min(usableBytes, sizeBytes));
- return;
-}
+          this.#spend(Math.min(usableBytes, sizeBytes));
+          return;
+        }
         this.#create(sizeBytes);
       }
       if (this.isSpent) logger.warn(`the disk of ${this.directory} has room again`);

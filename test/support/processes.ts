@@ -85,6 +85,9 @@ async function askBrokerToStop(pid: number | undefined, env: NodeJS.ProcessEnv):
   return node !== undefined;
 }
 
+/** Only the speed of the machine decides whether a stop prints this line. */
+const SLOW_STOP = /^waiting for .*; Ctrl-C again ends this at once\n/m;
+
 export class BackgroundProcess {
   readonly child: ChildProcessWithoutNullStreams;
   readonly #env: NodeJS.ProcessEnv;
@@ -101,7 +104,7 @@ export class BackgroundProcess {
       this.stdout += chunk.toString();
     });
     this.child.stderr.on('data', (chunk: Buffer) => {
-      this.stderr += chunk.toString();
+      this.stderr += chunk.toString().replace(SLOW_STOP, '');
     });
     this.child.stdin.on('error', () => {});
     this.child.on('close', (code, signal) => {
