@@ -58,6 +58,8 @@ export interface RebalanceListener {
 export interface GroupConsumerOptions {
   readonly environment?: Partial<ClientEnvironment>;
   readonly listener?: RebalanceListener;
+  /** Returns false when delivered records were lost on their way. Nothing is committed automatically then. */
+  readonly mayCommit?: () => boolean;
 }
 
 /** Called for each record; the result false stops the poll after it. */
@@ -77,6 +79,7 @@ export class GroupConsumer {
   readonly #membership: Membership;
   readonly #listener: RebalanceListener;
   readonly #autoCommit: boolean;
+  readonly #mayCommit: () => boolean;
   readonly #autoCommitIntervalMs: number;
   readonly #stateChange: Pause;
   readonly #commitPause: Pause;
@@ -106,7 +109,7 @@ export class GroupConsumer {
     checkHeartbeat(values);
     const fetcher = await Fetcher.create(properties, options);
     try {
-      return new GroupConsumer(fetcher, values, request, options.listener ?? {});
+      return new GroupConsumer(fetcher, values, request, options);
     } catch (error) {
       fetcher.close();
       throw error;
@@ -117,11 +120,12 @@ export class GroupConsumer {
     fetcher: Fetcher,
     values: ConfigValues,
     request: SubscriptionRequest,
-    listener: RebalanceListener,
+    options: GroupConsumerOptions,
   ) {
     this.#fetcher = fetcher;
     this.#client = fetcher.client;
-    this.#listener = listener;
+    this.#listener = options.listener ?? {};
+    this.#mayCommit = options.mayCommit ?? (() => true);
     this.#autoCommit = values.boolean('enable.auto.commit');
     this.#autoCommitIntervalMs = values.number('auto.commit.interval.ms');
     this.#stateChange = new Pause(this.#client.environment.clock);
@@ -276,6 +280,7 @@ export class GroupConsumer {
   // The group refuses a commit when another member owns the partitions; the commits of that member count then. A commit
   // that only repeats the last one is tried once.
   async #tryCommitOffsets(offsets: readonly PartitionOffset[]): Promise<boolean> {
+    if (!this.#mayCommit()) return false;
     const timeoutMs = this.#isAhead ? this.#client.config.requestTimeoutMs : 0;
     try {
       await this.#offsets.commit(offsets, this.#membership.generation, timeoutMs);

@@ -47,6 +47,8 @@ export class Cluster {
   #spec: ClusterSpec;
   /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
   #resetsPasswords = false;
+  /** The options with which the user lets the nodes of a compose project start with less protection than their data had. */
+  consents: readonly string[] = [];
 
   private constructor(layout: ClusterLayout, spec: ClusterSpec, environment: ClusterEnvironment) {
     this.layout = layout;
@@ -259,6 +261,8 @@ export class Cluster {
       ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(hasPage ? [] : ['--no-page']),
+      // Any other cluster keeps its protection until the user changes it.
+      ...(fileSystem.exists(this.layout.composeNotesPath) ? this.consents : ['--no-users', '--no-acls', '--no-tls']),
     ];
     await this.process(node.id).start(command, args, endsWithUs, userChanges);
   }

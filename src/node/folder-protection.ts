@@ -8,8 +8,9 @@ import { storageError } from '../broker/data-dir.ts';
 import { listenerSettings } from '../broker/listeners/listener-settings.ts';
 
 export interface Protection {
-  /** True when clients log in, with SASL or with a certificate. */
+  /** True when clients log in, with SASL or with a certificate: at some listener, and at all of them. */
   readonly login: boolean;
+  readonly loginEverywhere: boolean;
   readonly tls: boolean;
   readonly acls: boolean;
 }
@@ -28,8 +29,8 @@ export interface Waiver {
   readonly noUsers: boolean;
   readonly noTls: boolean;
   readonly noAcls: boolean;
-  /** True when a file of properties describes the broker. It may change the protection that such a file gave. */
-  readonly hasConfigFile: boolean;
+  /** True when the user has named the listeners. As in Kafka, properties may then change what properties gave. */
+  readonly namesListeners: boolean;
   /** The front whose option names the messages use. */
   readonly front: 'command' | 'library';
 }
@@ -69,7 +70,15 @@ export function readState(fileSystem: FileSystem, directory: string): SecuritySt
     if (nodePassword && Array.isArray(userNames)) {
       // The files of 854bda8 have neither `login` nor `tls`.
       const { login = userNames.length > 0, tls = fileSystem.exists(join(directory, SECURITY_FILE_NAMES.ca)) } = stored;
-      return { nodePassword, userNames, login, tls, acls, isByProperties };
+      return {
+        nodePassword,
+        userNames,
+        login,
+        loginEverywhere: stored.loginEverywhere ?? login,
+        tls,
+        acls,
+        isByProperties,
+      };
     }
   } catch {
     // The parser's message would quote the password.
@@ -87,24 +96,41 @@ export function writeState(fileSystem: FileSystem, directory: string, state: Sec
   }
 }
 
-export function protectionOf({ node, config }: BrokerServer): Protection {
+/** @param ownListener a listener that only ottla itself uses */
+export function protectionOf({ node, config }: BrokerServer, ownListener: string | undefined): Protection {
   const type = node.roles.has('broker') ? 'broker' : 'controller';
-  const listeners = node.listeners.filter((listener) => listener.type === type);
-  const asksForCertificate = (name: string): boolean =>
-    listenerSettings(config, name).string('ssl.client.auth').toLowerCase() === 'required';
+  const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== ownListener);
+  const hasLogin = ({ name, securityProtocol }: (typeof listeners)[number]): boolean =>
+    securityProtocol.startsWith('SASL') ||
+    (securityProtocol === 'SSL' &&
+      listenerSettings(config, name).string('ssl.client.auth').toLowerCase() === 'required');
   return {
-    login: listeners.some(
-      ({ name, securityProtocol }) =>
-        securityProtocol.startsWith('SASL') || (securityProtocol === 'SSL' && asksForCertificate(name)),
-    ),
+    login: listeners.some(hasLogin),
+    loginEverywhere: listeners.length > 0 && listeners.every(hasLogin),
     tls: listeners.some(({ securityProtocol }) => securityProtocol.endsWith('SSL')),
     acls: node.authorizer !== undefined,
   };
 }
 
+/** The protection that a folder remembers after a start. Only the user's word takes something away. */
+export function remembered(
+  before: Protection | undefined,
+  now: Protection,
+  { noUsers, noTls, noAcls }: Waiver,
+): Protection {
+  const kept = (name: keyof Protection, isGivenUp: boolean): boolean =>
+    now[name] || (before?.[name] === true && !isGivenUp);
+  return {
+    login: kept('login', noUsers),
+    loginEverywhere: kept('loginEverywhere', noUsers),
+    tls: kept('tls', noTls || noUsers),
+    acls: kept('acls', noAcls || noUsers),
+  };
+}
+
 /**
- * Compares the protection of a start with that of the one before. Throws KafkaError INVALID_CONFIG when logins or ACLs are gone
- * and the user has not said so. Returns a warning for a smaller loss.
+ * Compares the protection of a start with that of the folder. Throws KafkaError INVALID_CONFIG when logins or ACLs are gone and the
+ * user has not said so. Returns a warning for a smaller loss.
  */
 export function checkProtection(
   directory: string,
@@ -113,25 +139,22 @@ export function checkProtection(
   waiver: Waiver,
 ): string | undefined {
   const words = WORDS[waiver.front];
-  const lostLogin = before.login && !now.login && !waiver.noUsers;
-  const lostAcls = before.acls && !now.acls && !waiver.noAcls && !waiver.noUsers;
-  if (!lostLogin && !lostAcls) {
-    if (!before.tls || now.tls || waiver.noTls || waiver.noUsers) return undefined;
-    return `${directory} was served with TLS, and now the traffic is not encrypted. Add ${before.isByProperties ? 'its properties' : words.tls}, or ${words.noTls} if you mean it`;
-  }
-  const loss = `${directory} was served with ${lostLogin ? 'users' : 'ACLs'}`;
-  const who = lostLogin ? 'everybody who reaches the port' : 'every user';
-  if (before.isByProperties && waiver.hasConfigFile)
-    return `${loss}, and with the present properties ${who} may do everything`;
+  const wanted = remembered(before, now, waiver);
+  const lostLogin = wanted.login !== now.login || wanted.loginEverywhere !== now.loginEverywhere;
+  const lostAcls = wanted.acls !== now.acls;
+  const lostTls = wanted.tls !== now.tls;
+  if (!lostLogin && !lostAcls && !lostTls) return undefined;
   const users = waiver.front === 'command' ? before.userNames.map((name) => `--user ${name}`) : [words.users];
-  const options = [
-    ...(lostLogin ? users : []),
-    ...(before.tls && !now.tls ? [words.tls] : []),
-    ...(lostAcls ? [words.acls] : []),
-  ];
+  const options = [...(lostLogin ? users : []), ...(lostTls ? [words.tls] : []), ...(lostAcls ? [words.acls] : [])];
   const missing = before.isByProperties
     ? 'the properties that it had'
     : options.join(waiver.front === 'command' ? ' ' : ', ');
-  const remedy = `Add ${missing}, or ${lostLogin ? words.noUsers : words.noAcls} if you mean it`;
-  throw new KafkaError('INVALID_CONFIG', `${loss}, and now ${who} could do everything. ${remedy}`);
+  const [loss, consent] = lostLogin
+    ? ['users, and now everybody who reaches the port could do everything', words.noUsers]
+    : lostAcls
+      ? ['ACLs, and now every user could do everything', words.noAcls]
+      : ['TLS, and now the traffic is not encrypted', words.noTls];
+  const text = `${directory} was served with ${loss}. Add ${missing}, or ${consent} if you mean it`;
+  if ((before.isByProperties && waiver.namesListeners) || !(lostLogin || lostAcls)) return text;
+  throw new KafkaError('INVALID_CONFIG', text);
 }

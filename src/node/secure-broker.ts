@@ -17,7 +17,14 @@ import {
   writeClientFiles,
 } from '../security/setup/client-settings.ts';
 import { hostsOf, listOf, securedProperties } from '../security/setup/node-properties.ts';
-import { checkProtection, protectionOf, readState, type SecurityState, writeState } from './folder-protection.ts';
+import {
+  checkProtection,
+  protectionOf,
+  readState,
+  remembered,
+  type SecurityState,
+  writeState,
+} from './folder-protection.ts';
 import { dataDirsOf, type SecurityEnvironment, type SecurityRequest } from './start-security.ts';
 
 export interface SecuredBroker {
@@ -35,7 +42,7 @@ export interface SecuredBroker {
  */
 export function secureBroker(
   given: ReadonlyMap<string, string>,
-  { choice, waiver, otherHosts = [] }: SecurityRequest,
+  { choice, waiver, otherHosts = [], ownListener }: SecurityRequest,
   environment: SecurityEnvironment,
 ): SecuredBroker {
   checkChoice(choice);
@@ -76,19 +83,13 @@ export function secureBroker(
     stored = state;
   };
   const stateOf = (server: BrokerServer, userNames: readonly string[]): SecurityState => {
-    const { login, tls, acls } = protectionOf(server);
-    return {
-      nodePassword,
-      userNames,
-      login,
-      tls,
-      acls,
-      isByProperties: users.length === 0 && (login || acls || !choice.tls),
-    };
+    const now = protectionOf(server, ownListener);
+    const isByProperties = users.length === 0 && (now.login || now.acls || (former?.isByProperties ?? !choice.tls));
+    return { nodePassword, userNames, ...remembered(former, now, waiver), isByProperties };
   };
   let warning: string | undefined;
   const beforeOpening = (server: BrokerServer): void => {
-    warning = former && checkProtection(stateDirectory, former, protectionOf(server), waiver);
+    warning = former && checkProtection(stateDirectory, former, protectionOf(server, ownListener), waiver);
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) remember(stateOf(server, [...names, ...droppedNames]));
   };

@@ -12,6 +12,8 @@ export interface SecurityRequest {
   readonly waiver: Waiver;
   /** More names for the certificate than those of the listeners. */
   readonly otherHosts?: readonly string[];
+  /** A listener that only the launcher of a cluster uses. */
+  readonly ownListener?: string;
 }
 
 export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;

@@ -205,7 +205,7 @@ function securityOf(
     noUsers,
     noTls: tls === false,
     noAcls: acls === false,
-    hasConfigFile: 'listeners' in config,
+    namesListeners: 'listeners' in config,
     front: 'library',
   } as const;
   return prepareSecurity(properties, { choice: { ...NO_SECURITY, ...choiceOf(options) }, waiver }, systemEnvironment);

@@ -13,9 +13,14 @@ export async function withProcessIo(act: (io: ToolIo) => Promise<number>): Promi
     process.exitCode = 1;
   };
   process.once('beforeExit', endTooEarly);
-  const exitCode = await act(io).finally(() => process.off('beforeExit', endTooEarly));
+  let exitCode = await act(io).finally(() => process.off('beforeExit', endTooEarly));
   io.showStatus?.('');
-  await Promise.all([io.stdout.drained(), io.stderr.drained()]);
+  await io.stdout.drained();
+  if (io.stdout.failure !== undefined) {
+    io.stderr.write(`ottla: the output is incomplete, because it could not be written: ${io.stdout.failure.message}\n`);
+    exitCode ||= 1;
+  }
+  await io.stderr.drained();
   endSoon(io, exitCode);
   return exitCode;
 }

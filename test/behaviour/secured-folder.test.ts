@@ -56,9 +56,9 @@ test('a folder with ACLs and no record of its protection, as Apache Kafka leaves
 
 test('the loss of TLS alone is a warning', async () => {
   await served({ tls: true });
-  expect(await served()).toEqual([
-    expect.stringContaining('was served with TLS, and now the traffic is not encrypted'),
-  ]);
+  for (const _ of [1, 2]) expect(await served()).toEqual([expect.stringContaining('was served with TLS')]);
+  await served({ tls: false });
+  expect(await served()).toEqual([]);
 });
 
 test('the state file of 854bda8 protects its folder', async () => {
@@ -87,7 +87,10 @@ test("Kafka's properties protect a folder, too, and --port keeps their login", a
   const { code, stdout, stderr } = await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir]);
   expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
   expect(stderr).toMatch(/was served with users, .* Add the properties that it had, or --no-users if you mean it\n$/);
-  expect(await served({ config: { listeners: 'PLAINTEXT://127.0.0.1:0' } })).toEqual([
-    expect.stringContaining('with the present properties everybody who reaches the port may do everything'),
-  ]);
+  writeFileSync(file, '');
+  expect((await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir, '--config', file])).code).toBe(1);
+  // Listeners that the user has named count as in Kafka, but the folder does not forget its protection.
+  const warnings = await served({ config: { listeners: 'PLAINTEXT://127.0.0.1:0' } });
+  expect(warnings).toEqual([expect.stringContaining('everybody who reaches the port could do everything')]);
+  await expect(served()).rejects.toThrow('was served with users');
 });

@@ -330,3 +330,40 @@ test('a registry that is open in the file stays open beside an open listener', {
   expect(await status(/^open ready on (\S+)$/m)).toBe(200);
   expect(await status(/^closed ready on (\S+) with the logins/m)).toBe(401);
 });
+
+test('data with logins is not opened by a lost variable, and a restart names a changed JAAS file', async () => {
+  const port = await freePort();
+  const environment = {
+    KAFKA_LISTENERS: `OUT://:${port}`,
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: ['OUT:$', '{PROTOCOL:-PLAINTEXT}'].join(''),
+    KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN',
+    KAFKA_OPTS: '-Djava.security.auth.login.config=/jaas.conf',
+  };
+  const kafka = { image: 'apache/kafka', ports: [`${port}:${port}`], volumes: ['./jaas.conf:/jaas.conf'], environment };
+  const jaas = (users: string) => ({ 'jaas.conf': `KafkaServer { ${PLAIN} ${users}; };` });
+  write({
+    'compose.yml': JSON.stringify({ services: { kafka } }),
+    '.env': 'PROTOCOL=SASL_PLAINTEXT',
+    ...jaas('user_a="p" user_b="q"'),
+  });
+  const compose = (...args: string[]) =>
+    ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
+  expect((await compose('up', '-d')).code).toBe(0);
+  expect(await compose('restart')).toMatchObject({ code: 0, stderr: '' });
+  write(jaas('user_a="p"'));
+  expect((await compose('restart')).stderr).toContain('a mounted file has changed');
+  write({ '.env': '' });
+  expect(await compose('up', '-d')).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/was served with users.*--no-users/),
+  });
+  expect((await compose('up', '-d', '--no-users')).code).toBe(0);
+  expect(await topicsSeen({ 'bootstrap.servers': `localhost:${port}` })).toEqual([]);
+}, 240_000);
+
+test.each([{ env: 'kafka.env' }, { variables: ['A=1'] }, { settings: './kafka.env' }])(
+  'the unknown key of %j stops a broker',
+  async (more) => {
+    await expect(plan('PLAINTEXT', {}, more)).rejects.toThrow('has the unknown key');
+  },
+);

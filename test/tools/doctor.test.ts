@@ -156,3 +156,13 @@ test.each([
     { sentence: expect.stringContaining(`Broker 1 tells its clients to come to ${address}, but ${why}.`) },
   ]);
 });
+
+test('a broker that advertises the address of another cluster', async () => {
+  await using other = await startBroker();
+  await using broker = await startBroker({
+    config: { 'advertised.listeners': `PLAINTEXT://${other.bootstrapServers}` },
+  });
+  const { code, stdout } = await run(`127.0.0.1:${broker.port}`, ['--output', 'json']);
+  expect(code).toBe(1);
+  expect(JSON.parse(stdout).findings).toMatchObject([{ rule: 'other-cluster' }]);
+});

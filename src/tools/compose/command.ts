@@ -160,6 +160,8 @@ class ComposeProgram {
       .option('--wait', 'the same; up always waits until they are ready')
       .option('--force-recreate', 'restart running ones too')
       .option('--remove-orphans', 'stop and remove services that are no longer in the file')
+      .option('--no-users', 'start although the data had logins, and the file has none or fewer')
+      .option('--no-acls', 'start although the data had ACLs, and the file has no authorizer')
       .addOption(new Option('--no-start').hideHelp())
       .action((services: string[], options: object) =>
         this.#runVerb(async (context) => (await import('./up.ts')).up(context, services, options)),
@@ -185,7 +187,11 @@ class ComposeProgram {
       ['restart', 'stop services and start them again'],
     ] as const) {
       this.#verb(`${name} [services...]`, does).action((services: string[]) =>
-        this.#runVerb(async (context) => (await import('./verbs.ts')).changeState(context, services, name)),
+        this.#runVerb(async (context) => {
+          const code = await (await import('./verbs.ts')).changeState(context, services, name);
+          if (name !== 'stop') await (await import('./up.ts')).warnOfChanges(context, services);
+          return code;
+        }),
       );
     }
     for (const [name, does, done] of [

@@ -1,13 +1,14 @@
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { nodeFileSystem } from '../../base/system/file-system.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { normalProjectName } from '../../cluster/compose/file.ts';
-import { type PlannedCluster, planCompose, quorumSettings } from '../../cluster/compose/plan.ts';
+import { type ComposeFile, normalProjectName } from '../../cluster/compose/file.ts';
+import { type ComposePlan, type PlannedCluster, planCompose, quorumSettings } from '../../cluster/compose/plan.ts';
 import { selectServices } from '../../cluster/compose/selection.ts';
 import { withLauncherLock } from '../../cluster/launcher-lock.ts';
-import { ClusterError } from '../../cluster/layout.ts';
+import { ClusterError, type ClusterSpec } from '../../cluster/layout.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
@@ -35,6 +36,9 @@ export interface UpOptions {
   readonly start?: boolean;
   readonly forceRecreate?: boolean;
   readonly removeOrphans?: boolean;
+  /** False after `--no-users` and `--no-acls`. */
+  readonly users?: boolean;
+  readonly acls?: boolean;
   /** True when it is an error that a named service is not run. */
   readonly mustRun?: boolean;
 }
@@ -70,29 +74,62 @@ export async function up(context: ComposeContext, services: readonly string[], o
   return followUntilInterrupted(context, clusters);
 }
 
+async function planFor(
+  context: ComposeContext,
+  whole: ComposeFile,
+  services: readonly string[],
+  orphans: readonly ProjectCluster[],
+  warnOfFile: (text: string) => void,
+): Promise<{ file: ComposeFile; plan: ComposePlan<ProjectCluster> }> {
+  const served = registriesOf(nodesOf(context, [])).map(({ service }) => service);
+  const former = context.project
+    .clusters()
+    .filter(({ directory }) => orphans.every((orphan) => orphan.directory !== directory));
+  const file = selectServices(whole, services, served, quorumSettings({ former, fileSystem: nodeFileSystem }));
+  const plan = await planCompose(file, {
+    random: context.environment.random,
+    former,
+    heldPorts: new Set([...nodesOf(context, []), ...allNodes(orphans)].flatMap(portsInUse)),
+    holderOf: (port) => holderOf(port, context),
+    fileSystem: nodeFileSystem,
+    isThisMachine,
+    warnOfFile,
+  });
+  return { file, plan };
+}
+
+/** Warns when `up` would give running services other settings. A restarted container would read its mounted files again. */
+export async function warnOfChanges(context: ComposeContext, services: readonly string[]): Promise<void> {
+  if (context.file === undefined) return;
+  const isChanged = await planFor(context, context.file, services, [], () => {}).then(
+    ({ plan }) =>
+      plan.clusters.some(
+        ({ former, spec }) => former !== undefined && !isDeepStrictEqual(settingsOf(former.spec), settingsOf(spec)),
+      ),
+    (error: unknown) => error instanceof ClusterError || Promise.reject(error),
+  );
+  if (isChanged)
+    warn(
+      context,
+      'the compose file or a mounted file has changed, and the brokers have their former settings and users; up applies the change',
+    );
+}
+
+const settingsOf = ({ overrides, nodes }: ClusterSpec): unknown[] => [
+  overrides,
+  ...nodes.map((node) => node.overrides ?? {}),
+];
+
 async function startAll(
   context: ComposeContext,
   services: readonly string[],
   options: UpOptions,
   isCancelled: () => boolean,
 ): Promise<Started[]> {
-  const { io, project, environment } = context;
+  const { io, project } = context;
   if (context.file === undefined) throw new ClusterError('there is no compose file here; name it with -f');
-  const served = registriesOf(nodesOf(context, [])).map(({ service }) => service);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
-  const former = project
-    .clusters()
-    .filter(({ directory }) => orphans.every((orphan) => orphan.directory !== directory));
-  const file = selectServices(context.file, services, served, quorumSettings({ former, fileSystem: nodeFileSystem }));
-  const plan = await planCompose(file, {
-    random: environment.random,
-    former,
-    heldPorts: new Set([...nodesOf(context, []), ...allNodes(orphans)].flatMap(portsInUse)),
-    holderOf: (port) => holderOf(port, context),
-    fileSystem: nodeFileSystem,
-    isThisMachine,
-    warnOfFile: (text) => warn(context, text),
-  });
+  const { file, plan } = await planFor(context, context.file, services, orphans, (text) => warn(context, text));
   for (const warning of plan.warnings) warn(context, warning);
   const refused = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
   if (refused !== undefined) {
@@ -188,6 +225,9 @@ async function startOne(
   const found = context.project.write(planned);
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
+  found.cluster.consents = (['users', 'acls'] as const).flatMap((name) =>
+    options[name] === false ? `--no-${name}` : [],
+  );
   try {
     await found.cluster.start(isCancelled, usersOf(found));
   } catch (error) {

@@ -3,6 +3,7 @@ import { leftAlone } from '../../base/system/own-files.ts';
 import { safeLine, unicodeEscape } from '../../base/text/escape.ts';
 import { kindOf } from '../../cluster/compose/container/images.ts';
 import { documentText } from '../../cluster/compose/document/document.ts';
+import { mapOf } from '../../cluster/compose/document/yaml-values.ts';
 import { PortChoice } from '../../cluster/compose/port-choice.ts';
 import { isActive, warningsOf } from '../../cluster/compose/problems.ts';
 import { registryPort } from '../../cluster/compose/schema-registry.ts';
@@ -267,6 +268,13 @@ export async function config(context: ComposeContext, options: ConfigOptions): P
   const { name: _, ...sections } = file.document;
   const document = withEscapedDollars({ name: file.project, ...sections });
   const isJson = (options.format ?? output) === 'json';
+  // Docker prints the values of variables as texts.
+  if (options.format === 'json') {
+    for (const service of Object.values(mapOf(mapOf(document)['services']))) {
+      const variables = mapOf(mapOf(service)['environment']);
+      for (const [name, value] of Object.entries(variables)) if (value !== null) variables[name] = String(value);
+    }
+  }
   // YAML has the other control characters in escapes already, and these only within double quotes.
   const yaml = () => documentText(document).replaceAll(/[\x7f-\x9f]/g, unicodeEscape);
   io.stdout.write(isJson ? `${safeLine(JSON.stringify(document))}\n` : yaml());

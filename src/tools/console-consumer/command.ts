@@ -71,7 +71,10 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   if (include === '') refuse(illegalArgument('Topic pattern to subscribe to cannot be empty'));
   if (isForPerson && topic !== undefined) void noteMissingTopic(topic, properties, io);
   const request = topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
-  const source = await GroupConsumer.create(properties, request, { environment });
+  const source = await GroupConsumer.create(properties, request, {
+    environment,
+    mayCommit: () => io.stdout.failure === undefined,
+  });
   io.stderr.write(notice);
   if (explainsWaits) void watchOpenTransactions(source.client.apart, () => source.owned, io);
   return {

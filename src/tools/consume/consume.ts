@@ -254,6 +254,7 @@ class Consumption {
       { topics: this.#topics },
       {
         environment,
+        mayCommit: () => this.#io.stdout.failure === undefined,
         listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
       },
     );

@@ -1,5 +1,5 @@
 /** A broker that answers at the given address, but not at the one that it advertises, is not down: its configuration is wrong. */
-import type { NodeNews } from '../../client/environment.ts';
+import type { Exchange, NodeNews } from '../../client/environment.ts';
 import type { ClusterFacts } from '../../doctor/facts.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { isUnknownHost } from '../shared/admin/broker-watch.ts';
@@ -7,6 +7,25 @@ import { isUnknownHost } from '../shared/admin/broker-watch.ts';
 /** Remembers what became of the doctor's own connections to advertised addresses. */
 export class AdvertisedAddresses {
   readonly #news = new Map<string, NodeNews>();
+
+  readonly #clusterIds = new Set<string>();
+
+  readonly answered = ({ response }: Exchange): void => {
+    if ('clusterId' in response && typeof response.clusterId === 'string') this.#clusterIds.add(response.clusterId);
+  };
+
+  /** The finding when the given address and the advertised ones lead to different clusters. */
+  otherCluster(addresses: string): Finding | undefined {
+    if (this.#clusterIds.size < 2) return undefined;
+    const reason =
+      'It advertises the address of another cluster, or the given addresses belong to several. Change advertised.listeners.';
+    const sentence = `Clients that come to ${addresses} are sent on to another cluster, and read and write there. ${reason}`;
+    const evidence = [
+      `cluster ids: ${[...this.#clusterIds].join(', ')}`,
+      `advertised: ${[...this.#news.keys()].join(', ')}`,
+    ];
+    return { rule: 'other-cluster', severity: 'problem', about: {}, sentence, evidence, command: null };
+  }
 
   hear(news: NodeNews): void {
     const address = `${news.host}:${news.port}`;

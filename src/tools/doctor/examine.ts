@@ -48,7 +48,11 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
       advertised.hear(news);
       if (news.isBroker === true) hungUp.add(`${news.host}:${news.port}`);
     };
-    client = await KafkaClient.create('admin', properties, { clock, random, logger: { ...silentLogger, nodeNews } });
+    client = await KafkaClient.create('admin', properties, {
+      clock,
+      random,
+      logger: { ...silentLogger, nodeNews, answered: advertised.answered },
+    });
     const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
     const terminal = { command: 'ottla', bootstrapServers: addresses, options: more, principal: principalOf(client) };
     // Both wait a while when a broker does not answer.
@@ -60,12 +64,17 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
       examination.findings.map((finding) => advertised.explain(finding, examination.facts.cluster)),
       inside?.findings ?? [],
     );
-    const shown = sorted([
-      ...(await unknownGroup(client, options.group, examination.facts)),
-      ...(await unknownTopic(client, options.topic, examination.facts)),
-      ...findings.filter((finding) => finding.rule === 'not-examined' || isWanted(finding, options, examination)),
-      ...(inside?.findings ?? []).filter(({ rule }) => rule === CLIENTS_NOT_EXAMINED),
-    ]);
+    const otherCluster = advertised.otherCluster(addresses);
+    // A broker that cannot be reached has not refused anything.
+    const isReachable = examination.facts.cluster.silent.size === 0;
+    const shown = otherCluster
+      ? [otherCluster]
+      : sorted([
+          ...(await unknownGroup(client, options.group, examination.facts)),
+          ...(await unknownTopic(client, options.topic, examination.facts)),
+          ...findings.filter((finding) => finding.rule === 'not-examined' || isWanted(finding, options, examination)),
+          ...(inside?.findings ?? []).filter(({ rule }) => rule === CLIENTS_NOT_EXAMINED && isReachable),
+        ]);
     await print(shown, [
       ...examination.checked,
       ...(inside?.checked ?? []).filter((state) => INSIDE_STATES.has(state)),

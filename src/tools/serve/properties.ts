@@ -52,7 +52,7 @@ export function brokerProperties(
   options: ServeOptions,
   temporaryDir: string | undefined,
   io: ToolIo,
-): Map<string, string> {
+): { properties: Map<string, string>; hasListeners: boolean } {
   const properties = new Map<string, string>();
   const sources = [
     options.config === undefined ? new Map<string, string>() : readSettingsFile(options.config, io),
@@ -70,12 +70,13 @@ export function brokerProperties(
     if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
     properties.set('log.dirs', folder);
   }
-  if (options.port !== undefined || options.host !== undefined || !properties.has('listeners')) {
+  const hasListeners = properties.has('listeners');
+  if (options.port !== undefined || options.host !== undefined || !hasListeners) {
     const host = options.host ?? DEFAULT_HOST;
     const address = `${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;
     properties.set('listeners', withBrokerAddress(properties, address));
   }
-  return properties;
+  return { properties, hasListeners };
 }
 
 /** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or a login, and so its protection. */

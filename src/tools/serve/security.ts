@@ -1,4 +1,5 @@
 import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import type { SecuredBroker } from '../../node/secure-broker.ts';
 import { prepareSecurity } from '../../node/start-security.ts';
 import { usersOf } from '../shared/options/security-options.ts';
@@ -9,9 +10,12 @@ import type { ServeOptions } from './properties.ts';
 export async function securityOf(
   options: ServeOptions,
   properties: ReadonlyMap<string, string>,
+  hasListeners: boolean,
   io: ToolIo,
 ): Promise<SecuredBroker | undefined> {
-  const { users, tls, acls, config, allowedHost } = options;
+  const { users, tls, acls, allowedHost } = options;
+  // The file of a cluster's node is the launcher's, which gives the user's consent in options.
+  const namesListeners = options.controllersAt === undefined && hasListeners;
   return prepareSecurity(
     properties,
     {
@@ -20,10 +24,11 @@ export async function securityOf(
         noUsers: users === false,
         noTls: tls === false,
         noAcls: acls === false,
-        hasConfigFile: config !== undefined,
+        namesListeners,
         front: 'command',
       },
       otherHosts: allowedHost,
+      ownListener: INTERNAL_LISTENER,
     },
     { fileSystem: nodeFileSystem, clock: io.clock, random: io.random },
   );

@@ -116,13 +116,13 @@ function environmentOf(options: ServeOptions, logger: Logger, io: ToolIo) {
 
 async function runBroker(options: ServeOptions, temporary: TemporaryDir | undefined, io: ToolIo): Promise<number> {
   const topics: TopicSpec[] = options.topic.map(parseTopicSpec);
-  const properties = brokerProperties(options, temporary?.path, io);
+  const { properties, hasListeners } = brokerProperties(options, temporary?.path, io);
   const logger = brokerLogger(options, io);
   for (const name of properties.keys()) {
     if (!isBrokerProperty(name)) logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
   }
   warnOfMissingNatives(logger);
-  const secured = await securityOf(options, properties, io);
+  const secured = await securityOf(options, properties, hasListeners, io);
   if (options.exitWithParent === true) stopWithParent(io.clock);
   let exitCode = 0;
   let finish = (): void => {};

@@ -20,6 +20,9 @@ function recorded(target: ToolOutput, texts: string[]): ToolOutput {
     get closed() {
       return target.closed;
     },
+    get failure() {
+      return target.failure;
+    },
   };
 }
 

@@ -1,5 +1,6 @@
-import { fstatSync } from 'node:fs';
+import { fstatSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
+import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -7,10 +8,22 @@ import { systemRandom } from '../../base/random.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo, type ToolOutput } from './tool.ts';
 
+const STDOUT = 1;
 /** Output is passed to the stream in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;
 /** A writer should wait while more bytes than this are in flight. */
 const MAX_IN_FLIGHT_BYTES = 1024 * 1024;
+
+/** The errors of a closed pipe, socket or terminal. That is a normal end; Kafka's tools ignore it too. */
+const READER_IS_GONE: ReadonlySet<string> = new Set([
+  'EPIPE',
+  'EOF',
+  'ECONNRESET',
+  'ENOTCONN',
+  'EIO',
+  'EBADF',
+  'ERR_STREAM_DESTROYED',
+]);
 
 /**
  * Collects small writes and sends them to a stream on the next turn of the event loop. All text for a terminal passes here and
@@ -19,6 +32,7 @@ const MAX_IN_FLIGHT_BYTES = 1024 * 1024;
 export class BufferedOutput implements ToolOutput {
   /** Called before data is sent to the stream. */
   beforeSend: () => void = () => {};
+  failure: Error | undefined;
   readonly #stream: NodeJS.WritableStream;
   readonly #isTerminal: boolean;
   readonly #clock: Clock;
@@ -33,12 +47,14 @@ export class BufferedOutput implements ToolOutput {
     this.#stream = stream;
     this.#isTerminal = stream.isTTY === true;
     this.#clock = clock;
-    // An error such as EPIPE means that the reader is gone. That is a normal end; Kafka's tools ignore it too.
-    stream.on('error', () => {
-      this.#closed = true;
-      this.#texts = [];
-      this.#wake();
-    });
+    stream.on('error', (error: Error) => this.#failed(error));
+  }
+
+  #failed(error: NodeJS.ErrnoException): void {
+    if (!this.#closed && !READER_IS_GONE.has(error.code ?? '')) this.failure = error;
+    this.#closed = true;
+    this.#texts = [];
+    this.#wake();
   }
 
   get closed(): boolean {
@@ -86,7 +102,8 @@ export class BufferedOutput implements ToolOutput {
   #send(data: string | Uint8Array, length: number): void {
     this.beforeSend();
     this.#inFlightBytes += length;
-    this.#stream.write(data, () => {
+    this.#stream.write(data, (error) => {
+      if (error) this.#failed(error);
       this.#inFlightBytes -= length;
       if (this.#inFlightBytes === 0) this.#wake();
     });
@@ -194,6 +211,20 @@ export class InterruptGuard {
   }
 }
 
+/** Node's own stream for a file does not notice a short write, with which a full disk begins. */
+function fileStream(descriptor: number): Writable {
+  return new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      try {
+        for (let at = 0; at < chunk.length; ) at += writeSync(descriptor, chunk, at);
+      } catch (error) {
+        return done(error as Error);
+      }
+      done();
+    },
+  });
+}
+
 function isFile(descriptor: number): boolean {
   try {
     return fstatSync(descriptor).isFile();
@@ -226,7 +257,7 @@ export function calledAs([file = '', command]: readonly string[]): string {
 
 /** The streams, the environment and the signals of this process. */
 export function processIo(): ToolIo {
-  const stdout = new BufferedOutput(process.stdout, systemClock);
+  const stdout = new BufferedOutput(isFile(STDOUT) ? fileStream(STDOUT) : process.stdout, systemClock);
   const stderr = new BufferedOutput(process.stderr, systemClock);
   const showStatus = statusLine(process.stderr, [stdout, stderr]);
   const guarded: GuardedProcess = {

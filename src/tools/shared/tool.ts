@@ -19,6 +19,8 @@ export interface ToolOutput {
   drained(): Promise<void>;
   /** True when the reader has closed its end (`| head`); an endless tool must then stop. */
   readonly closed: boolean;
+  /** The error when output was lost for another reason, such as a full disk. `closed` is true then, too. */
+  readonly failure?: Error | undefined;
 }
 
 /** Tells for each standard stream if it is a terminal. */

@@ -10,6 +10,8 @@ const DECISIVE =
   /^(?:image|environment|env_file|ports|volumes|volumes_from|command|entrypoint|secrets|configs|extends|profiles|network_mode|scale)$/;
 /** The keys within these that do the same. */
 const DECISIVE_INSIDE = /^(?:path|required|format|target|published|protocol|source)$/;
+/** A key or value that is about variables, secrets or mounts, however it is spelt. */
+const NEAR_DECISIVE = /^\["(?:env|var|secret|config|mount|volume)|\.(?:env|properties)\b/i;
 const SETTING = /KAFKA_|KARAPACE_|SCHEMA_REGISTRY_|CLUSTER_ID/;
 
 /** True for a file of version 1, which has its services at the top. */
@@ -113,7 +115,7 @@ class Check {
         !this.#anchored.has(key) &&
         (meant === 'include' || (typeof value === 'object' && /kafka/i.test(text)) || SETTING.test(key));
     } else if (path.length === 2) {
-      isGrave = DECISIVE.test(meant ?? '') || SETTING.test(text) || 'image' in mapOf(value);
+      isGrave = DECISIVE.test(meant ?? '') || SETTING.test(text) || NEAR_DECISIVE.test(text) || 'image' in mapOf(value);
     } else {
       isGrave = path[0] === 'include' || (this.#isDecisive(path) && DECISIVE_INSIDE.test(meant ?? ''));
     }
