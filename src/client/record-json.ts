@@ -40,6 +40,8 @@ export interface RecordFromJson {
 export interface PartNotes {
   readonly form: 'string' | 'base64' | 'json';
   readonly schemaId?: number | undefined;
+  /** The hash of the schema. Unlike the id, it is the same in every cluster and context. */
+  readonly guid?: string | undefined;
   /** `AVRO`, `JSON` or `PROTOBUF`. */
   readonly type?: string | undefined;
   /** The name of the Protobuf message. */
@@ -85,6 +87,7 @@ export class RecordFormatError extends Error {}
 
 const MAX_DEPTH = 500;
 const MAX_SHOWN_LENGTH = 100;
+const GUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 const FIELDS_OF = {
@@ -111,7 +114,7 @@ const RECORD: Fields = {
   ignored: ['offset', 'timestampType', 'deliveryCount'],
 };
 const HEADER: Fields = { used: ['key', 'keyEncoding', 'value', 'valueEncoding'], ignored: [] };
-const SCHEMA: Fields = { used: ['id', 'type', 'message', 'original'], ignored: [] };
+const SCHEMA: Fields = { used: ['id', 'guid', 'type', 'message', 'original'], ignored: [] };
 /** The names that other tools have for the fields, in lower case and without separators. */
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ['ts', 'timestamp'],
@@ -269,8 +272,11 @@ function notesOf(members: Members, name: 'key' | 'value', onUnknownField: OnUnkn
   const original = base64Bytes(facts.get('original') ?? '');
   if (facts.has('original') && !original)
     throw new RecordFormatError(`"${fields.schema}.original" is not valid base64`);
+  const guid = optionalText(facts, 'guid');
+  if (guid !== undefined && !GUID.test(guid)) throw new RecordFormatError(`"${fields.schema}.guid" is not a GUID`);
   return {
     form,
+    guid,
     schemaId: optionalNumber(facts, 'id', 'the id of a schema'),
     type: optionalText(facts, 'type'),
     message: optionalText(facts, 'message'),

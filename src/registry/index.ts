@@ -14,9 +14,10 @@ import { Steps } from './steps.ts';
 import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './call.ts';
+export { type OnRemark, remarkOnCopy } from './line-remarks.ts';
 export type { DecodedRecord, RecordHeader } from './record-decoder.ts';
 export { RecordDecoder, TopicDecoder } from './record-decoder.ts';
-export { type EncoderOptions, hasEditedContent, TopicEncoder } from './topic-encoder.ts';
+export { type EncoderOptions, TopicEncoder } from './topic-encoder.ts';
 
 export interface RegistryResponse {
   readonly status: number;

@@ -14,6 +14,7 @@ export interface DecodedRecord {
   /** The reason when there is no `json`. */
   readonly error: string | undefined;
   readonly schemaId: number;
+  readonly guid: string;
   /** `AVRO`, `JSON` or `PROTOBUF`. */
   readonly type: string;
   /** A subject that has the schema: that of the topic, if there is one. */
@@ -65,7 +66,12 @@ export class RecordDecoder {
 
   /** The decoder for the ids of a subject, which may be in another context. The topic must have been read. */
   forSubject(subject: string): RecordDecoder {
-    const context = contextOf(this.#topic.state.findSubject(subject));
+    return this.inContextOf(this.#topic.state.findSubject(subject));
+  }
+
+  /** The decoder for the context that a full name of a subject has. */
+  inContextOf(subject: string): RecordDecoder {
+    const context = contextOf(subject);
     return context === this.#context ? this : new RecordDecoder(this.#topic, this.#schemas, this.#monotonicMs, context);
   }
 
@@ -97,10 +103,38 @@ export class RecordDecoder {
 
   /** Decodes a payload with the name of its schema in front. Undefined when the bytes do not name a schema that exists. */
   async read(bytes: Buffer, subject = ''): Promise<DecodedRecord | undefined> {
+    const schema = await this.schemaOf(bytes, subject);
+    return schema && { ...this.#read(schema, bytes.subarray(lengthOfName(bytes))), ...placeOf(schema) };
+  }
+
+  /** The schema that {@link read} would use. */
+  async schemaOf(bytes: Buffer, subject = ''): Promise<StoredSchema | undefined> {
     const nameBytes = lengthOfName(bytes);
-    if (nameBytes === undefined) return undefined;
-    const schema = await this.#find(bytes.subarray(0, nameBytes), subject);
-    return schema && { ...this.#read(schema, bytes.subarray(nameBytes)), ...placeOf(schema) };
+    return nameBytes === undefined ? undefined : this.#find(bytes.subarray(0, nameBytes), subject);
+  }
+
+  /** The schema with a GUID: that of this context, or else of another one. */
+  withGuid(guid: string): Promise<StoredSchema | undefined> {
+    return this.#find(guidName(guid), '');
+  }
+
+  /** Gives a payload with an id in front the name that its schema has for this decoder: an id, or the GUID for another context. */
+  renamed(bytes: Buffer, schema: StoredSchema): Buffer {
+    if (lengthOfName(bytes) !== ID_BYTES) return bytes;
+    const name = contextOf(schema.subject) === this.#context ? idName(schema.id) : guidName(schema.guid);
+    return Buffer.concat([name, bytes.subarray(ID_BYTES)]);
+  }
+
+  /**
+   * A subject of another context, in which the id of a decoded record means another schema. Undefined when there is none, or when
+   * only the schema that was used belongs to the topic.
+   */
+  rivalOf({ schemaId, guid }: DecodedRecord, subject: string): string | undefined {
+    const { state } = this.#topic;
+    const own = state.namesakesOf(state.resolveAlias(subject));
+    const all = state.contexts.flatMap((context) => state.withId(schemaId, context));
+    const ofTopic = all.filter((schema) => own.includes(schema.subject));
+    return (ofTopic.length > 0 ? ofTopic : all).find((schema) => schema.guid !== guid)?.subject;
   }
 
   /**
@@ -119,7 +153,7 @@ export class RecordDecoder {
     if (!earlier) return Buffer.concat([idName(schemaId), parsed.fromJson(text, undefined, choices)]);
     const payload = example.subarray(nameBytes);
     const { json, message } = this.#read(earlier, payload);
-    const isSame = earlier.id === schemaId;
+    const isSame = earlier.guid === schema.guid;
     if (isSame && json === text && (choices?.message ?? message) === message) return example;
     const encoded = parsed.fromJson(text, isSame ? payload : undefined, choices);
     if (json !== undefined && message !== undefined && !(isSame && parsed.messageOf?.(encoded).name === message)) {
@@ -134,7 +168,7 @@ export class RecordDecoder {
     const schema = this.#lookUp(encoded.subarray(0, nameBytes), '');
     if (schema === undefined) throw new Error('The schema was deleted a moment ago');
     const end = nameBytes + (this.#schemas.of(schema).messageOf?.(encoded.subarray(nameBytes)).length ?? 0);
-    const name = like[0] === ID_MAGIC ? idName(schema.id) : Buffer.from(`01${schema.guid.replaceAll('-', '')}`, 'hex');
+    const name = like[0] === ID_MAGIC ? idName(schema.id) : guidName(schema.guid);
     return { name: Buffer.concat([name, encoded.subarray(nameBytes, end)]), payload: encoded.subarray(end) };
   }
 
@@ -250,12 +284,16 @@ function idName(schemaId: number): Buffer {
   return name;
 }
 
+function guidName(guid: string): Buffer {
+  return Buffer.from(`01${guid.replaceAll('-', '')}`, 'hex');
+}
+
 /** The number of bytes that name a schema; undefined when the bytes do not begin with a name. */
 function lengthOfName(bytes: Buffer): number | undefined {
   if (bytes[0] === ID_MAGIC && bytes.length >= ID_BYTES) return ID_BYTES;
   return bytes[0] === GUID_MAGIC && bytes.length >= GUID_BYTES ? GUID_BYTES : undefined;
 }
 
-function placeOf({ id, type, subject, version }: StoredSchema) {
-  return { schemaId: id, type, subject, version };
+function placeOf({ id, guid, type, subject, version }: StoredSchema) {
+  return { schemaId: id, guid, type, subject, version };
 }

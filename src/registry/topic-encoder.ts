@@ -1,9 +1,18 @@
 import { isUtf8 } from 'node:buffer';
-import type { PartNotes, RecordHeader } from '../client/record-json.ts';
+import type { PartNotes } from '../client/record-json.ts';
 import { parseRecordJson, tryParseJson } from './formats/json-text.ts';
 import { restoreUnedited } from './formats/restore.ts';
+import {
+  DECODED_FIELD,
+  headerOf,
+  isEdited,
+  type OnRemark,
+  type RecordToEncode,
+  remarkOnChangedBytes,
+  remarkOnReaders,
+} from './line-remarks.ts';
 import type { DecodedRecord, RecordDecoder, TopicDecoder } from './record-decoder.ts';
-import { hasSchema, type Part, schemaHeader, withSchemaHeader } from './schema-marks.ts';
+import { hasSchema, type Part, withSchemaHeader } from './schema-marks.ts';
 import type { ValueShape } from './types.ts';
 
 export interface EncoderOptions {
@@ -16,14 +25,9 @@ export interface EncoderOptions {
   readonly avroJson?: boolean | undefined;
   /** True when the records come from lines of JSON. Their contents are strings, and they can name their own schemas. */
   readonly isFromJson?: boolean | undefined;
-}
-
-export interface RecordToEncode {
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-  readonly headers: readonly RecordHeader[];
-  readonly keyNotes?: PartNotes | undefined;
-  readonly valueNotes?: PartNotes | undefined;
+  /** False when numbers that look rounded stay as the line has them. */
+  readonly restoreNumbers?: boolean | undefined;
+  readonly onRemark?: OnRemark | undefined;
 }
 
 /** A key or value before it is encoded. */
@@ -35,10 +39,23 @@ interface Given {
   readonly header: Buffer | undefined;
 }
 
+/** The schema that wrote a key or value, in the terms of this cluster. The id in a line may be that of another cluster or context. */
+interface Origin {
+  /** The decoder for the context that is written in. */
+  readonly decoder: RecordDecoder;
+  /** Undefined when that context lacks the schema. */
+  readonly schemaId: number | undefined;
+  /** The bytes before the edit, with a name that the decoder reads rightly; undefined when the cluster lacks the schema. */
+  readonly original: Buffer | undefined;
+  /** The bytes that decide all that the text leaves open. */
+  readonly example: Buffer | undefined;
+}
+
 /** Encodes the keys and values of one topic as serializers do. */
 export class TopicEncoder {
   /** The subjects of keys and values may be in different contexts. */
   readonly #decoders: Readonly<Record<Part, RecordDecoder>>;
+  readonly #readers: RecordDecoder;
   readonly #topic: string;
   readonly #options: EncoderOptions;
   /** The versions of the schemas to write with, the newest last; empty when there is no subject. */
@@ -49,6 +66,7 @@ export class TopicEncoder {
       key: decoder.forSubject(`${topic}-key`),
       value: decoder.forSubject(options.schema ?? `${topic}-value`),
     };
+    this.#readers = decoder;
     this.#topic = topic;
     this.#options = options;
     this.#ids = ids;
@@ -81,58 +99,120 @@ export class TopicEncoder {
     let result = record;
     for (const part of ['key', 'value'] as const) {
       const notes = record[`${part}Notes`];
-      const header = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value ?? undefined;
+      const header = headerOf(record, part);
       // A payload can be the JSON `null`, which a line cannot tell from a missing value.
       const isNull = record[part] === null && notes?.decoded === 'null' && notes.original !== undefined;
       const content = isNull ? Buffer.from('null') : record[part];
-      const named = content && (await this.#encodePart({ part, content, notes, header }));
+      if (content === null) continue;
+      const given = { part, content, notes, header };
+      const origin = await this.#originOf(given);
+      const named = await this.#encodePart(given, origin);
+      await this.#remarkOn(given, origin, named);
       if (!named) continue;
       if (header === undefined) result = { ...result, [part]: named };
       else {
-        const { name, payload } = this.#decoders[part].apart(named, header);
+        const { name, payload } = origin.decoder.apart(named, header);
         result = { ...result, [part]: payload, headers: withSchemaHeader(result.headers, part, name) };
       }
     }
     return result;
   }
 
+  async #originOf({ part, notes, header }: Given): Promise<Origin> {
+    const own = this.#decoders[part];
+    if (notes?.guid === undefined) {
+      const schemaId = notes?.schemaId ?? (header && (await own.schemaOf(header))?.id);
+      return { decoder: own, schemaId, original: notes?.original, example: notes?.original ?? header };
+    }
+    const schema = await own.withGuid(notes.guid);
+    if (schema === undefined) return { decoder: own, schemaId: undefined, original: undefined, example: undefined };
+    const home = own.inContextOf(schema.subject);
+    const decoder = this.#ids[part].length === 0 ? home : own;
+    const original = notes.original && decoder.renamed(notes.original, schema);
+    const example = original ?? (header && decoder.renamed(header, schema));
+    return { decoder, schemaId: decoder === home ? schema.id : undefined, original, example };
+  }
+
+  /** `named` is the result of encoding. */
+  async #remarkOn(given: Given, origin: Origin, named: Buffer | undefined): Promise<void> {
+    const { part, notes } = given;
+    const remark = this.#options.onRemark;
+    if (remark === undefined || (named === undefined && notes?.guid === undefined)) return;
+    const bytes = named ?? wholeOf(given);
+    if (notes?.original && named === undefined && !bytes.equals(notes.original)) {
+      remarkOnChangedBytes(part, remark);
+      return;
+    }
+    if (notes?.original && origin.original === undefined) {
+      const loss = 'numbers that a program rounded, and unknown fields, are not restored';
+      remark(
+        `foreign ${part}`,
+        `the schema of its ${part} is not in this cluster, so the decoded content is encoded anew: ${loss}`,
+      );
+    }
+    const written = named && (await origin.decoder.schemaOf(named));
+    const meant = written ? { schemaId: written.id, guid: written.guid } : (notes ?? {});
+    await remarkOnReaders(this.#readers, { topic: this.#topic, part }, bytes, meant, remark);
+  }
+
   /** Returns the payload with the name of its schema in front; undefined when the content stays as it is. */
-  async #encodePart(given: Given): Promise<Buffer | undefined> {
+  async #encodePart(given: Given, origin: Origin): Promise<Buffer | undefined> {
     const { part, content, notes, header } = given;
-    const whole = header ? Buffer.concat([header, content]) : content;
-    const original = notes?.original;
-    const source = original && (await this.#decoders[part].read(original));
-    const isOriginal = notes?.form !== 'json' && original?.equals(whole) === true;
-    if (isOriginal && notes?.decoded === undefined) return undefined;
+    const { decoder, original } = origin;
+    const whole = wholeOf(given);
+    const source = original && (await decoder.read(original));
+    const isOriginal = notes?.form !== 'json' && notes?.original?.equals(whole) === true;
+    // Bytes can stay only when their id can name their schema here.
+    const canStay = isOriginal && (notes?.guid === undefined || origin.schemaId !== undefined);
+    const decoded = notes?.decoded ?? source?.json;
+    if (canStay && notes?.decoded === undefined) return original?.equals(whole) ? undefined : original;
+    if (isOriginal && decoded === undefined) {
+      throw new Error(`the schema of the ${part} is not in this cluster, and the line has no "${DECODED_FIELD[part]}"`);
+    }
     // A string beside a named schema is decoded content, whatever it looks like, unless it is the original.
     const mayBeEncoded = !isOriginal && (notes === undefined || notes.form === 'base64');
-    const encoded = mayBeEncoded ? await this.#decoders[part].read(whole) : undefined;
-    const [id, ...fallbacks] = this.#idsFor(
-      part,
-      notes?.schemaId ?? (header && (await this.#decoders[part].read(header))?.schemaId),
-    );
+    const encoded = mayBeEncoded ? await decoder.read(whole) : undefined;
+    const [id, ...fallbacks] = this.#idsFor(part, origin.schemaId);
     if (id === undefined && encoded?.json === undefined) {
-      if (part === 'key' && original === undefined && this.#options.keyMessage === undefined) return undefined;
+      if (part === 'key' && notes?.original === undefined && this.#options.keyMessage === undefined) return undefined;
       throw noSubject(this.#topic, part);
     }
     try {
       if (encoded?.json !== undefined) {
+        refuseTwoEdits(part, encoded.json, decoded, source?.json);
         // Reading JSON does not compare it with its schema.
-        if (encoded.type === 'JSON') await this.#decoders[part].encode(encoded.schemaId, encoded.json);
+        if (encoded.type === 'JSON') await decoder.encode(encoded.schemaId, encoded.json);
         return undefined;
       }
-      const shapes = await this.#decoders[part].shapesOf(id ?? 0);
+      const shapes = await decoder.shapesOf(id ?? 0);
       if (mayBeEncoded && hasSchema(content) && !header && !shapes.has('bytes')) {
         throw new Error(encoded?.error ?? 'its bytes begin with the id of a schema that does not exist');
       }
-      let text = isOriginal ? (notes?.decoded ?? '') : this.#jsonOf(given, shapes, source?.json);
-      if (source?.json !== undefined) text = restored(text, source.json, notes?.decoded);
+      let text = isOriginal ? (decoded ?? '') : this.#jsonOf(given, shapes, source?.json ?? decoded);
+      if (!isOriginal) refuseTwoEdits(part, text, decoded, source?.json);
+      if (source?.json !== undefined) text = this.#restored(text, source.json, notes?.decoded);
       const isSameMessage = (this.#messageFor(part) ?? notes?.message ?? source?.message) === source?.message;
-      if (isOriginal && text === source?.json && isSameMessage) return undefined;
-      return await this.#write([id ?? 0, ...fallbacks], text, given, source);
+      if (canStay && text === source?.json && isSameMessage) return original?.equals(whole) ? undefined : original;
+      return await this.#write([id ?? 0, ...fallbacks], text, given, origin, source);
     } catch (error) {
+      if (error instanceof TwoEditsError) throw error;
       throw new Error(`the ${part} does not fit its schema: ${error instanceof Error ? error.message : String(error)}`);
     }
+  }
+
+  #restored(text: string, original: string, witness: string | undefined): string {
+    const { restoreNumbers, onRemark } = this.#options;
+    const onNewValue = (written: string, restored: string): void => {
+      const guess = `${written.slice(0, 100)} is taken for a rounded ${restored.slice(0, 100)}`;
+      onRemark?.(
+        'number',
+        `${guess}. Such numbers are restored, here and in later lines; --no-restore-numbers sends them as they are written`,
+      );
+    };
+    const result = restoreUnedited(text, original, { witness, restoreNumbers, onNewValue });
+    // The restored text would hide a member that is there twice.
+    if (result !== text && result !== original) parseRecordJson(text);
+    return result;
   }
 
   /** The schema that wrote a record comes first, if it is a version of the subject. An edit may need the newest one. */
@@ -146,16 +226,20 @@ export class TopicEncoder {
     return part === 'key' ? this.#options.keyMessage : this.#options.message;
   }
 
-  async #write(ids: readonly number[], text: string, given: Given, source: DecodedRecord | undefined): Promise<Buffer> {
-    const { part, notes, header } = given;
+  async #write(
+    ids: readonly number[],
+    text: string,
+    { part, notes }: Given,
+    { decoder, example }: Origin,
+    source: DecodedRecord | undefined,
+  ): Promise<Buffer> {
     const named = this.#messageFor(part);
-    const example = notes?.original ?? header;
     let failure: unknown;
     for (const id of ids) {
-      const isProtobuf = named !== undefined || (await this.#decoders[part].typeOf(id)) === 'PROTOBUF';
+      const isProtobuf = named !== undefined || (await decoder.typeOf(id)) === 'PROTOBUF';
       const message = named ?? (isProtobuf ? (notes?.message ?? source?.message) : undefined);
       try {
-        return await this.#decoders[part].encode(id, text, example, { message, isAvroJson: this.#options.avroJson });
+        return await decoder.encode(id, text, example, { message, isAvroJson: this.#options.avroJson });
       } catch (error) {
         failure ??= error;
       }
@@ -188,30 +272,23 @@ export class TopicEncoder {
   }
 }
 
-/** True when a line has other decoded content than its bytes. False also when the schema is not known. */
-export async function hasEditedContent(decoder: TopicDecoder, topic: string, record: RecordToEncode): Promise<boolean> {
-  for (const part of ['key', 'value'] as const) {
-    const { original, decoded, form } = record[`${part}Notes`] ?? {};
-    const content = record[part];
-    // The key or value itself may have been replaced, and that is what the user wants to send.
-    const isOriginal =
-      form !== 'json' && content !== null && original?.subarray(-content.length).equals(content) === true;
-    if (!isOriginal || decoded === undefined) continue;
-    const json = (await decoder.forSubject(`${topic}-${part}`).read(original))?.json;
-    if (json !== undefined && json !== decoded && restoreUnedited(decoded, json, decoded) !== json) return true;
-  }
-  return false;
+function wholeOf({ header, content }: Given): Buffer {
+  return header ? Buffer.concat([header, content]) : content;
+}
+
+class TwoEditsError extends Error {}
+
+/** Only `text` would be sent, so an edit of the decoded content that it lacks would be lost. */
+function refuseTwoEdits(part: Part, text: string, decoded: string | undefined, original: string | undefined): void {
+  if (decoded === undefined || original === undefined || !isEdited(decoded, original) || !isEdited(text, decoded))
+    return;
+  throw new TwoEditsError(
+    `both "${part}" and "${DECODED_FIELD[part]}" were changed, and they differ; edit only one of them`,
+  );
 }
 
 function isPlainText(text: string): boolean {
   return !/^\s*[[{"]/.test(text) && tryParseJson(text) === undefined;
-}
-
-function restored(text: string, original: string, witness: string | undefined): string {
-  const result = restoreUnedited(text, original, witness);
-  // The restored text would hide a member that is there twice.
-  if (result !== text && result !== original) parseRecordJson(text);
-  return result;
 }
 
 function noSubject(topic: string, part: Part): Error {

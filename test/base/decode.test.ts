@@ -31,6 +31,28 @@ describe('decoding', () => {
     for (let size = 1; size <= bytes.length; size++) expect(streamed(bytes, size).toString()).toBe(TEXT);
   });
 
+  it.each(['Привет\r\nмир\r\n', 'Привет\nмир\n', '晚上好\r\n世界\r\n', 'こんにちは\n', `${'語'.repeat(400)}\r\n`])(
+    'knows UTF-16 without a mark by its line ends: %#',
+    (text) => {
+      for (const bytes of [utf16(text), utf16(text).swap16()]) expect(decodeText(bytes)).toBe(text);
+      expect(streamed(utf16(text), 100).toString()).toBe(text);
+    },
+  );
+
+  it('does not take letters with the byte of a line end for another encoding', () => {
+    const text = 'ਪੰਜਾਬ ਹੈ।ਪਰ\n…ਪਰ\nગુજરાતી\nഊര\n晚上\n上不\n晚上';
+    for (const bytes of [utf16(`\uFEFF${text}`), utf16(`\uFEFF${text}`).swap16()]) expect(decodeText(bytes)).toBe(text);
+  });
+
+  it.each(['b=22\r\n', 'b=2\n', 'b=\nc=\n', 'b=é2\n', 'b=2\r\nc'])('refuses %j before or after UTF-16', (lines) => {
+    const after = Buffer.concat([utf16('\uFEFFa=1\r\n'), Buffer.from(lines)]);
+    expect(() => decodeText(after)).toThrow('mixes UTF-16 with another encoding in line 2');
+    for (const size of [1, 100]) expect(() => streamed(after, size)).toThrow('in line 2');
+    for (const start of [lines, `b${lines}`]) {
+      expect(() => decodeText(Buffer.concat([Buffer.from(start), utf16('name=value\r\n')]))).toThrow('mixes');
+    }
+  });
+
   it('removes the marks of files that were joined, and no other', () => {
     expect(decodeText(Buffer.from('\uFEFFa\n\uFEFFb\uFEFFc'))).toBe('a\nb\uFEFFc');
     expect(withoutMark(Buffer.from('\uFEFFb')).toString()).toBe('b');

@@ -28,6 +28,7 @@ test('an id in front of the value names the schema', async () => {
     json: '{"name":"Ada"}',
     error: undefined,
     schemaId: 1,
+    guid: ((await ask(registry, 'GET /schemas/ids/1')).body as { guid: string }).guid,
     type: 'AVRO',
     subject: 'users-value',
     version: 1,

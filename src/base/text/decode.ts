@@ -5,12 +5,13 @@ import { resolve } from 'node:path';
 import { isPipeOrDevice } from '../system/bounded-read.ts';
 import { systemErrorOf } from '../system/disk-error.ts';
 import { type FileSystem, nodeFileSystem } from '../system/file-system.ts';
+import { firstNarrowLine, hasUtf16Lines, LINE_SAMPLE_LENGTH, type Utf16, utf16Text } from './utf16.ts';
 
 const MIB = 1024 * 1024;
 /** The limit for a file whose reader states no other. */
 export const MAX_TEXT_FILE_BYTES = 16 * MIB;
 
-export type TextEncoding = 'UTF-8' | 'UTF-16LE' | 'UTF-16BE' | 'Latin-1';
+export type TextEncoding = 'UTF-8' | Utf16 | 'Latin-1';
 export type TextProblem = 'missing' | 'folder' | 'unreadable' | 'too large' | 'not text' | 'malformed';
 
 /** A file or stream that gives no text. The message is a whole sentence without its full stop: the name, then the cause. */
@@ -65,6 +66,8 @@ interface Detected {
 }
 
 const SAMPLE_BYTES = 512;
+/** A text without ASCII may show its first NUL byte only at the end of a line. */
+const LINES_SAMPLE_BYTES = 64 * 1024;
 const LINE_FEED = 0x0a;
 const NOTHING: Buffer = Buffer.alloc(0);
 // `cat a b` leaves the mark of b at the start of a line.
@@ -102,7 +105,9 @@ function detect(bytes: Buffer, name: string): Detected {
   if (startsWith(bytes, 0xfe, 0xff)) return { encoding: 'UTF-16BE', markBytes: 2 };
   if (hasNul && looksWide(sample, 2, 'LE', 0.5)) return { encoding: 'UTF-16LE', markBytes: 0 };
   if (hasNul && looksWide(sample, 2, 'BE', 0.5)) return { encoding: 'UTF-16BE', markBytes: 0 };
-  return { encoding: 'UTF-8', markBytes: 0 };
+  const lines = bytes.subarray(0, LINES_SAMPLE_BYTES);
+  const wide = lines.includes(0) && (['UTF-16LE', 'UTF-16BE'] as const).find((order) => hasUtf16Lines(lines, order));
+  return { encoding: wide || 'UTF-8', markBytes: 0 };
 }
 
 function countLineFeeds(text: string, end = text.length): number {
@@ -126,11 +131,15 @@ function asUtf8IfValid(latin1Line: string): string {
   return isUtf8(bytes) ? bytes.toString() : latin1Line;
 }
 
-/** Decodes whole characters of UTF-16. `firstLine` is the number of the line that the bytes begin in. */
-function decodeUtf16(bytes: Buffer, encoding: TextEncoding, name: string, firstLine: number): string {
-  const even = bytes.subarray(0, bytes.length & ~1);
-  const text = (encoding === 'UTF-16BE' ? Buffer.from(even).swap16() : even).toString('utf16le');
-  const brokenAt = LONE_SURROGATE.exec(text)?.index ?? (even.length < bytes.length ? text.length : undefined);
+/** Decodes whole characters of UTF-16. The bytes begin in the line `firstLine`, after the text `lineStart`. */
+function decodeUtf16(bytes: Buffer, encoding: Utf16, name: string, firstLine: number, lineStart = ''): string {
+  const text = utf16Text(bytes, encoding);
+  const narrow = firstNarrowLine(lineStart + text, encoding);
+  if (narrow >= 0) {
+    const reason = `mixes UTF-16 with another encoding in line ${firstLine + narrow}; save it as UTF-8`;
+    throw new TextError(name, 'not text', reason);
+  }
+  const brokenAt = LONE_SURROGATE.exec(text)?.index ?? (bytes.length % 2 === 1 ? text.length : undefined);
   if (brokenAt === undefined) return text;
   const line = firstLine + countLineFeeds(text, brokenAt);
   throw new TextError(name, 'not text', `begins as UTF-16, but line ${line} is not UTF-16; save it as UTF-8`);
@@ -145,7 +154,7 @@ export function decodeTextWithEncoding(bytes: Uint8Array, options: DecodeOptions
   const raw =
     detected.encoding === 'UTF-8'
       ? body.toString(encoding === 'UTF-8' ? 'utf8' : 'latin1')
-      : decodeUtf16(body, encoding, name, 1);
+      : decodeUtf16(body, detected.encoding, name, 1);
   const nul = raw.indexOf('\0');
   if (nul >= 0) {
     const line = 1 + countLineFeeds(raw, nul);
@@ -214,6 +223,8 @@ export class TextStreamDecoder {
   /** The first bytes, until they tell the encoding; later, the start of a character of UTF-16. */
   #held = NOTHING;
   #line = 1;
+  #lineStart = '';
+  #hadMark = false;
 
   constructor(options: Pick<DecodeOptions, 'name'> = {}) {
     this.#name = options.name ?? 'The input';
@@ -222,6 +233,11 @@ export class TextStreamDecoder {
   /** Undefined until enough bytes have come. */
   get encoding(): TextEncoding | undefined {
     return this.#encoding;
+  }
+
+  /** True when the stream began with a byte order mark. */
+  get hadMark(): boolean {
+    return this.#hadMark;
   }
 
   /** Returns the next bytes of UTF-8, which may be none. Throws TextError for UTF-32 and for broken UTF-16. */
@@ -239,21 +255,25 @@ export class TextStreamDecoder {
     this.#held = NOTHING;
     if (this.#encoding === undefined) {
       // A short first line must not wait for the second.
-      const isPlainLine = bytes.includes(LINE_FEED) && !bytes.includes(0) && (bytes[0] as number) < 0xfe;
-      if (bytes.length < 8 && !isPlainLine && !isLast) {
+      const hasLine = bytes.includes(LINE_FEED);
+      const isPlainLine = hasLine && !bytes.includes(0) && (bytes[0] as number) < 0xfe;
+      if (bytes.length < (hasLine ? 8 : LINES_SAMPLE_BYTES) && !isPlainLine && !isLast) {
         this.#held = bytes;
         return NOTHING;
       }
       const { encoding, markBytes } = detect(bytes, this.#name);
       this.#encoding = encoding;
+      this.#hadMark = markBytes > 0;
       if (markBytes > 0) bytes = bytes.subarray(markBytes);
-      if (encoding === 'UTF-8') return bytes;
     }
+    if (this.#encoding === 'UTF-8') return bytes;
     let end = isLast ? bytes.length : bytes.length & ~1;
     const highByte = bytes[this.#encoding === 'UTF-16LE' ? end - 1 : end - 2] ?? 0;
     if (!isLast && (highByte & 0xfc) === 0xd8) end -= 2;
     this.#held = bytes.subarray(end);
-    const text = decodeUtf16(bytes.subarray(0, end), this.#encoding, this.#name, this.#line);
+    const text = decodeUtf16(bytes.subarray(0, end), this.#encoding, this.#name, this.#line, this.#lineStart);
+    const lastLine = text.lastIndexOf('\n') + 1;
+    this.#lineStart = ((lastLine > 0 ? '' : this.#lineStart) + text.slice(lastLine)).slice(0, LINE_SAMPLE_LENGTH);
     this.#line += countLineFeeds(text);
     return Buffer.from(text);
   }

@@ -8,12 +8,21 @@ import { canonicalNumber } from './decimal.ts';
 import { AS_WRITTEN, type Json, JsonNumber, printJson, tryParseJson } from './json-text.ts';
 import { type Place, pathOf } from './misfit.ts';
 
+export interface RestoreOptions {
+  /** A copy of the original that went through the same program; a number that is whole there was not rounded by it. */
+  readonly witness?: string | undefined;
+  /** False when numbers stay as the edited text has them. */
+  readonly restoreNumbers?: boolean | undefined;
+  /** Is called when a number gets another value, not only another spelling. Somebody may have typed the rounded one. */
+  readonly onNewValue?: ((written: string, restored: string) => void) | undefined;
+}
+
 /**
  * Returns `original` itself when nothing else has changed, and otherwise the edited text with the original's numbers and order.
- * `witness` is a copy of the original that went through the same program; a number that is whole there was not rounded by it.
  * Throws Error when a rounded number could be one of several.
  */
-export function restoreUnedited(edited: string, original: string, witness: string | undefined): string {
+export function restoreUnedited(edited: string, original: string, options: RestoreOptions = {}): string {
+  const { witness } = options;
   if (edited === original) return original;
   const [value, before] = [tryParseJson(edited), tryParseJson(original)];
   if (value === undefined || before === undefined) return edited;
@@ -21,7 +30,7 @@ export function restoreUnedited(edited: string, original: string, witness: strin
   if (valueText === beforeText) return original;
   const copy = witness === undefined ? undefined : tryParseJson(witness);
   if (copy !== undefined && print(copy) === beforeText) return edited;
-  const restored = print(new Restorer(before, copy).restore(value, before, true, undefined));
+  const restored = print(new Restorer(before, copy, options).restore(value, before, true, undefined));
   return restored === beforeText ? original : restored === valueText ? edited : restored;
 }
 
@@ -51,8 +60,10 @@ class Restorer {
   readonly #kept: ReadonlySet<string>;
   /** The original numbers by the forms that they may have become. */
   readonly #sources = new Map<string, Map<string, string>>();
+  readonly #options: RestoreOptions;
 
-  constructor(original: Json, witness: Json | undefined) {
+  constructor(original: Json, witness: Json | undefined, options: RestoreOptions) {
+    this.#options = options;
     this.#kept = numbersIn(witness);
     for (const text of numbersIn(original)) {
       const own = canonicalNumber(text);
@@ -65,10 +76,17 @@ class Restorer {
 
   /** `isInPlace` is false within a list that was changed, because its items may have moved. */
   restore(value: Json, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
-    if (value instanceof JsonNumber) return this.#number(value, original, isInPlace, place);
-    // JavaScript writes a number that is too large for it as null.
-    if (value === null && original instanceof JsonNumber && !Number.isFinite(Number(original.text))) {
-      return this.#kept.has(original.text) ? value : original;
+    if (value === null || value instanceof JsonNumber) {
+      if (this.#options.restoreNumbers === false) return value;
+      const restored = this.#number(value, original, isInPlace, place);
+      const written = value?.text ?? 'null';
+      if (
+        restored !== value &&
+        restored instanceof JsonNumber &&
+        canonicalNumber(restored.text) !== canonicalNumber(written)
+      )
+        this.#options.onNewValue?.(written, restored.text);
+      return restored;
     }
     if (Array.isArray(value)) {
       const items = Array.isArray(original) ? original : [];
@@ -86,7 +104,12 @@ class Restorer {
     );
   }
 
-  #number(value: JsonNumber, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
+  #number(value: JsonNumber | null, original: Json | undefined, isInPlace: boolean, place: Place | undefined): Json {
+    if (value === null) {
+      // JavaScript writes a number that is too large for it as null.
+      const isTooLarge = original instanceof JsonNumber && !Number.isFinite(Number(original.text));
+      return isTooLarge && !this.#kept.has(original.text) ? original : value;
+    }
     const own = canonicalNumber(value.text);
     const sources = this.#sources.get(own);
     if (sources === undefined) return value;

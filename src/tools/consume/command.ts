@@ -12,7 +12,7 @@ import { type ConsumeOptions, moment, partitionNumbers, startOffset } from './op
 
 const EXAMPLES: readonly Example[] = [
   { does: 'show all records of a topic, then wait for new ones', line: 'ottla consume orders' },
-  { does: 'show only the newest ten records', line: 'ottla consume orders --tail 10 --exit' },
+  { does: 'show only the last ten records', line: 'ottla consume orders --tail 10 --exit' },
   {
     does: 'show the records of one customer since yesterday',
     line: 'ottla consume orders --key customer-7 --since 1d --exit',
@@ -28,7 +28,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   program
     .argument('[topic...]', 'one or more topics')
     .option('--from-beginning', 'start with the oldest record (the default)')
-    .option('--tail <n>', 'show the newest n records of all partitions, ordered by time', wholeNumber(0, 1_000_000))
+    .option(
+      '--tail <n>',
+      'show the last n records; the ends of the partitions are merged by time',
+      wholeNumber(0, 1_000_000),
+    )
     .option('--since <time>', 'show records from this time on: 10m, 2d, 2026-12-17, 2026-12-17T06:00', moment(io))
     .option('--until <time>', 'show records from before this time, then end', moment(io))
     .option('--offset <offset>', 'start at this offset in each partition; -5 means the last five records', startOffset)

@@ -1,7 +1,7 @@
 import { safeLine } from '../../base/text/escape.ts';
 import type { ReadRecord } from '../../client/record-json.ts';
 import type { DecodedRecord, TopicDecoder } from '../../registry/index.ts';
-import { mayHaveSchema } from '../../registry/schema-marks.ts';
+import { mayHaveSchema, schemaHeader } from '../../registry/schema-marks.ts';
 import { copyOf } from './newest.ts';
 import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
 
@@ -16,6 +16,8 @@ export class SchemaDecoding {
   readonly #openDecoder: () => Promise<TopicDecoder>;
   readonly #warn: (text: string) => void;
   readonly #warnings = new Set<string>();
+  /** The subjects and ids that were compared with other contexts. */
+  readonly #compared = new Set<string>();
   #decoder: Promise<TopicDecoder> | undefined;
 
   /**
@@ -77,12 +79,26 @@ export class SchemaDecoding {
       const text = `${part}s of 8 bytes are read with schema ${decoded.schemaId} of ${decoded.subject}; if they are numbers, use --raw`;
       this.#warnOnce(`number ${decoded.schemaId}`, text);
     }
+    if (decoded !== undefined) this.#warnOfContexts(decoder, record, part, decoded);
     if (decoded?.json !== undefined) return decoded;
     const missingId = decoded === undefined ? decoder.missingId(record[part]) : undefined;
     const why = decoder.isRefused ? 'cannot be looked up: this user may not read _schemas' : 'is not in _schemas';
     if (missingId !== undefined) this.#warnOfBytes(missingId, why);
     if (decoded !== undefined) this.#warnOfBytes(decoded.schemaId, `does not fit a ${part}: ${decoded.error}`);
     return undefined;
+  }
+
+  #warnOfContexts(decoder: TopicDecoder, record: ReadRecord, part: 'key' | 'value', decoded: DecodedRecord): void {
+    const subject = `${record.topic}-${part}`;
+    const name = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value ?? record[part];
+    const kind = `${subject} ${decoded.schemaId}`;
+    // A GUID, which begins with a one, means the same in all contexts.
+    if (name?.[0] !== 0 || this.#compared.has(kind)) return;
+    this.#compared.add(kind);
+    const rival = decoder.rivalOf(decoded, subject);
+    if (rival === undefined) return;
+    const used = `${part}s of ${record.topic} are read with schema ${decoded.schemaId} of ${decoded.subject}`;
+    this.#warn(safeLine(`${used}, which may be the wrong one: ${rival} has another schema with this id`));
   }
 
   #warnOfBytes(schemaId: number, problem: string): void {

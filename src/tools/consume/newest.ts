@@ -25,7 +25,7 @@ export function copyOf(record: ShownRecord): ShownRecord {
 }
 
 /**
- * Finds the newest `count` matching records of all ranges, ordered by time. Partitions are read backwards in steps, because
+ * Finds the last `count` matching records of the ranges, which are merged by time. Partitions are read backwards in steps, because
  * offsets do not tell how many records lie between them and a filter skips some.
  */
 export async function newestRecords(

@@ -45,10 +45,10 @@ export const jsonPrinter: RecordPrinter = {
     for (const [part, name] of DECODED_FIELDS) {
       const found = encoded?.[part];
       if (found === undefined) continue;
-      const { json = '', schemaId: id, type, message } = found.schema;
+      const { json = '', schemaId: id, guid, type, message } = found.schema;
       const header = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value;
       const original = (header ? Buffer.concat([header, found.bytes]) : found.bytes).toString('base64');
-      const schema = JSON.stringify({ id, type, message, original });
+      const schema = JSON.stringify({ id, guid, type, message, original });
       // The JSON stays a text, because JavaScript would round large numbers. Line ends in it are only space between values.
       line = `${line.slice(0, -1)},"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}}`;
     }

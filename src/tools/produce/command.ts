@@ -73,6 +73,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--message <name>', 'with --schema: the Protobuf message of the values (default: the first one)', notEmpty)
     .option('--key-message <name>', 'with --schema: the Protobuf message of the keys', notEmpty)
     .option('--avro-json', "with --schema: the lines are in Avro's own JSON form, where decimals are bytes")
+    .option('--no-restore-numbers', 'with --schema: send numbers as they are written, also those that look rounded')
     .option('--create [partitions]', 'create the topic if it is not there', partitionCount)
     .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)

@@ -34,6 +34,7 @@ export interface ProduceOptions extends ClusterOptions, LineOptions {
   readonly message?: string;
   readonly keyMessage?: string;
   readonly avroJson?: boolean;
+  readonly restoreNumbers?: boolean;
 }
 
 const COMMAND = 'ottla produce';
@@ -44,6 +45,7 @@ const HINT_MS = 1000;
 /** A line of `ottla consume` has a record twice in base64, and once decoded. */
 const JSON_BYTES_A_BYTE = 16;
 const MAX_NAMED_FIELDS = 20;
+const MAX_KINDS_OF_REMARKS = 100;
 
 /** Describes the contradiction between options; undefined when there is none. */
 function contradiction(topic: string | undefined, options: ProduceOptions): string | undefined {
@@ -80,6 +82,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
     ...options,
     schema: options.schema === true ? undefined : options.schema,
     isFromJson: options.input === 'json',
+    onRemark: (kind, text) => sending?.remarkOnce(kind, text),
   });
   let stop = (): void => {};
   const stopped = new Promise<void>((resolve) => {
@@ -127,6 +130,10 @@ function report(deliveries: Deliveries, progress: Progress, isInterrupted: boole
   io.stderr.write(`${COMMAND}: ${deliveries.lost} of ${all} records were not delivered: ${reason}\n`);
 }
 
+function hadSchema({ keyNotes, valueNotes }: RecordFromJson): boolean {
+  return (keyNotes?.original ?? valueNotes?.original) !== undefined;
+}
+
 /** Turns lines into records and passes them to the producer. */
 class Sending {
   readonly #producer: Producer;
@@ -139,9 +146,9 @@ class Sending {
   /** The partition counts of the topics that have received records. */
   readonly #partitionCounts = new Map<string, number>();
   readonly #unknownFields = new Set<string>();
+  readonly #kindsOfRemarks = new Set<string>();
   #lineNumber = 0;
   #emptyCount = 0;
-  #hasToldOfEdit = false;
   #typed: TypedLines | undefined;
   /** Tells about `--schema`. It is started with the first record that could need it. */
   #hint: Promise<void> | undefined;
@@ -173,6 +180,13 @@ class Sending {
     if (this.#typed === undefined) this.#io.stderr.write(`${COMMAND}: ${safeLine(text)}\n`);
     else this.#typed.print(safeLine(text));
   }
+
+  /** Remarks on the current line, unless an earlier one had a remark of this kind. */
+  readonly remarkOnce = (kind: string, text: string): void => {
+    if (this.#kindsOfRemarks.has(kind) || this.#kindsOfRemarks.size >= MAX_KINDS_OF_REMARKS) return;
+    this.#kindsOfRemarks.add(kind);
+    this.#remark(`line ${this.#lineNumber}: ${text}`);
+  };
 
   /** Gives up the typed lines that still wait for the line before them. */
   dropWaiting(): void {
@@ -227,9 +241,15 @@ class Sending {
       this.#remark(
         `line ${lineNumber} is not UTF-8, and its bytes are sent as they are; --encoding latin1 converts them, --encoding binary keeps them`,
       );
+    const onNul = (lineNumber: number): void =>
+      this.#remark(
+        `line ${lineNumber} has a NUL byte, and is sent as it is; if it is UTF-16, save the input as UTF-8; if it is binary, use --encoding binary`,
+      );
+    const entries = input === 'json' ? 'items' : hasValues ? await this.#schemas.entriesOf(this.#topic ?? '') : 'lines';
     return {
       encoding,
-      entries: input === 'json' ? 'items' : hasValues ? await this.#schemas.entriesOf(this.#topic ?? '') : 'lines',
+      entries,
+      onNul: entries === 'lines' && !keySeparator?.includes('\0') ? onNul : undefined,
       maxBytes: maxLineBytes(this.#producer.config.maxRequestSize * (isJson ? JSON_BYTES_A_BYTE : 1)),
       onNotUtf8: isJson ? undefined : onNotUtf8,
     };
@@ -300,32 +320,18 @@ class Sending {
     const topic = this.#topic ?? record.topic;
     if (topic === undefined) throw new RecordFormatError('it names no topic; give one: ottla produce TOPIC');
     const count = this.#partitionCounts.get(topic);
-    if (count === undefined || this.#options.schema !== undefined || this.#mayBeEdited(record))
+    if (count === undefined || this.#options.schema !== undefined || hadSchema(record))
       return this.#sendLater(topic, record);
     return this.#sendTo(topic, count, record);
   }
 
   async #sendLater(topic: string, record: RecordFromJson): Promise<void> {
     const count = this.#partitionCounts.get(topic) ?? (await this.#connect(topic));
-    // This is no refusal, because the same id may mean another schema in this cluster.
-    if (
-      this.#mayBeEdited(record) &&
-      (await this.#schemas.isEdited(topic, record, this.#producer.client).catch(() => false))
-    ) {
-      this.#hasToldOfEdit = true;
-      const remedy = 'The bytes are sent as they are, here and in later lines; --schema sends the edited content';
-      this.#remark(`line ${this.#lineNumber}: its decoded content is not that of its bytes. ${remedy}`);
-    }
-    const encoded = this.#options.schema === undefined ? record : await this.#schemas.encode(topic, record);
-    await this.#sendTo(topic, count, encoded);
-  }
-
-  #mayBeEdited({ keyNotes, valueNotes }: RecordFromJson): boolean {
-    return (
-      (keyNotes?.decoded ?? valueNotes?.decoded) !== undefined &&
-      this.#options.schema === undefined &&
-      !this.#hasToldOfEdit
-    );
+    const isCopy = this.#options.schema === undefined;
+    // The check is only advice: the record is sent also when it fails.
+    if (isCopy && hadSchema(record))
+      await this.#schemas.checkCopy(topic, record, this.#producer.client, this.remarkOnce).catch(() => {});
+    await this.#sendTo(topic, count, isCopy ? record : await this.#schemas.encode(topic, record));
   }
 
   /** Tells once that a topic has a schema, because readers would fail on records without it. */

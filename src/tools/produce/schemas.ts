@@ -4,11 +4,13 @@ import type { KafkaClient } from '../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../client/record-json.ts';
 import { allowedTo } from '../../client/refusals/allowed.ts';
 import type { Properties } from '../../configs/properties.ts';
-import type { EncoderOptions, TopicDecoder, TopicEncoder } from '../../registry/index.ts';
+import type { EncoderOptions, OnRemark, TopicDecoder, TopicEncoder } from '../../registry/index.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { InputSettings } from './input.ts';
 
 const SCHEMAS_TOPIC = '_schemas';
+
+type Access = 'readable' | 'none' | 'hidden';
 
 /** The schemas of the topics that `ottla produce` writes to. They are read from the cluster when they are needed. */
 export class Schemas {
@@ -17,7 +19,8 @@ export class Schemas {
   readonly #logger: Logger;
   readonly #options: EncoderOptions;
   readonly #encoders = new Map<string, TopicEncoder>();
-  #readable: Promise<boolean> | undefined;
+  #registry: Promise<typeof import('../../registry/index.ts')> | undefined;
+  #access: Promise<Access> | undefined;
   #decoder: Promise<TopicDecoder> | undefined;
 
   constructor(properties: Properties, io: ToolIo, logger: Logger, options: EncoderOptions) {
@@ -53,23 +56,30 @@ export class Schemas {
 
   /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes two requests. */
   async existFor(topic: string, client: KafkaClient): Promise<boolean> {
-    return (await this.#areReadable(client)) && (await (await this.#open()).idsOf(`${topic}-value`)).length > 0;
+    return (
+      (await this.#accessOf(client)) === 'readable' && (await (await this.#open()).idsOf(`${topic}-value`)).length > 0
+    );
   }
 
-  /** True when somebody has changed `decodedKey` or `decodedValue` of a line. */
-  async isEdited(topic: string, record: RecordFromJson, client: KafkaClient): Promise<boolean> {
-    if (!(await this.#areReadable(client))) return false;
-    const { hasEditedContent } = await import('../../registry/index.ts');
-    return hasEditedContent(await this.#open(), topic, record);
+  /** Tells when the readers of a record that is sent as it is would not see what its line shows. */
+  async checkCopy(topic: string, record: RecordFromJson, client: KafkaClient, remark: OnRemark): Promise<void> {
+    const access = await this.#accessOf(client);
+    this.#registry ??= import('../../registry/index.ts');
+    await (await this.#registry).remarkOnCopy(
+      access === 'readable' ? await this.#open() : access,
+      topic,
+      record,
+      remark,
+    );
   }
 
-  #areReadable(client: KafkaClient): Promise<boolean> {
-    this.#readable ??= (async () => {
-      if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return false;
+  #accessOf(client: KafkaClient): Promise<Access> {
+    this.#access ??= (async () => {
+      if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return 'hidden';
       const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
-      return found !== undefined && !(found instanceof Error);
+      return found === undefined || found instanceof Error ? 'none' : 'readable';
     })();
-    return this.#readable;
+    return this.#access;
   }
 
   close(): void {

@@ -85,6 +85,26 @@ test('other bytes and empty lines are sent with a remark, and binary input exact
   expect(await produce(valueBytes, '--encoding', 'binary')).toMatchObject({ stderr: '', records: [{ valueBytes }] });
 });
 
+test('UTF-16 after UTF-8 is refused, and other NUL bytes are sent with a remark', async () => {
+  const mixed = Buffer.concat([Buffer.from('the first line of the file\r\n'), Buffer.from('мир\r\n', 'utf16le')]);
+  expect(await produce(mixed)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('line 2: it is UTF-16'),
+    records: [{ value: 'the first line of the file' }],
+  });
+  expect(await produce('abcd\0\n\0\x01\n')).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/^[^\n]*line 1 has a NUL byte[^\n]*\n$/),
+    records: [{ value: 'abcd\0' }, { value: '\0\x01' }],
+  });
+  expect(await produce('key\0value\n', '--key-separator', '\\0')).toMatchObject({ code: 0, stderr: '' });
+});
+
+test.each(['\ufeffä\n', 'a\n\ufeffä\n'])('%j is not read as Latin-1', async (stdin) => {
+  const stderr = expect.stringContaining('mark of UTF-8');
+  expect(await produce(stdin, '--encoding', 'latin1')).toMatchObject({ code: 1, stderr, records: [] });
+});
+
 test('a line past the limit ends both producers, and the lines before it are sent', async () => {
   const stdin = Buffer.concat([Buffer.from('a\n'), Buffer.alloc(33 * 1024 * 1024, 'x')]);
   const stderr = expect.stringContaining('line 2: it is longer than the limit of 32 MiB');
