@@ -44,14 +44,17 @@ describe('decoding', () => {
     for (const bytes of [utf16(`\uFEFF${text}`), utf16(`\uFEFF${text}`).swap16()]) expect(decodeText(bytes)).toBe(text);
   });
 
-  it.each(['b=22\r\n', 'b=2\n', 'b=\nc=\n', 'b=é2\n', 'b=2\r\nc'])('refuses %j before or after UTF-16', (lines) => {
-    const after = Buffer.concat([utf16('\uFEFFa=1\r\n'), Buffer.from(lines)]);
-    expect(() => decodeText(after)).toThrow('mixes UTF-16 with another encoding in line 2');
-    for (const size of [1, 100]) expect(() => streamed(after, size)).toThrow('in line 2');
-    for (const start of [lines, `b${lines}`]) {
-      expect(() => decodeText(Buffer.concat([Buffer.from(start), utf16('name=value\r\n')]))).toThrow('mixes');
-    }
-  });
+  it.each(['b=22\r\n', 'b=2\n', 'b=\nc=\n', 'b=é2\n', 'b=2\r\nc', 'a\n', 'a\nb\n', 'a\r\nb'])(
+    'refuses %j before or after UTF-16',
+    (lines) => {
+      const after = Buffer.concat([utf16('\uFEFFa=1\r\n'), Buffer.from(lines)]);
+      expect(() => decodeText(after)).toThrow('mixes UTF-16 with another encoding in line 2');
+      for (const size of [1, 100]) expect(() => streamed(after, size)).toThrow('in line 2');
+      for (const start of [lines, `b${lines}`]) {
+        expect(() => decodeText(Buffer.concat([Buffer.from(start), utf16('name=value\r\n')]))).toThrow('mixes');
+      }
+    },
+  );
 
   it('removes the marks of files that were joined, and no other', () => {
     expect(decodeText(Buffer.from('\uFEFFa\n\uFEFFb\uFEFFc'))).toBe('a\nb\uFEFFc');

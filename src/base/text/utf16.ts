@@ -12,7 +12,9 @@ const NOT_TEXT = /(?![\t\r\n])[\p{Cc}\p{Cs}\p{Co}\p{Cn}]/u;
 const WORD = /(?:(?=[\p{L}\p{M}])[A-\u09ff\u0b00-\u1fff\u3040-\u30ff]){3}/u;
 /** The characters that a line end of one byte for each character becomes. */
 const MAY_BE_LINE_END = /[\u0a00-\u0aff\u0d00-\u0dff]/;
-const NARROW_CRLF = /^(?:[\t -\xff]{2,})?\r\n/;
+const NARROW_CRLF = /^[\t -\xff]*\r\n/;
+/** A line of one character becomes a code of the Gurmukhi block, of which many are no character. */
+const SHORT_LINE = /^[\u0a20-\u0a7e]*(?=\p{Cn})[\u0a20-\u0a7e]/u;
 /** On bytes in little-endian order: two characters, then one with a line feed. Gurmukhi can follow `•` and `…` in this way. */
 const NARROW_LF = /^(?:[\t\r\n -\xff]{2})*?(?![\t\r\n"&] )[\t\r\n -\xff][ -\xff][\t\r\n -\xff]\n/;
 
@@ -30,6 +32,7 @@ export function hasUtf16Lines(sample: Buffer, encoding: Utf16): boolean {
 
 function isNarrow(line: string, encoding: Utf16): boolean {
   if (!MAY_BE_LINE_END.test(line)) return false;
+  if (SHORT_LINE.test(line.slice(0, LINE_SAMPLE_LENGTH))) return true;
   const bytes = Buffer.from(line.slice(0, LINE_SAMPLE_LENGTH), 'utf16le');
   const length = NARROW_LF.exec(bytes.toString('latin1'))?.[0].length;
   if (encoding === 'UTF-16BE') bytes.swap16();
