@@ -6,11 +6,11 @@ import { runInNewContext } from 'node:vm';
 import { systemClock } from '../src/base/clock.ts';
 import { silentLogger } from '../src/base/logger.ts';
 import { systemRandom } from '../src/base/random.ts';
-import { nodeFileSystem } from '../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../src/base/system/files/file-system.ts';
 import { DEFAULT_LOG_CONFIG } from '../src/configs/topic-configs.ts';
-import { FilePool } from '../src/log/file-pool.ts';
 import { PartitionLog } from '../src/log/partition-log.ts';
 import type { LogEnvironment } from '../src/log/partition-log-types.ts';
+import { FilePool } from '../src/log/segments/file-pool.ts';
 import { BatchBuilder } from '../src/records/batch-builder.ts';
 import { RecordCursor } from '../src/records/record-cursor.ts';
 

@@ -2,7 +2,7 @@ import { statfsSync } from 'node:fs';
 import { type Clock, systemClock } from '../base/clock.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { type Random, systemRandom } from '../base/random.ts';
-import { type FileSystem, nodeFileSystem } from '../base/system/file-system.ts';
+import { type FileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { type Connector, tcpConnector } from '../network/connector.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';

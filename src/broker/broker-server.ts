@@ -3,7 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { randomUuid } from '../base/random.ts';
 import { disabledFeaturesAdvice } from '../configs/features.ts';
 import { Loggers } from '../configs/loggers.ts';
-import { DiskReserves } from '../log/disk-reserve.ts';
+import { DiskReserves } from '../log/directories/disk-reserve.ts';
 import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';

@@ -1,6 +1,6 @@
 import { randomUuid } from '../base/random.ts';
 import type { Loggers, LoggingPart } from '../configs/loggers.ts';
-import type { DiskReserves } from '../log/disk-reserve.ts';
+import type { DiskReserves } from '../log/directories/disk-reserve.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../configs/topic-configs.ts';
-import { FilePool } from '../log/file-pool.ts';
 import { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
+import { FilePool } from '../log/segments/file-pool.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { effectiveTopicConfig } from '../metadata/configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';

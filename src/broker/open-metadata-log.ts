@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { systemErrorOf } from '../base/system/disk-error.ts';
+import { systemErrorOf } from '../base/system/files/disk-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataImage } from '../metadata/metadata-image.ts';
 import type { NodeNetwork } from '../network/node-network.ts';

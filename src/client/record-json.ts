@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { similarName } from '../base/closest.ts';
-import { compactJson, depthOfJson, jsonMembers, unquoted } from '../base/json-members.ts';
+import { similarName } from '../base/text/closest.ts';
+import { compactJson, depthOfJson, jsonMembers, unquoted } from '../base/text/json-members.ts';
 
 /** A header of a record. */
 export interface RecordHeader {

@@ -1,9 +1,9 @@
 import { realpathSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
+import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';
 import { SLOWER_TEXT } from '../base/system/native-packages.ts';
-import { OWNER_ONLY } from '../base/system/own-files.ts';
 import { unregisterBroker } from '../client/admin/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { passwordResetText } from '../security/setup/choice.ts';

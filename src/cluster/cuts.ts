@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import { ClusterError, type ClusterLayout } from './layout.ts';
 import { delay, type NodeProcess } from './node-process.ts';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { defaultFolder } from '../base/system/user-folders.ts';
+import { defaultFolder } from '../base/system/files/user-folders.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { ClusterError, portsOf } from './layout.ts';
 

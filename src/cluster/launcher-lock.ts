@@ -3,7 +3,7 @@ import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
-import { identifySelf, isSameProcess } from '../base/system/process-identity.ts';
+import { identifySelf, isSameProcess } from '../base/system/processes/process-identity.ts';
 import { ClusterError } from './layout.ts';
 import { delay } from './node-process.ts';
 

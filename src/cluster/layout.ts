@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ErrorCause } from '../base/kafka-error.ts';
-import { FileInUseError } from '../base/system/file-lock.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
+import { FileInUseError } from '../base/system/files/file-lock.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import {
   DATA_DIR_FILES,
   OWNER_ONLY,
@@ -9,8 +9,8 @@ import {
   removeDataDir,
   removeOwnFiles,
   SECURITY_FILES,
-} from '../base/system/own-files.ts';
-import { defaultFolder, NO_HOME_TEXT } from '../base/system/user-folders.ts';
+} from '../base/system/files/safe-removal.ts';
+import { defaultFolder, NO_HOME_TEXT } from '../base/system/files/user-folders.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 

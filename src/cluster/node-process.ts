@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, realpathSync, writeSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
-import { logDate } from '../base/log-date.ts';
-import { startDetached } from '../base/system/detached.ts';
-import { lockHolder } from '../base/system/file-lock.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
-import { holdsLock } from '../base/system/lock-proof.ts';
-import { printsTo } from '../base/system/proc-files.ts';
-import { findProcess, type ProcessIdentity } from '../base/system/process-identity.ts';
-import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../base/system/signals.ts';
+import { logDate } from '../base/java/log-date.ts';
+import { lockHolder } from '../base/system/files/file-lock.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
+import { startDetached } from '../base/system/processes/detached.ts';
+import { holdsLock } from '../base/system/processes/lock-proof.ts';
+import { printsTo } from '../base/system/processes/proc-files.ts';
+import { findProcess, type ProcessIdentity } from '../base/system/processes/process-identity.ts';
+import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../base/system/processes/signals.ts';
 import { type UserChanges, userChangesVariable } from '../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from './layout.ts';
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Random } from '../base/random.ts';
-import { SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
+import { SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import { type KeptCertificates, keepCertificates } from '../security/certificates/kept-certificates.ts';
 import {
   checkChoice,

@@ -1,4 +1,4 @@
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../base/text/decode.ts';
 import { characterName, safeLine, unicodeEscape } from '../base/text/escape.ts';
 

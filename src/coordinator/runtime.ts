@@ -1,4 +1,4 @@
-import { coordinatorPartition } from '../base/java-hash.ts';
+import { coordinatorPartition } from '../base/java/hash.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { errorCodeOf } from '../protocol/error-codes.ts';
 import { ReplyQueue } from './reply-queue.ts';

@@ -1,5 +1,5 @@
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
-import { coordinatorPartition } from '../base/java-hash.ts';
+import { coordinatorPartition } from '../base/java/hash.ts';
 import { partitionsByTopic } from '../client/admin/group-by-topic.ts';
 import { groupCall } from '../client/admin/group-call.ts';
 import { describeProducers } from '../client/admin/offsets.ts';

@@ -1,6 +1,7 @@
 /** Findings about a group or a topic that a person asks for, and that the doctor did not find. */
-import { similarName } from '../base/closest.ts';
+
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
+import { similarName } from '../base/text/closest.ts';
 import { listGroups } from '../client/admin/groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { QUESTION_MS } from './collect-cluster.ts';

@@ -2,9 +2,9 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { firstBatchSize } from '../records/batch-validator.ts';
 import * as batch from '../records/record-batch.ts';
 import type { VerificationGuard } from './partition-log-types.ts';
-import type { CompletedTransaction, ProducerAppend, ProducerAppendContext } from './producer-append.ts';
-import type { ProducerStates } from './producer-state.ts';
-import type { BatchMetadata } from './producer-state-entry.ts';
+import type { CompletedTransaction, ProducerAppend, ProducerAppendContext } from './producers/producer-append.ts';
+import type { ProducerStates } from './producers/producer-state.ts';
+import type { BatchMetadata } from './producers/producer-state-entry.ts';
 
 /** The data that an append will write; nothing has changed yet. */
 export interface AppendPlan {

@@ -1,6 +1,6 @@
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
+import { parseLines, replaceFile } from './directories/text-file.ts';
 import type { EpochAndOffset } from './partition-log-types.ts';
-import { parseLines, replaceFile } from './text-file.ts';
 
 /** A leader epoch, and the offset of its first record. */
 export interface EpochEntry {

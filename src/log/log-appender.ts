@@ -4,7 +4,7 @@ import * as batch from '../records/record-batch.ts';
 import { type AppendPlan, ProducerPlanner, planSentBatches, wholeBatchesWithin } from './append-plan.ts';
 import type { LogCore } from './log-core.ts';
 import type { AppendOptions, AppendResult } from './partition-log-types.ts';
-import type { ProducerOrigin } from './producer-append.ts';
+import type { ProducerOrigin } from './producers/producer-append.ts';
 
 const MAX_RELATIVE_OFFSET = 0x7fffffff;
 

@@ -1,18 +1,18 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import type { ValidationRules } from '../records/batch-validator.ts';
-import { areEpochsRight, epochsInRecords } from './epoch-check.ts';
+import type { PartitionMetadata } from './directories/partition-metadata.ts';
 import type { EpochEntry, LeaderEpochCache } from './leader-epoch-cache.ts';
-import { LEADER_EPOCH_CHECKPOINT } from './log-files.ts';
 import { LogFlusher } from './log-flusher.ts';
-import type { LoadedLog } from './log-loader.ts';
 import { SegmentReader } from './log-reader.ts';
-import type { LogSegment } from './log-segment.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
-import type { PartitionMetadata } from './partition-metadata.ts';
-import type { ProducerAppendContext } from './producer-append.ts';
-import type { ProducerStates } from './producer-state.ts';
-import { SegmentList } from './segment-list.ts';
+import type { ProducerAppendContext } from './producers/producer-append.ts';
+import type { ProducerStates } from './producers/producer-state.ts';
+import { areEpochsRight, epochsInRecords } from './recovery/epoch-check.ts';
+import type { LoadedLog } from './recovery/log-loader.ts';
+import { LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';
+import type { LogSegment } from './segments/log-segment.ts';
+import { SegmentList } from './segments/segment-list.ts';
 import { validationRules } from './validation-rules.ts';
 
 /** The shared state of the parts of one log (append, trim, read): its files, its offsets, and how disk errors are thrown. */

@@ -1,6 +1,6 @@
-import type { LogSegment } from './log-segment.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
-import type { SegmentList } from './segment-list.ts';
+import type { LogSegment } from './segments/log-segment.ts';
+import type { SegmentList } from './segments/segment-list.ts';
 
 /** Syncs a log to the disk, and knows up to which offset it is synced (the recovery point). */
 export class LogFlusher {

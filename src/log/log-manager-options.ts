@@ -1,4 +1,4 @@
-import type { SystemError } from '../base/system/disk-error.ts';
+import type { SystemError } from '../base/system/files/disk-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import type { PartitionLog } from './partition-log.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import * as batch from '../records/record-batch.ts';
-import type { LogSegment } from './log-segment.ts';
 import type { AbortedTransaction, ReadResult } from './partition-log-types.ts';
+import type { LogSegment } from './segments/log-segment.ts';
 
 /** The limits of a read. */
 export interface ReadLimits {

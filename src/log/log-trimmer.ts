@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { countExpiredSegments } from './cleaning/retention.ts';
 import type { LogCore } from './log-core.ts';
-import { rebuildProducers } from './producer-replay.ts';
-import { countExpiredSegments } from './retention.ts';
+import { rebuildProducers } from './producers/producer-replay.ts';
 
 /** Moves the bounds of a log: high watermark, log start, truncation and retention. */
 export class LogTrimmer {

@@ -1,7 +1,6 @@
 import * as batch from '../records/record-batch.ts';
 import { RecordCursor } from '../records/record-cursor.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
-import type { LogSegment } from './log-segment.ts';
 import {
   EARLIEST_LOCAL_TIMESTAMP,
   EARLIEST_PENDING_UPLOAD_TIMESTAMP,
@@ -11,6 +10,7 @@ import {
   MAX_TIMESTAMP,
   type TimestampAndOffset,
 } from './partition-log-types.ts';
+import type { LogSegment } from './segments/log-segment.ts';
 
 /** The log in which ListOffsets searches. */
 export interface LookupSource {

@@ -1,10 +1,10 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
-import type { FilePool } from './file-pool.ts';
+import type { FilePool } from './segments/file-pool.ts';
 
 /**
  * The sender of an append. `client`: a Produce request, which is checked completely. `coordinator`: this broker's group or

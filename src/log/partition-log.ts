@@ -2,14 +2,13 @@ import { dirname } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
-import { type CleanableLog, cleanableLog } from './compaction.ts';
-import type { FolderRenames } from './folder-renames.ts';
+import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
+import type { FolderRenames } from './directories/folder-renames.ts';
+import { PartitionMetadata } from './directories/partition-metadata.ts';
+import { markedPath, removeLater } from './directories/retired-directory.ts';
 import { LogAppender } from './log-appender.ts';
 import { guarded, LogCore } from './log-core.ts';
-import type { LogDamage } from './log-damage.ts';
-import { LogLoader } from './log-loader.ts';
 import { collectAborted, emptyRead } from './log-reader.ts';
-import { LogRepairer } from './log-repairer.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
 import { lookUpOffset } from './offset-lookup.ts';
@@ -25,8 +24,9 @@ import type {
   TimestampAndOffset,
   VerificationGuard,
 } from './partition-log-types.ts';
-import { PartitionMetadata } from './partition-metadata.ts';
-import { markedPath, removeLater } from './retired-directory.ts';
+import type { LogDamage } from './recovery/log-damage.ts';
+import { LogLoader } from './recovery/log-loader.ts';
+import { LogRepairer } from './recovery/log-repairer.ts';
 
 /**
  * One partition's log on the disk, in Apache Kafka's file format. All calls are synchronous. Errors are KafkaErrors with

@@ -1,8 +1,8 @@
 /** A data folder remembers its protection, so that a start with forgotten options does not open it to everybody. */
 import { join } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
-import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import { storageError } from '../broker/data-dir.ts';
 import { listenerSettings } from '../broker/listeners/listener-settings.ts';

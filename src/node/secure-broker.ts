@@ -1,7 +1,7 @@
 /** `--user`, `--tls` and `--acls` for a single broker. It is loaded only for a broker that is protected, or was before. */
 import { join, resolve } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
-import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
+import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import type { BrokerServerOptions } from '../broker/broker-options.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import { storageError } from '../broker/data-dir.ts';

@@ -1,6 +1,6 @@
 /** The protection of a broker that `ottla serve` or `startBroker` starts. An open broker in an open folder loads no more than this. */
 import { join } from 'node:path';
-import { SECURITY_FILE_NAMES } from '../base/system/own-files.ts';
+import { SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import type { BrokerEnvironment } from '../broker/broker-options.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
 import { isSecured, type SecurityChoice } from '../security/setup/choice.ts';

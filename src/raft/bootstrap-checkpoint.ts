@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { RaftEndpoint } from './raft-types.ts';
 import { BOOTSTRAP_SNAPSHOT_ID, buildSnapshot, snapshotFileName } from './snapshot-format.ts';

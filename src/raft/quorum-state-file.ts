@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import { isUuid, ZERO_UUID } from '../base/uuid.ts';
-import { replaceFile } from '../log/text-file.ts';
+import { replaceFile } from '../log/directories/text-file.ts';
 import { crc32c } from '../records/record-batch.ts';
 import type { ReplicaKey } from './raft-types.ts';
 import { replicaKey } from './voter-set.ts';

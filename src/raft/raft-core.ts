@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { FilePool } from '../log/file-pool.ts';
 import type { LogEnvironment } from '../log/partition-log-types.ts';
+import { FilePool } from '../log/segments/file-pool.ts';
 import { leaderChangeMessage } from '../protocol/control-records.ts';
 import { BatchBuilder } from '../records/batch-builder.ts';
 import { buildControlBatch, type ControlRecord } from '../records/control-record.ts';

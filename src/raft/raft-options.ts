@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
-import type { FileSystem } from '../base/system/file-system.ts';
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { RaftConfig } from './raft-config.ts';
 import type { RaftEndpoint, RaftTransport } from './raft-types.ts';

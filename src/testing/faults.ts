@@ -1,5 +1,5 @@
-import { closest } from '../base/closest.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { closest } from '../base/text/closest.ts';
 import { ALL_HANDLERS } from '../broker/handlers/all-handlers.ts';
 import type { RegisteredHandler } from '../broker/requests/handler.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';

@@ -1,5 +1,5 @@
-import { closest } from '../base/closest.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { closest } from '../base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 
 /** Names of options in other programs, in lower case. */

@@ -13,8 +13,8 @@ import {
 import { dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { type Clock, systemClock } from '../base/clock.ts';
-import { cacheFolder, compilerName, makeCacheFolder } from '../base/system/cache-folder.ts';
-import { isPrivateFolder } from '../base/system/user-folders.ts';
+import { cacheFolder, compilerName, makeCacheFolder } from '../base/system/files/cache-folder.ts';
+import { isPrivateFolder } from '../base/system/files/user-folders.ts';
 import { beforeFlagsChange } from './flags-change.ts';
 
 /**

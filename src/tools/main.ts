@@ -1,5 +1,5 @@
-import { closest } from '../base/closest.ts';
 import { packageVersion } from '../base/package-version.ts';
+import { closest } from '../base/text/closest.ts';
 import { listOfCommands } from './list-of-commands.ts';
 import { withProcessIo } from './main-of-one.ts';
 import { KAFKA_VERSION } from './shared/java/kafka-version.ts';

@@ -12,8 +12,8 @@ import {
   lockFile,
   lockFileAsItIs,
   lockHolder,
-} from '../../src/base/system/file-lock.ts';
-import { identifyProcess, identifySelf } from '../../src/base/system/process-identity.ts';
+} from '../../src/base/system/files/file-lock.ts';
+import { identifyProcess, identifySelf } from '../../src/base/system/processes/process-identity.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 const folders: string[] = [];
@@ -111,7 +111,7 @@ describe('without file locks of the system', () => {
     Object.defineProperty(process.versions, 'deno', { value: '2.9.0', configurable: true });
     onTestFinished(() => void Reflect.deleteProperty(process.versions, 'deno'));
     vi.resetModules();
-    const fresh = await import('../../src/base/system/file-lock.ts');
+    const fresh = await import('../../src/base/system/files/file-lock.ts');
     const path = newPath();
     const taken = fresh.lockFile(path);
     locks.push(taken);

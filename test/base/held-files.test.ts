@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
-import { HeldFiles } from '../../src/base/system/held-files.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
+import { HeldFiles } from '../../src/base/system/files/held-files.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 function scanner() {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { findProcess, identifySelf, isSameProcess, seenAt } from '../../src/base/system/process-identity.ts';
-import { markText } from '../../src/base/system/process-mark.ts';
+import { findProcess, identifySelf, isSameProcess, seenAt } from '../../src/base/system/processes/process-identity.ts';
+import { markText } from '../../src/base/system/processes/process-mark.ts';
 import { withLauncherLock } from '../../src/cluster/launcher-lock.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 

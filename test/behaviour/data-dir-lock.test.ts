@@ -18,7 +18,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../src/base/system/process-identity.ts';
+import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
 import {
   BackgroundProcess,
   ottla,

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { findMetadataLogDir } from '../../src/broker/data-dir.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';

@@ -4,7 +4,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { type ComposeFile, readComposeFile } from '../../src/cluster/compose/file.ts';
 import type { ComposeService } from '../../src/cluster/compose/service.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { type FormerCluster, planCompose } from '../../src/cluster/compose/plan.ts';
 import { selectServices } from '../../src/cluster/compose/selection.ts';

@@ -1,7 +1,7 @@
 /** Goal: every form of a mount gives the source and the target that `docker compose` uses. */
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { mountOf, pathHere } from '../../src/cluster/compose/document/mounts.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';

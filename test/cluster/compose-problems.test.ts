@@ -6,7 +6,7 @@
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { tool } from '../../src/tools/compose/command.ts';
 import { ottla, removeFolder, temporaryFolder } from '../support/processes.ts';

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { seededRandom, systemRandom } from '../../src/base/random.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { readComposeFile } from '../../src/cluster/compose/file.ts';
 import { planCompose } from '../../src/cluster/compose/plan.ts';
 import { splitWords } from '../../src/cluster/compose/shell/shell.ts';

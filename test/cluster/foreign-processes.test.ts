@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../src/base/system/process-identity.ts';
+import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
 import { BackgroundProcess, ottla, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 import { until } from '../support/wait.ts';

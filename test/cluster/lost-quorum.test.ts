@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../src/cluster/cluster.ts';
 import { ottlaCommand } from '../../src/cluster/ottla-command.ts';
 import type { VerbContext } from '../../src/tools/cluster/command.ts';

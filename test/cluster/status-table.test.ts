@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { ZERO_UUID } from '../../src/base/uuid.ts';
 import { Cluster } from '../../src/cluster/cluster.ts';
 import { type ClusterStatus, withProcesses } from '../../src/cluster/status.ts';

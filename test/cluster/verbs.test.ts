@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../src/base/system/process-identity.ts';
+import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
 import type { StartedCluster } from '../support/clusters.ts';
 import {
   BackgroundProcess,

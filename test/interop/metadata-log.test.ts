@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { MetadataLoader } from '../../src/metadata/metadata-loader.ts';
 import { decodeMetadataRecord, encodeMetadataRecord, printedRecordType } from '../../src/metadata/metadata-record.ts';
 import { ControlState } from '../../src/raft/control-state.ts';

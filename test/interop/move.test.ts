@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, test } from 'vitest';
-import { identifyProcess } from '../../src/base/system/process-identity.ts';
+import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
 import { TestCluster } from '../support/clusters.ts';
 import { GroupMember, type Read } from '../support/group-member.ts';
 import { KafkaNode } from '../support/kafka-node.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/configs/topic-configs.ts';
-import { compact, dirtyRange } from '../../src/log/compaction.ts';
+import { compact, dirtyRange } from '../../src/log/cleaning/compaction.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
 import type { PartitionLog } from '../../src/log/partition-log.ts';
 import { BatchBuilder, type BatchOptions } from '../../src/records/batch-builder.ts';

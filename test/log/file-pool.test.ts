@@ -1,9 +1,9 @@
 /** Goal: the logs of all brokers in a process keep no more files open than the process can spare. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Descriptors } from '../../src/base/system/descriptors.ts';
-import { type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
-import { FilePool, PooledFile } from '../../src/log/file-pool.ts';
+import { Descriptors } from '../../src/base/system/files/descriptors.ts';
+import { type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
+import { FilePool, PooledFile } from '../../src/log/segments/file-pool.ts';
 import { temporaryFolder } from './harness.ts';
 
 /** A process that may open `limit` files, of which `state.others` are taken by sockets. */

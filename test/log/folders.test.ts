@@ -5,11 +5,11 @@
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import type { FileSystem } from '../../src/base/system/file-system.ts';
+import type { FileSystem } from '../../src/base/system/files/file-system.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/configs/topic-configs.ts';
-import { FilePool } from '../../src/log/file-pool.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
 import { PartitionLog } from '../../src/log/partition-log.ts';
+import { FilePool } from '../../src/log/segments/file-pool.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { batchOf } from '../support/batches.ts';
 import { ManualClock } from '../support/clock.ts';

@@ -1,7 +1,7 @@
 /** Goal: aborted records stay aborted, wherever a kill or a refused rename interrupts the swap of a compacted segment. */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { compact, dirtyRange } from '../../src/log/compaction.ts';
+import { compact, dirtyRange } from '../../src/log/cleaning/compaction.ts';
 import { buildEndTransactionMarker } from '../../src/records/control-record.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { keyedBatchOf, T0 } from '../support/batches.ts';

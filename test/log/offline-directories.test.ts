@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/configs/topic-configs.ts';
-import { DataDirectories } from '../../src/log/data-directories.ts';
+import { DataDirectories } from '../../src/log/directories/data-directories.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
 import type { FailedDirectory } from '../../src/log/log-manager-options.ts';
 import { keyedBatchOf } from '../support/batches.ts';

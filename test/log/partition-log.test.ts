@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
-import { FolderRenames } from '../../src/log/folder-renames.ts';
+import { type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
+import { FolderRenames } from '../../src/log/directories/folder-renames.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { keyedBatchOf, T0 } from '../support/batches.ts';
 import { contentsOf, setUp, values } from './harness.ts';

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { type FileHandle, type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import type { PartitionLog } from '../../src/log/partition-log.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';

@@ -6,7 +6,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import type { LogConfig } from '../../src/configs/topic-configs.ts';
-import { compact, dirtyRange } from '../../src/log/compaction.ts';
+import { compact, dirtyRange } from '../../src/log/cleaning/compaction.ts';
 import type { PartitionLog } from '../../src/log/partition-log.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../src/records/control-record.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemRandom } from '../../src/base/random.ts';
-import { nodeFileSystem } from '../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { DAY_MS, makeAuthority, makeCertificate } from '../../src/security/certificates/certificates.ts';
 import { keepAuthority, keepCertificates } from '../../src/security/certificates/kept-certificates.ts';
 import { IS_WINDOWS } from '../support/system.ts';

@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import type { Clock } from '../../src/base/clock.ts';
 import type { Random } from '../../src/base/random.ts';
-import { FileInUseError, type FileLock } from '../../src/base/system/file-lock.ts';
-import type { FileHandle, FileSystem } from '../../src/base/system/file-system.ts';
-import { LOG_SUFFIX, SWAP_SUFFIX } from '../../src/log/log-files.ts';
+import { FileInUseError, type FileLock } from '../../src/base/system/files/file-lock.ts';
+import type { FileHandle, FileSystem } from '../../src/base/system/files/file-system.ts';
+import { LOG_SUFFIX, SWAP_SUFFIX } from '../../src/log/segments/log-files.ts';
 import { SimulatedFile } from './simulated-file.ts';
 import { nameOf, SimulatedNames } from './simulated-names.ts';
 

@@ -79,7 +79,7 @@ process.on('exit', () => {
 /** Returns false when the process is no running broker. */
 async function askBrokerToStop(pid: number | undefined, env: NodeJS.ProcessEnv): Promise<boolean> {
   const { runningNodes } = await import('../../src/tools/shared/admin/running-nodes.ts');
-  const { askToStop } = await import('../../src/base/system/signals.ts');
+  const { askToStop } = await import('../../src/base/system/processes/signals.ts');
   const node = runningNodes(env).find((found) => found.pid === pid);
   if (node !== undefined) askToStop(node);
   return node !== undefined;

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { identifyProcess } from '../../src/base/system/process-identity.ts';
+import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
 import { freePort, ottla, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
 import { IS_WINDOWS, withTemporaryFolder } from '../support/system.ts';
 import { until } from '../support/wait.ts';

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { cacheFolder } from '../../src/base/system/cache-folder.ts';
+import { cacheFolder } from '../../src/base/system/files/cache-folder.ts';
 import {
   BackgroundProcess,
   type Finished,

@@ -2,9 +2,9 @@
 
 import { isUtf8 } from 'node:buffer';
 import { resolve } from 'node:path';
-import { isPipeOrDevice } from '../system/bounded-read.ts';
-import { systemErrorOf } from '../system/disk-error.ts';
-import { type FileSystem, nodeFileSystem } from '../system/file-system.ts';
+import { isPipeOrDevice } from '../system/files/bounded-read.ts';
+import { systemErrorOf } from '../system/files/disk-error.ts';
+import { type FileSystem, nodeFileSystem } from '../system/files/file-system.ts';
 import { firstNarrowLine, hasUtf16Lines, LINE_SAMPLE_LENGTH, type Utf16, utf16Text } from './utf16.ts';
 
 const MIB = 1024 * 1024;

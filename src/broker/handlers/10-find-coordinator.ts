@@ -8,7 +8,7 @@
  */
 
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
-import { coordinatorPartition } from '../../base/java-hash.ts';
+import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { isUuid } from '../../base/uuid.ts';
 import { ErrorCode, errorInfo, errorNameOf } from '../../protocol/error-codes.ts';

@@ -5,7 +5,7 @@
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { fitsFutureDirectory } from '../../log/log-files.ts';
+import { fitsFutureDirectory } from '../../log/segments/log-files.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import {
   type AlterReplicaLogDirsRequest,

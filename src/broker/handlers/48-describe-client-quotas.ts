@@ -3,7 +3,7 @@
  * `strict`, an entity must have no other components.
  */
 
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ClientQuota } from '../../metadata/security-image.ts';
 import {

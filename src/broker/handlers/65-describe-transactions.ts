@@ -1,6 +1,6 @@
 /** DescribeTransactions, key 65, version 0 (KIP-664): the states of transactional ids that this broker coordinates. */
 
-import { inHashOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { inHashOrder, topicPartitionHash } from '../../base/java/hash.ts';
 import { oncePerKey } from '../../base/once-per-key.ts';
 import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts';
 import { errorCodeOf } from '../../protocol/error-codes.ts';

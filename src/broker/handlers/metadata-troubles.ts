@@ -1,5 +1,5 @@
-import { similarName } from '../../base/closest.ts';
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
+import { similarName } from '../../base/text/closest.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
 import { LOOP_COUNT } from '../listeners/client-troubles.ts';

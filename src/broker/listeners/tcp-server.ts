@@ -1,6 +1,6 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { noteSocket } from '../../base/system/descriptors.ts';
+import { noteSocket } from '../../base/system/files/descriptors.ts';
 import { isNode } from '../../base/system/runtime.ts';
 import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';

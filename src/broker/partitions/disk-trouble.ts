@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { isDiskFailure } from '../../log/disk-watch.ts';
+import { isDiskFailure } from '../../log/directories/disk-watch.ts';
 
 const SILENCE_MS = 30_000;
 

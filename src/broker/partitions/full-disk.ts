@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { isDiskFull } from '../../base/system/disk-error.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
+import { isDiskFull } from '../../base/system/files/disk-error.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
 
 export interface FullDiskOptions {
   readonly clock: Clock;

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { UNASSIGNED_DIRECTORY, type Uuid } from '../../base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory } from '../../log/log-manager-options.ts';

@@ -1,4 +1,4 @@
-import { inHashMapOrder, javaStringHash } from '../../base/java-hash.ts';
+import { inHashMapOrder, javaStringHash } from '../../base/java/hash.ts';
 import type { KafkaError } from '../../base/kafka-error.ts';
 import { errorOf, namedError } from '../../network/errors.ts';
 import {

@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
-import type { FileSystem } from '../../base/system/file-system.ts';
-import { homeFolder } from '../../base/system/user-folders.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { homeFolder } from '../../base/system/files/user-folders.ts';
 import { ClusterError } from '../layout.ts';
 import { checkMerged } from './document/checks.ts';
 import { DocumentReader } from './document/document.ts';

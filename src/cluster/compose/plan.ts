@@ -1,5 +1,5 @@
 import type { Random } from '../../base/random.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { ClusterError, type ClusterSpec } from '../layout.ts';
 import { Container } from './container/container.ts';

@@ -1,5 +1,5 @@
 /** Finds the problems between the parts of a project, and decides which problems stop it. */
-import { similarName } from '../../base/closest.ts';
+import { similarName } from '../../base/text/closest.ts';
 import { ClusterError } from '../layout.ts';
 import { kindOf } from './container/images.ts';
 import { isVolumeName } from './document/mounts.ts';

@@ -10,7 +10,7 @@ const LOW_SPACE_BYTES = 1_000_000_000;
 const LOW_SPACE_SHARE = 0.05;
 /** With less space, brokers cannot even write the next segment's index. */
 const NO_SPACE_BYTES = 20_000_000;
-/** ottla refuses records before the last bytes are used, see `log/disk-reserve.ts`. */
+/** ottla refuses records before the last bytes are used, see `log/directories/disk-reserve.ts`. */
 const RESERVED_BYTES = 5_300_000;
 
 interface PlacedPartition {

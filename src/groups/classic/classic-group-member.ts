@@ -1,5 +1,5 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { TimerSlot } from '../../coordinator/timer-slot.ts';
 import type { Reply } from '../../coordinator/types.ts';
 import type { JoinGroupResponseInput } from '../../protocol/messages/11-join-group.ts';

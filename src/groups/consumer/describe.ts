@@ -1,6 +1,6 @@
 /** ConsumerGroupDescribe for one group. */
 
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { ConsumerGroupDescribeResponseInput } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { namedPartitions } from '../modern/partitions.ts';

@@ -1,7 +1,7 @@
 /** Target assignments of a consumer group. A new group epoch needs a new one. */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import {

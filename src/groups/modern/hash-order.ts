@@ -1,5 +1,5 @@
 /** The iteration orders of Java's hash maps and hash sets. Kafka's assignments and records depend on them. */
-import { inHashOrder } from '../../base/java-hash.ts';
+import { inHashOrder } from '../../base/java/hash.ts';
 import { type Uuid, uuidToBytes } from '../../base/uuid.ts';
 
 const DEFAULT_CAPACITY = 16;

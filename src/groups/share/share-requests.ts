@@ -1,4 +1,4 @@
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import type { CoordinatorRuntime } from '../../coordinator/runtime.ts';
 import type { Reply } from '../../coordinator/types.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';

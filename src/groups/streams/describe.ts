@@ -1,5 +1,5 @@
 /** StreamsGroupDescribe for one group. */
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { StreamsGroupDescribeResponseInput } from '../../protocol/messages/89-streams-group-describe.ts';
 import type { ShardContext } from '../shard-context.ts';

@@ -3,7 +3,7 @@
  * Other tasks go to the process with the fewest tasks for each thread. No process gets two copies of a task.
  */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../base/java-hash.ts';
+import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../base/java/hash.ts';
 import { type AssignedTask, compareTasks, inRole, type Task, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
 
 export const STICKY_ASSIGNOR = 'sticky';

@@ -1,5 +1,5 @@
 /** Fits the topology of a streams group to the topics of the cluster: the number of tasks, and the internal topics. */
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { StreamsGroupTopologyValue } from '../records/streams.ts';
 import { compareNames } from './tasks.ts';

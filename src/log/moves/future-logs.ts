@@ -1,11 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { DataDirectories } from '../data-directories.ts';
-import type { DataDirectory } from '../data-directory.ts';
-import type { LogCleaner } from '../log-cleaner.ts';
+import type { LogCleaner } from '../cleaning/log-cleaner.ts';
+import type { DataDirectories } from '../directories/data-directories.ts';
+import type { DataDirectory } from '../directories/data-directory.ts';
+import { markedPath, removeLater } from '../directories/retired-directory.ts';
 import { guarded } from '../log-core.ts';
-import { partitionOfFutureDirectory } from '../log-files.ts';
 import type { PartitionLog } from '../partition-log.ts';
-import { markedPath, removeLater } from '../retired-directory.ts';
+import { partitionOfFutureDirectory } from '../segments/log-files.ts';
 import type { LogCopy } from './log-copy.ts';
 
 export interface FutureLogsOptions {

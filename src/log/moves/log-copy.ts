@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { FileHandle, FileSystem } from '../../base/system/file-system.ts';
+import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
 import type { LogCore } from '../log-core.ts';
 import {
   LEADER_EPOCH_CHECKPOINT,
@@ -7,8 +7,8 @@ import {
   offsetFileName,
   offsetOfFileName,
   PARTITION_METADATA,
-} from '../log-files.ts';
-import type { LogSegment } from '../log-segment.ts';
+} from '../segments/log-files.ts';
+import type { LogSegment } from '../segments/log-segment.ts';
 
 /** The files beside a segment's records. */
 const SIDE_FILE = /^\d{20}\.(index|timeindex|txnindex|snapshot)$/;

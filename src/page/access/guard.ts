@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
+import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ClientTroubleKind, TroubledClient } from '../../broker/listeners/client-troubles.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { METADATA_TOPIC } from '../../base/internal-topics.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
 import * as batch from '../../records/record-batch.ts';
 
 const READ_BYTES = 256 * 1024;

@@ -1,5 +1,5 @@
-import { startDetached } from '../../base/system/detached.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { startDetached } from '../../base/system/processes/detached.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { checkCanPause } from '../../cluster/node-process.ts';

@@ -1,4 +1,4 @@
-import { defaultFolder } from '../../base/system/user-folders.ts';
+import { defaultFolder } from '../../base/system/files/user-folders.ts';
 import { absentNodes } from '../../cluster/absence.ts';
 import type { ProcessFacts } from '../../doctor/facts.ts';
 import { shellLine } from '../../doctor/words.ts';

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock } from '../../base/clock.ts';
-import { processUsage } from '../../base/system/proc-files.ts';
+import { processUsage } from '../../base/system/processes/proc-files.ts';
 import type { Exposition } from './exposition.ts';
 
 /** The process of the broker. Some of these numbers exist only on Linux. */

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { domainToASCII } from 'node:url';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
-import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { type CertifiedKey, DAY_MS, makeAuthority, makeCertificate } from './certificates.ts';
 
 export interface KeepCertificatesOptions {

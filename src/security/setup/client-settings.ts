@@ -1,8 +1,8 @@
 /** The settings with which clients reach a broker that `--user` or `--tls` protects. */
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { FileSystem } from '../../base/system/file-system.ts';
-import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { propertiesText } from '../../configs/properties.ts';
 import { jaasConfig, type User } from './choice.ts';
 import { protocolName } from './node-properties.ts';

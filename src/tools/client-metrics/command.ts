@@ -1,4 +1,4 @@
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { randomUuid } from '../../base/random.ts';
 import {
   AlterConfigOpType,

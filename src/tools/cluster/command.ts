@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import type { Cluster, ClusterEnvironment } from '../../cluster/cluster.ts';
 import { ClusterError, PortError } from '../../cluster/layout.ts';
 import {

@@ -1,7 +1,7 @@
 /** The verbs of `ottla cluster`. Each returns its exit code and throws ClusterError when it fails. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { leftAlone } from '../../base/system/own-files.ts';
+import { leftAlone } from '../../base/system/files/safe-removal.ts';
 import { wayBack } from '../../cluster/absence.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { withLauncherLock } from '../../cluster/launcher-lock.ts';

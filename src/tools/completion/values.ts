@@ -1,6 +1,6 @@
 import { silentLogger } from '../../base/logger.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
-import { defaultFolder } from '../../base/system/user-folders.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { defaultFolder } from '../../base/system/files/user-folders.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';
 import { listGroups } from '../../client/admin/groups.ts';
 import { listTopics } from '../../client/admin/topics.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { Option } from 'commander';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import type { ComposeError } from '../../cluster/compose/problems.ts';
 import { ClusterError } from '../../cluster/layout.ts';

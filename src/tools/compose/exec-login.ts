@@ -3,8 +3,8 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
-import { OWNER_ONLY } from '../../base/system/own-files.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { pathHere } from '../../cluster/compose/document/mounts.ts';
 import { propertiesText } from '../../configs/properties.ts';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
+import { startCommand } from '../../base/system/processes/user-command.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
-import { startCommand } from '../../base/system/user-command.ts';
 import { commandsOf } from '../../cluster/compose/shell/shell.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ottlaCommand } from '../../cluster/ottla-command.ts';

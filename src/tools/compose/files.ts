@@ -1,5 +1,5 @@
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import type { Environment } from '../../cluster/compose/document/interpolation.ts';
 import { Reading } from '../../cluster/compose/document/reading.ts';
 import { projectVariables } from '../../cluster/compose/document/variables.ts';

@@ -1,4 +1,4 @@
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { delay } from '../../cluster/node-process.ts';

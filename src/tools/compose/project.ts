@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../cluster/cluster.ts';
 import type { ComposeFile } from '../../cluster/compose/file.ts';
 import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../cluster/compose/plan.ts';

@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { type ComposeFile, normalProjectName } from '../../cluster/compose/file.ts';

@@ -1,5 +1,5 @@
 /** The verbs of `ottla compose` except up, logs and exec. Each returns its exit code. */
-import { leftAlone } from '../../base/system/own-files.ts';
+import { leftAlone } from '../../base/system/files/safe-removal.ts';
 import { safeLine, unicodeEscape } from '../../base/text/escape.ts';
 import { kindOf } from '../../cluster/compose/container/images.ts';
 import { documentText } from '../../cluster/compose/document/document.ts';

@@ -1,4 +1,4 @@
-import { javaDouble } from '../../base/java-numbers.ts';
+import { javaDouble } from '../../base/java/numbers.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { describeCluster } from '../../client/admin/cluster.ts';

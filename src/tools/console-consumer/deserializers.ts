@@ -1,4 +1,4 @@
-import { javaDouble, javaFloat } from '../../base/java-numbers.ts';
+import { javaDouble, javaFloat } from '../../base/java/numbers.ts';
 
 /** Converts the bytes of a key, value or header to the printed form. Throws SerializationError. */
 export type Deserializer = (bytes: Uint8Array) => string | Uint8Array;

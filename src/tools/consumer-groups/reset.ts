@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { alterConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
 import { describeConsumerGroups, type GroupDescription } from '../../client/admin/groups.ts';

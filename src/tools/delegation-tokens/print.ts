@@ -1,4 +1,4 @@
-import { logDate } from '../../base/log-date.ts';
+import { logDate } from '../../base/java/log-date.ts';
 import type { DelegationToken } from '../../client/admin/delegation-tokens.ts';
 import type { ClientConfig } from '../../client/client-config.ts';
 import { writeTable } from '../shared/terminal/terminal.ts';

@@ -1,4 +1,4 @@
-import { inHashMapOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { inHashMapOrder, topicPartitionHash } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { deleteRecords } from '../../client/admin/offsets.ts';
 import { partitionName } from '../../client/index.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { type FileHandle, nodeFileSystem } from '../../base/system/file-system.ts';
+import { type FileHandle, nodeFileSystem } from '../../base/system/files/file-system.ts';
 import * as batch from '../../records/record-batch.ts';
 import { JavaException } from '../shared/java/errors.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { FileHandle } from '../../base/system/file-system.ts';
+import type { FileHandle } from '../../base/system/files/file-system.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import { JavaException } from '../shared/java/errors.ts';

@@ -1,4 +1,4 @@
-import { javaDouble } from '../../base/java-numbers.ts';
+import { javaDouble } from '../../base/java/numbers.ts';
 import type { Reader } from '../../protocol/reader.ts';
 import type { Field, Fields, MessageSchema } from '../../protocol/schema.ts';
 import { includesVersion } from '../../protocol/versions.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
+import { decodeProducerSnapshot } from '../../log/producers/producer-snapshot.ts';
 import { crc32c, readInt64 } from '../../records/record-batch.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { startOffsetOf } from './log-file.ts';

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { startCommand } from '../../base/system/user-command.ts';
+import { startCommand } from '../../base/system/processes/user-command.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { parseTopicSpec } from '../serve/topic-spec.ts';
 import { usersOf } from '../shared/options/security-options.ts';

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { createTopics } from '../../client/admin/topics.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { clientOfAll } from '../../cluster/cluster-client.ts';

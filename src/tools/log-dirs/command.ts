@@ -1,4 +1,4 @@
-import { inHashMapOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { inHashMapOrder, topicPartitionHash } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster, describeLogDirs, type LogDirDescription } from '../../client/admin/cluster.ts';
 import { partitionName } from '../../client/index.ts';

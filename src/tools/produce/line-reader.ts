@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { compactJson } from '../../base/json-members.ts';
+import { compactJson } from '../../base/text/json-members.ts';
 import { RecordFormatError, type RecordFromJson, recordFromJson } from '../../client/record-json.ts';
 import { schemaHeader } from '../../registry/schema-marks.ts';
 import type { InputEncoding } from './input.ts';

@@ -1,5 +1,5 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
-import { inHashMapOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { inHashMapOrder, topicPartitionHash } from '../../base/java/hash.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { batchHeaders } from '../../client/replica-fetch.ts';
 

@@ -1,5 +1,5 @@
+import { logDate } from '../../base/java/log-date.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { logDate } from '../../base/log-date.ts';
 import { listOffsets } from '../../client/admin/offsets.ts';
 import { describeTopics, listTopics, type TopicDescription } from '../../client/admin/topics.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';

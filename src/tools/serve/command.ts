@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { defaultFolder } from '../../base/system/user-folders.ts';
+import { defaultFolder } from '../../base/system/files/user-folders.ts';
 import {
   collect,
   collectPairs,

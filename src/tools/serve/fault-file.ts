@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 
 const POLL_MS = 100;
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { packageVersion } from '../../base/package-version.ts';
-import { SECURITY_FILE_NAMES } from '../../base/system/own-files.ts';
+import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ListenerInfo } from '../../broker/listeners/connection-info.ts';
 import { ownName } from '../../cluster/own-name.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { defaultFolder, NO_HOME_TEXT } from '../../base/system/user-folders.ts';
+import { defaultFolder, NO_HOME_TEXT } from '../../base/system/files/user-folders.ts';
 import { readSettingsFile } from '../shared/options/command-config.ts';
 import type { SecurityOptions } from '../shared/options/security-options.ts';
 import type { ToolIo } from '../shared/tool.ts';

@@ -1,4 +1,4 @@
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
 import type { SecuredBroker } from '../../node/secure-broker.ts';
 import { prepareSecurity } from '../../node/start-security.ts';

@@ -1,13 +1,13 @@
 import { tmpdir } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { logDate } from '../../base/java/log-date.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { logDate } from '../../base/log-date.ts';
 import type { Logger } from '../../base/logger.ts';
-import { ephemeralFileSystem, nodeFileSystem } from '../../base/system/file-system.ts';
+import { ephemeralFileSystem, nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/files/safe-removal.ts';
+import { makeBrokerFolder, TEMPORARY_FOLDER_VARIABLE } from '../../base/system/files/temporary-folder.ts';
 import { warnOfMissingNatives } from '../../base/system/native-packages.ts';
-import { DATA_DIR_FILES, removeOwnFiles } from '../../base/system/own-files.ts';
-import { acceptStopRequests, stopWithParent } from '../../base/system/signals.ts';
-import { makeBrokerFolder, TEMPORARY_FOLDER_VARIABLE } from '../../base/system/temporary-folder.ts';
+import { acceptStopRequests, stopWithParent } from '../../base/system/processes/signals.ts';
 import { isTextError } from '../../base/text/decode.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { BrokerServer } from '../../broker/broker-server.ts';

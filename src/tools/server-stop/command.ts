@@ -1,5 +1,5 @@
-import { findProcess } from '../../base/system/process-identity.ts';
-import { askToStop } from '../../base/system/signals.ts';
+import { findProcess } from '../../base/system/processes/process-identity.ts';
+import { askToStop } from '../../base/system/processes/signals.ts';
 import { isBrokerProcess, type RunningNode, runningNodes } from '../shared/admin/running-nodes.ts';
 import { KAFKA_VERSION } from '../shared/java/kafka-version.ts';
 import type { Tool, ToolIo } from '../shared/tool.ts';

@@ -1,4 +1,4 @@
-import { closest } from '../../base/closest.ts';
+import { closest } from '../../base/text/closest.ts';
 
 /** Prefixes that Kafka's tools put before an error message. */
 const LEAD =

@@ -1,7 +1,7 @@
 import { isAbsolute, join, resolve } from 'node:path';
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { randomUuid } from '../../base/random.ts';
-import { nodeFileSystem } from '../../base/system/file-system.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import { METADATA_DIRECTORY, writeMetaProperties } from '../../broker/data-dir.ts';
 import { isScramSupported, KRAFT_VERSION, METADATA_VERSION, metadataVersionName } from '../../configs/features.ts';

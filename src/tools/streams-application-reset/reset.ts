@@ -1,4 +1,4 @@
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { listTopics } from '../../client/admin/topics.ts';
 import { futureException, type GroupsContext } from '../consumer-groups/context.ts';
 import type { PlannedOffset } from '../consumer-groups/csv.ts';

@@ -1,5 +1,5 @@
-import { closest } from '../../base/closest.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { closest } from '../../base/text/closest.ts';
 import { isUuid, ZERO_UUID } from '../../base/uuid.ts';
 import {
   createPartitions,

@@ -1,4 +1,4 @@
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';

@@ -1,4 +1,4 @@
-import { inHashOrder, topicPartitionHash } from '../../base/java-hash.ts';
+import { inHashOrder, topicPartitionHash } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeProducers } from '../../client/admin/offsets.ts';
 import {

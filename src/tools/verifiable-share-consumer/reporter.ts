@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { inHashMapOrder } from '../../base/java-hash.ts';
+import { inHashMapOrder } from '../../base/java/hash.ts';
 import type { AcknowledgeResult, AcknowledgeType, ShareConsumer } from '../../client/share/share-consumer.ts';
 import { printEvent } from '../shared/json-output.ts';
 import type { ToolIo } from '../shared/tool.ts';

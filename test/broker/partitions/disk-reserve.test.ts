@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type FileSystem, nodeFileSystem } from '../../../src/base/system/file-system.ts';
+import { type FileSystem, nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { BrokerServer } from '../../../src/broker/broker-server.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../src/protocol/messages/20-delete-topics.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';

@@ -1,7 +1,7 @@
 /** Lets `docker compose config` and ottla read the same project, and lists the differences. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { nodeFileSystem } from '../../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { Reading } from '../../../src/cluster/compose/document/reading.ts';
 import { type ComposeFile, readComposeFile } from '../../../src/cluster/compose/file.ts';
 import { isActive, warningsOf } from '../../../src/cluster/compose/problems.ts';

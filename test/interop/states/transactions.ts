@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { TRANSACTIONS_TOPIC } from '../../../src/base/internal-topics.ts';
-import { coordinatorPartition } from '../../../src/base/java-hash.ts';
+import { coordinatorPartition } from '../../../src/base/java/hash.ts';
 import { buildCoordinatorBatch } from '../../../src/coordinator/batch.ts';
 import type { CoordinatorRecord } from '../../../src/coordinator/types.ts';
 import type { PartitionLog } from '../../../src/log/partition-log.ts';

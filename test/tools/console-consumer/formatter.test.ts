@@ -1,6 +1,6 @@
 /** Goal: records are printed byte for byte as Kafka's DefaultMessageFormatter and deserializers print them. */
 import { describe, expect, test } from 'vitest';
-import { javaDouble, javaFloat } from '../../../src/base/java-numbers.ts';
+import { javaDouble, javaFloat } from '../../../src/base/java/numbers.ts';
 import { findDeserializer } from '../../../src/tools/console-consumer/deserializers.ts';
 import {
   DefaultMessageFormatter,

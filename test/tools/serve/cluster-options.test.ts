@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
-import { nodeFileSystem } from '../../../src/base/system/file-system.ts';
+import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { FaultFile } from '../../../src/tools/serve/fault-file.ts';
 import { initialControllers } from '../../../src/tools/serve/initial-controllers.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';

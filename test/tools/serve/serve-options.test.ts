@@ -2,7 +2,7 @@
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { defaultFolder } from '../../../src/base/system/user-folders.ts';
+import { defaultFolder } from '../../../src/base/system/files/user-folders.ts';
 import { propertiesFromEnvironment } from '../../../src/tools/serve/environment.ts';
 import { parseTopicSpec } from '../../../src/tools/serve/topic-spec.ts';
 

@@ -1,6 +1,6 @@
 /** Goal: the tools make sense of markers, aborted records and open transactions, and they can end a transaction. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inHashOrder, topicPartitionHash } from '../../../src/base/java-hash.ts';
+import { inHashOrder, topicPartitionHash } from '../../../src/base/java/hash.ts';
 import { candidatesFor } from '../../../src/tools/completion/candidates.ts';
 import { tool as configs } from '../../../src/tools/configs/command.ts';
 import { tool as consoleConsumer } from '../../../src/tools/console-consumer/command.ts';

@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 import type { Clock, Timer } from '../../../base/clock.ts';
 import type { Logger } from '../../../base/logger.ts';
-import type { LogDamage } from '../../../log/log-damage.ts';
+import type { LogDamage } from '../../../log/recovery/log-damage.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../protocol/messages/01-fetch.ts';

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { Uuid } from '../../../base/uuid.ts';
-import { isDiskFailure } from '../../../log/disk-watch.ts';
+import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
 import type { FutureLog } from '../../../log/moves/future-logs.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';

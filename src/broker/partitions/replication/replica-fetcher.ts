@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { isDiskFailure } from '../../../log/disk-watch.ts';
+import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import { type FetchPosition, FetchSession } from '../../../network/fetch-session.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { javaStringHash, kafkaAbs } from '../../../base/java-hash.ts';
+import { javaStringHash, kafkaAbs } from '../../../base/java/hash.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
 import type { Partition } from '../partition.ts';

@@ -1,6 +1,6 @@
 /** The subscriptions of `kafka-client-metrics`, and the metrics that they request from a client. */
 
-import { inHashMapOrder } from '../../../base/java-hash.ts';
+import { inHashMapOrder } from '../../../base/java/hash.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { type Uuid, uuidToBytes } from '../../../base/uuid.ts';
 import { compileTopicRegex } from '../../../groups/consumer/topics/topic-regex.ts';

@@ -1,4 +1,4 @@
-import type { FileSystem } from '../../../base/system/file-system.ts';
+import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import type { ComposeService } from '../service.ts';
 import { hasPlainNames, isLikeBitnami, propertiesOf, resolvedVariables } from './image-variables.ts';
 import { MountedFiles } from './mounted-files.ts';

@@ -1,6 +1,6 @@
 /** The files of this machine that a container would see. */
 import { isAbsolute, posix } from 'node:path';
-import type { FileSystem } from '../../../base/system/file-system.ts';
+import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import { decodeText, readUserFile, TextError } from '../../../base/text/decode.ts';
 import { decodeProperties, type Properties } from '../../../configs/properties.ts';
 import { ClusterError } from '../../layout.ts';

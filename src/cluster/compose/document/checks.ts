@@ -1,5 +1,5 @@
 /** Compares the content of compose files with the schema, and notes what Docker refuses. */
-import { similarName } from '../../../base/closest.ts';
+import { similarName } from '../../../base/text/closest.ts';
 import { excerpt, type Reading } from './reading.ts';
 import { PROJECT, SERVICE, type Shape } from './schema.ts';
 import type { Layer, Path } from './yaml-file.ts';

@@ -1,5 +1,5 @@
 /** The state of one reading of a project: its files, its problems, and the limits that docs/compose.md states. */
-import type { FileSystem } from '../../../base/system/file-system.ts';
+import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../../../base/text/decode.ts';
 import { ClusterError } from '../../layout.ts';
 

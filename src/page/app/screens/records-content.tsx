@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { type JsonMember, jsonMembers, unquoted } from '../../../base/json-members.ts';
+import { type JsonMember, jsonMembers, unquoted } from '../../../base/text/json-members.ts';
 import type { Content } from '../../api.ts';
 import { bytes, count } from '../format.ts';
 import { query, setQuery, to } from '../route.ts';

@@ -1,4 +1,4 @@
-import { javaDouble, javaFloat } from '../../../base/java-numbers.ts';
+import { javaDouble, javaFloat } from '../../../base/java/numbers.ts';
 import { InvalidSchemaError } from '../../types.ts';
 import { type Json, JsonNumber, printJson, printString } from '../json-text.ts';
 import { logicalTypeOf } from './logical-types.ts';

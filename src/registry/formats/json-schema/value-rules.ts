@@ -1,6 +1,6 @@
 /** One schema object, prepared for checking values: its parts, and the keywords that need no other schema. */
 
-import { compareNumbers } from '../../../base/json-members.ts';
+import { compareNumbers } from '../../../base/text/json-members.ts';
 import type { ValueShape } from '../../types.ts';
 import { canonicalNumber, isMultiple, isWhole } from '../decimal.ts';
 import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../json-text.ts';

@@ -1,4 +1,4 @@
-import { inHashOrder, topicPartitionHash } from '../../../base/java-hash.ts';
+import { inHashOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import type { TopicPartition } from '../../../client/types.ts';
 
 /** Compares by topic, then by partition number. */

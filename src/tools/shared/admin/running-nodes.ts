@@ -1,15 +1,15 @@
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { holdsLock } from '../../../base/system/lock-proof.ts';
-import { networkNamespace } from '../../../base/system/proc-files.ts';
+import { defaultFolder, isPrivateFolder, userTemporaryFolder } from '../../../base/system/files/user-folders.ts';
+import { holdsLock } from '../../../base/system/processes/lock-proof.ts';
+import { networkNamespace } from '../../../base/system/processes/proc-files.ts';
 import {
   findProcess,
   identifySelf,
   isIdInUse,
   type ProcessIdentity,
   seenAt,
-} from '../../../base/system/process-identity.ts';
-import { defaultFolder, isPrivateFolder, userTemporaryFolder } from '../../../base/system/user-folders.ts';
+} from '../../../base/system/processes/process-identity.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,6 +1,7 @@
 /** Explains names that a cluster does not know. Each function gives undefined when the name is right, or when it cannot tell. */
-import { closest } from '../../../base/closest.ts';
+
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { closest } from '../../../base/text/closest.ts';
 import { describeCluster } from '../../../client/admin/cluster.ts';
 import { listGroups } from '../../../client/admin/groups.ts';
 import { describeTopics } from '../../../client/admin/topics.ts';

@@ -1,4 +1,4 @@
-import { logDate } from '../../../base/log-date.ts';
+import { logDate } from '../../../base/java/log-date.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import { sayFailure, type ToolIo } from '../tool.ts';
 import { javaMessageOf, javaTrace, reasonOf } from './errors.ts';

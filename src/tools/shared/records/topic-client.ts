@@ -1,5 +1,5 @@
-import { closest } from '../../../base/closest.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { closest } from '../../../base/text/closest.ts';
 import { createTopics, describeTopics, listTopics } from '../../../client/admin/topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';

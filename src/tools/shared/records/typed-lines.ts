@@ -3,7 +3,7 @@ import { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { ReadStream } from 'node:tty';
 import type { Timer } from '../../../base/clock.ts';
-import { signalSelf } from '../../../base/system/signals.ts';
+import { signalSelf } from '../../../base/system/processes/signals.ts';
 import { draw } from '../terminal/terminal.ts';
 import type { ToolIo } from '../tool.ts';
 

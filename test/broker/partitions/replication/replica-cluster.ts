@@ -13,8 +13,8 @@ import { FetchSessionCache } from '../../../../src/broker/requests/fetch-session
 import type { RequestContext } from '../../../../src/broker/requests/handler.ts';
 import { Access } from '../../../../src/broker/requests/needs.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../../src/configs/topic-configs.ts';
-import { FilePool } from '../../../../src/log/file-pool.ts';
 import { LogManager } from '../../../../src/log/log-manager.ts';
+import { FilePool } from '../../../../src/log/segments/file-pool.ts';
 import { BrokerConfig } from '../../../../src/metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../../../../src/metadata/metadata-loader.ts';
 import type { NodeAddress } from '../../../../src/network/node-network.ts';

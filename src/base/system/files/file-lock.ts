@@ -1,0 +1,220 @@
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
+import { createRequire } from 'node:module';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { findProcess, identifySelf, type ProcessIdentity } from '../processes/process-identity.ts';
+
+/** A lock on a file. It ends with {@link FileLock.release} or when the process ends. */
+export interface FileLock {
+  /** The reason why the system cannot enforce this lock and only other ottla processes respect it; else undefined. */
+  readonly weakness: string | undefined;
+  /** Unlocks the file, and removes it if it exists only for the lock. May be called more than once. */
+  release(): void;
+}
+
+/** Thrown when another process holds the lock of a file. `holder` describes that process, if it is known. */
+export class FileInUseError extends Error {
+  readonly holder: string | undefined;
+
+  constructor(path: string, holder: string | undefined) {
+    super(`${path} is in use${holder === undefined ? '' : ` by ${holder}`}`);
+    this.name = 'FileInUseError';
+    this.holder = holder;
+  }
+}
+
+/** The content of a lock file. A process id is only valid within one container and one boot of the machine. */
+interface LockText extends ProcessIdentity {
+  readonly host: string;
+  readonly boot: string;
+  readonly pidNamespace: string;
+  /** True when the system enforces the lock, and so ends it with the process. */
+  readonly isEnforced: boolean;
+}
+
+/**
+ * Takes the system's lock on an open file. When another process has it, returns false or throws EAGAIN (EBUSY on Windows).
+ * Any other error means that there are no such locks.
+ */
+export type TryLock = (descriptor: number) => boolean;
+
+interface LockBinding {
+  tryLock(descriptor: number, offset: number, length: number, isExclusive: boolean): void;
+}
+
+let binding: LockBinding | undefined;
+
+/**
+ * Loads only the native part of fs-native-extensions, which takes 1 ms instead of 14. This also works on Alpine Linux;
+ * the package itself looks for another file there, although this one runs.
+ */
+function loadBinding(): LockBinding {
+  // Node crashes with a segmentation fault when a module needs a newer Node-API than Node has.
+  if (Number(process.versions.napi) < 9) throw new Error(`Node ${process.versions.node} is too old for file locks`);
+  // Deno lacks a function of libuv that the module calls. The process ends at that call, and nothing can catch it.
+  if (process.versions.deno !== undefined) throw new Error('Deno cannot load the module for file locks');
+  const load = createRequire(import.meta.url);
+  const folder = dirname(load.resolve('fs-native-extensions/package'));
+  return load(join(folder, `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`)) as LockBinding;
+}
+
+/** Takes the lock that a JVM's FileChannel.tryLock respects: fcntl on Linux, flock on macOS, LockFileEx on Windows. */
+function tryLockBySystem(descriptor: number): boolean {
+  binding ??= loadBinding();
+  // Windows does not let other processes read locked bytes. So only one byte far behind the text is locked.
+  const [offset, length] = process.platform === 'win32' ? [2 ** 40, 1] : [0, 0];
+  binding.tryLock(descriptor, offset, length, true);
+  return true;
+}
+
+/** Locks a file and writes the lock's holder into it. Creates the file when it is missing. Throws FileInUseError. */
+export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
+  const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644);
+  try {
+    const weakness = takeLock(path, descriptor, tryLock);
+    if (isStillAt(path, descriptor)) {
+      const text = Buffer.from(`${JSON.stringify({ ...ownIdentity(), isEnforced: weakness === undefined })}\n`);
+      ftruncateSync(descriptor, 0);
+      writeSync(descriptor, text, 0, text.length, 0);
+      let isHeld = true;
+      return {
+        weakness,
+        release: () => {
+          if (isHeld) release(path, descriptor);
+          isHeld = false;
+        },
+      };
+    }
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
+  // The previous holder removed this file after it was opened here. The path now leads to another file, or to none.
+  closeSync(descriptor);
+  return lockFile(path, tryLock);
+}
+
+/**
+ * Locks a file that has its own content, and does not change it. The file is not checked for removal, because nobody
+ * removes such a file to get past a lock. Throws FileInUseError.
+ */
+export function lockFileAsItIs(path: string, tryLock: TryLock = tryLockBySystem): FileLock {
+  const descriptor = openSync(path, constants.O_RDWR);
+  const { isFree, weakness } = tryToLock(descriptor, tryLock);
+  let isOpen = true;
+  const release = (): void => {
+    if (isOpen) closeSync(descriptor);
+    isOpen = false;
+  };
+  if (isFree) return { weakness, release };
+  release();
+  throw new FileInUseError(path, undefined);
+}
+
+/** Tries to lock a file. The file counts as free when the system has no such locks. */
+function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; weakness: string | undefined } {
+  try {
+    return { isFree: tryLock(descriptor), weakness: undefined };
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EAGAIN' || code === 'EBUSY') return { isFree: false, weakness: undefined };
+    return { isFree: true, weakness: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+/** Takes the lock and returns its {@link FileLock.weakness}. Throws FileInUseError. */
+function takeLock(path: string, descriptor: number, tryLock: TryLock): string | undefined {
+  const { isFree, weakness } = tryToLock(descriptor, tryLock);
+  const holder = readLockText(descriptor);
+  const mayHolderRun = holder !== undefined && mayRun(holder);
+  if (!isFree) throw new FileInUseError(path, mayHolderRun ? nameOf(holder) : undefined);
+  if (!mayHolderRun || (weakness === undefined && holder.isEnforced)) return weakness;
+  const advice = isHere(holder) ? '' : `; if it has ended, remove ${path}`;
+  throw new FileInUseError(path, nameOf(holder) + advice);
+}
+
+function isStillAt(path: string, descriptor: number): boolean {
+  const found = statSync(path, { throwIfNoEntry: false });
+  const opened = fstatSync(descriptor);
+  return found?.ino === opened.ino && found.dev === opened.dev;
+}
+
+// The file is removed while it is still locked; afterwards it may belong to another process.
+function release(path: string, descriptor: number): void {
+  try {
+    if (isStillAt(path, descriptor)) unlinkSync(path);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function readLockText(descriptor: number): LockText | undefined {
+  try {
+    return parseLockText(readFileSync(descriptor, 'utf8'));
+  } catch {
+    // On Windows a file that a JVM has locked cannot be read.
+    return undefined;
+  }
+}
+
+function parseLockText(text: string): LockText | undefined {
+  try {
+    const value = JSON.parse(text) as Partial<LockText>;
+    if (typeof value.pid !== 'number' || typeof value.startedAt !== 'string') return undefined;
+    const { pid, startedAt, host = '', boot = '', pidNamespace = '', isEnforced = true } = value;
+    return { pid, startedAt, host, boot, pidNamespace, isEnforced };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The process that a lock file names, if it belongs to this machine and container; it may have ended. */
+export function lockHolder(text: string): ProcessIdentity | undefined {
+  const holder = parseLockText(text);
+  return holder !== undefined && holder.startedAt !== '' && isHere(holder) ? holder : undefined;
+}
+
+function ownIdentity(): Omit<LockText, 'isEnforced'> {
+  const fromLinux = (read: () => string): string => {
+    try {
+      return read();
+    } catch {
+      return '';
+    }
+  };
+  return {
+    ...identifySelf(),
+    host: hostname(),
+    boot: fromLinux(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()),
+    pidNamespace: fromLinux(() => readlinkSync('/proc/self/ns/pid')),
+  };
+}
+
+/** True when the holder's process id is valid on this machine and in this container. */
+function isHere(holder: LockText): boolean {
+  const { host, boot, pidNamespace } = ownIdentity();
+  return holder.boot === boot && holder.pidNamespace === pidNamespace && (boot !== '' || holder.host === host);
+}
+
+/** True when a holder may still run. A holder in another container or machine counts as running, until a reboot. */
+function mayRun(holder: LockText): boolean {
+  if (isHere(holder)) return findProcess(holder) !== undefined;
+  const { host, boot, pidNamespace } = ownIdentity();
+  const hasRestarted = holder.host === host && holder.pidNamespace === pidNamespace && holder.boot !== boot;
+  return !hasRestarted;
+}
+
+function nameOf(holder: LockText): string {
+  return `process ${holder.pid}${isHere(holder) ? '' : ` of another container or machine, ${holder.host}`}`;
+}

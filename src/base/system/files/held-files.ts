@@ -1,0 +1,58 @@
+import { systemClock } from '../../clock.ts';
+import { systemErrorOf } from './disk-error.ts';
+
+/** The pauses between the attempts of one call. */
+const PAUSES_MS = [0, 1, 2, 4, 8, 16, 32, 64];
+/** All calls together pause for this time at most within one window. Nothing else runs in a pause. */
+const MAX_PAUSED_MS = 250;
+const WINDOW_MS = 2000;
+
+/** True when a rename or a removal may have failed only because another program has a file open, as Windows reports it. */
+export function isHeldByOthers(error: unknown): boolean {
+  const code = systemErrorOf(error)?.code;
+  return code === 'EPERM' || code === 'EBUSY';
+}
+
+function block(pauseMs: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
+}
+
+/** Repeats renames and removals for a moment, because virus scanners and indexers open every new file. */
+export class HeldFiles {
+  readonly #monotonicMs: () => number;
+  readonly #pause: (pauseMs: number) => void;
+  #windowEndMs = Number.NEGATIVE_INFINITY;
+  #pausedMs = 0;
+
+  constructor(monotonicMs: () => number = systemClock.monotonicMs, pause: (pauseMs: number) => void = block) {
+    this.#monotonicMs = monotonicMs;
+    this.#pause = pause;
+  }
+
+  /** Runs `change` until no other program is in its way. Throws its error when that takes too long. */
+  outwait(change: () => void): void {
+    for (let attempt = 0; ; attempt++) {
+      try {
+        change();
+        return;
+      } catch (error) {
+        const pauseMs = PAUSES_MS[attempt];
+        if (pauseMs === undefined || !isHeldByOthers(error) || !this.#tryToPause(pauseMs)) throw error;
+      }
+    }
+  }
+
+  #tryToPause(pauseMs: number): boolean {
+    if (pauseMs === 0) return true;
+    const startMs = this.#monotonicMs();
+    if (startMs >= this.#windowEndMs) {
+      this.#windowEndMs = startMs + WINDOW_MS;
+      this.#pausedMs = 0;
+    }
+    if (this.#pausedMs + pauseMs > MAX_PAUSED_MS) return false;
+    this.#pause(pauseMs);
+    // The real time counts: on Windows the shortest pause takes 15 ms.
+    this.#pausedMs += this.#monotonicMs() - startMs;
+    return true;
+  }
+}

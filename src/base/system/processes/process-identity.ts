@@ -1,0 +1,142 @@
+import type { ChildProcess } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { systemClock } from '../../clock.ts';
+import { commandLineOf, startTicksOf } from './proc-files.ts';
+import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
+
+/**
+ * A process. `startedAt` distinguishes it from a later process with the same id. It has one of these forms:
+ * - a number: the start in ticks, where /proc can be read;
+ * - `mark PID PATH`: the file that the process keeps open, on Windows;
+ * - `seen MS`: a time at which the process ran, on other systems. A later process has started after that time.
+ *
+ * Any other text proves nothing. Version 0.1.0 wrote an empty one on macOS and Windows.
+ */
+export interface ProcessIdentity {
+  readonly pid: number;
+  readonly startedAt: string;
+}
+
+/** A process that has the id of an identity and is not known to be a later one. */
+export interface FoundProcess {
+  /** True when it is the identified process; false when the system does not tell. */
+  readonly isProven: boolean;
+  /** The program and its arguments, joined by spaces; undefined when the system does not tell. */
+  readonly commandLine: string | undefined;
+}
+
+const MAX_PID = 2 ** 31 - 1;
+
+/** True when some process has this id. Zero and negative numbers are no ids: a signal to them goes to many processes. */
+export function isIdInUse(pid: number): boolean {
+  if (!Number.isInteger(pid) || pid < 1 || pid > MAX_PID) return false;
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}
+
+let ownTicks: { readonly value: string | undefined } | undefined;
+
+/** The start of this process in ticks; undefined when /proc cannot be read. */
+function startTicksOfSelf(): string | undefined {
+  ownTicks ??= { value: startTicksOf(process.pid) };
+  return ownTicks.value;
+}
+
+/** The identity of the process that had this id at a time. */
+export function seenAt(pid: number, timeMs: number): ProcessIdentity {
+  return { pid, startedAt: `seen ${Math.ceil(timeMs)}` };
+}
+
+let self: ProcessIdentity | undefined;
+
+/** This process. */
+export function identifySelf(): ProcessIdentity {
+  const { pid } = process;
+  self ??= {
+    pid,
+    startedAt:
+      process.platform === 'win32' ? markSelf() : (startTicksOfSelf() ?? seenAt(pid, systemClock.nowMs()).startedAt),
+  };
+  return self;
+}
+
+/** The `startedAt` of this process's children by their ids. No other process gets a child's id before its end is reported. */
+const children = new Map<number, string>();
+
+/** The identity of a child that was started just now, with its mark on Windows; undefined when it has ended or failed. */
+export function identifyChild(child: ChildProcess, markPath: string | undefined): ProcessIdentity | undefined {
+  const { pid } = child;
+  if (pid === undefined) return undefined;
+  if (markPath !== undefined) return { pid, startedAt: markText(pid, markPath) };
+  if (startTicksOfSelf() !== undefined) return identifyProcess(pid);
+  const identity = seenAt(pid, systemClock.nowMs());
+  children.set(pid, identity.startedAt);
+  child.once('exit', () => children.delete(pid));
+  return identity;
+}
+
+/** The identity of the process that has this id now; undefined when there is none. On Windows it proves nothing. */
+export function identifyProcess(pid: number): ProcessIdentity | undefined {
+  if (pid === process.pid) return identifySelf();
+  if (startTicksOfSelf() !== undefined) {
+    const startedAt = startTicksOf(pid);
+    return startedAt === undefined ? undefined : { pid, startedAt };
+  }
+  if (findProcess({ pid, startedAt: '' }) === undefined) return undefined;
+  return process.platform === 'win32' ? { pid, startedAt: '' } : seenAt(pid, systemClock.nowMs());
+}
+
+/** Looks for a process. Undefined when it has ended, also when a later process has its id. */
+export function findProcess({ pid, startedAt }: ProcessIdentity): FoundProcess | undefined {
+  const mark = parseMark(startedAt);
+  if (mark !== undefined) {
+    const isHeld = mark.pid === pid && isMarkHeld(mark.path);
+    return (isHeld ?? isIdInUse(pid)) ? { isProven: isHeld === true, commandLine: undefined } : undefined;
+  }
+  if (!isIdInUse(pid)) return undefined;
+  const seenMs = Number(/^seen (\d+)$/.exec(startedAt)?.[1]);
+  if (Number.isNaN(seenMs) && startTicksOfSelf() !== undefined) {
+    const ticks = startTicksOf(pid);
+    if (ticks === undefined || (startedAt !== '' && ticks !== startedAt)) return undefined;
+    return { isProven: startedAt !== '', commandLine: commandLineOf(pid) };
+  }
+  const isOwn = children.get(pid) === startedAt || (pid === self?.pid && startedAt === self.startedAt);
+  const listed = isOwn ? undefined : askPs(pid);
+  if (listed === undefined) return isIdInUse(pid) ? { isProven: isOwn, commandLine: commandLineOf(pid) } : undefined;
+  if (listed.isZombie || listed.startMs > seenMs + PS_PRECISION_MS) return undefined;
+  return { isProven: !Number.isNaN(seenMs), commandLine: listed.commandLine };
+}
+
+/** True when the identified process is proven to run. */
+export function isSameProcess(identity: ProcessIdentity): boolean {
+  return findProcess(identity)?.isProven === true;
+}
+
+/** `ps` prints whole seconds. */
+const PS_PRECISION_MS = 1000;
+
+/** Asks `ps` about a process; undefined when there is no answer. */
+function askPs(pid: number): { isZombie: boolean; startMs: number; commandLine: string } | undefined {
+  if (process.platform === 'win32') return undefined;
+  // The time must have a known form, and the command line must keep the user's letters.
+  const { LC_ALL, LC_CTYPE } = process.env;
+  const env = { ...process.env, LC_ALL: undefined, LC_CTYPE: LC_ALL || LC_CTYPE, LC_TIME: 'C', TZ: 'UTC0' };
+  const args = ['-ww', '-o', 'stat=', '-o', 'lstart=', '-o', 'command=', '-p', String(pid)];
+  try {
+    // The module is loaded only when it is needed, because this takes 2 ms.
+    const { execFileSync } = createRequire(import.meta.url)(
+      'node:child_process',
+    ) as typeof import('node:child_process');
+    const text = execFileSync('ps', args, { encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'ignore'] });
+    const [, state = '', start, commandLine = ''] = /^(\S+) +(\w+ \w+ +\d+ [\d:]+ \d+) *(.*)$/s.exec(text.trim()) ?? [];
+    const startMs = Date.parse(`${start} UTC`);
+    // An `l` says that other threads still run; they hold the process's files and locks.
+    return Number.isNaN(startMs) ? undefined : { isZombie: /^Z[^l]*$/.test(state), startMs, commandLine };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Stopping, killing and freezing of processes. The caller has proven that an identity is the process that it means.
+ *
+ * On Windows every signal ends a process at once. A stop is asked for with a file there, beside the mark of the process.
+ */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { type Clock, systemClock, type Timer } from '../../clock.ts';
+import { findProcess, identifySelf, isIdInUse, type ProcessIdentity } from './process-identity.ts';
+import { parseMark } from './process-mark.ts';
+
+const POLL_MS = 250;
+const KILL_WAIT_MS = 2000;
+
+/** False on Windows, which has no way for Node to freeze a process. */
+export const CAN_PAUSE = process.platform !== 'win32';
+
+/** Sends a signal. A process that has ended is no error. */
+function send({ pid }: ProcessIdentity, signal: NodeJS.Signals): void {
+  try {
+    if (isIdInUse(pid)) process.kill(pid, signal);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
+}
+
+function stopFileOf({ startedAt }: ProcessIdentity): string | undefined {
+  const mark = parseMark(startedAt);
+  return mark === undefined ? undefined : `${mark.path}.stop`;
+}
+
+/** Asks a broker to stop cleanly. On Windows a broker without a mark cannot be asked, so it is killed. */
+export function askToStop(identity: ProcessIdentity): void {
+  const path = stopFileOf(identity);
+  if (path === undefined) send(identity, 'SIGTERM');
+  else writeFileSync(path, '');
+}
+
+/** Ends a process at once, like a crash. */
+export function killProcess(identity: ProcessIdentity): void {
+  send(identity, 'SIGKILL');
+  const path = stopFileOf(identity);
+  if (path !== undefined) rmSync(path, { force: true });
+}
+
+/** Blocks until the folders of a killed process can be removed. Only Windows keeps them while the process ends. */
+export function blockUntilReleased(identity: ProcessIdentity): void {
+  if (process.platform !== 'win32') return;
+  const deadlineMs = systemClock.monotonicMs() + KILL_WAIT_MS;
+  const nothing = new Int32Array(new SharedArrayBuffer(4));
+  do Atomics.wait(nothing, 0, 0, 20);
+  while (findProcess(identity) !== undefined && systemClock.monotonicMs() < deadlineMs);
+}
+
+/** Freezes a process; see {@link CAN_PAUSE}. */
+export function pauseProcess(identity: ProcessIdentity): void {
+  send(identity, 'SIGSTOP');
+}
+
+/** Lets a frozen process continue. */
+export function resumeProcess(identity: ProcessIdentity): void {
+  send(identity, 'SIGCONT');
+}
+
+/** Gives this process a signal. Its handlers run on Windows, too; without a handler the process ends. */
+export function signalSelf(signal: 'SIGINT' | 'SIGTERM'): void {
+  if (process.platform !== 'win32' || !process.emit(signal, signal)) process.kill(process.pid, signal);
+}
+
+/** Turns {@link askToStop} into SIGTERM for this process, where it is no signal. Returns the function that ends this. */
+export function acceptStopRequests(clock: Clock): () => void {
+  const path = stopFileOf(identifySelf());
+  if (path === undefined) return () => {};
+  let timer: Timer;
+  const poll = (): void => {
+    if (existsSync(path)) signalSelf('SIGTERM');
+    else timer = clock.schedule(POLL_MS, poll, true);
+  };
+  timer = clock.schedule(POLL_MS, poll, true);
+  return () => {
+    timer.cancel();
+    rmSync(path, { force: true });
+  };
+}
+
+/**
+ * Gives this process SIGTERM when its parent process has ended. The parent is polled, because no system reports its end, and
+ * a parent that gets `kill -9` cannot report it either.
+ */
+export function stopWithParent(clock: Clock): void {
+  const parent = process.ppid;
+  const poll = (): void => {
+    // An orphaned process gets another parent, except on Windows, where the old parent's id stays.
+    const hasEnded = process.ppid !== parent || (parent > 0 && !isIdInUse(parent));
+    if (hasEnded) signalSelf('SIGTERM');
+    else clock.schedule(POLL_MS, poll, true);
+  };
+  clock.schedule(0, poll, true);
+}

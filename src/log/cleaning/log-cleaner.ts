@@ -1,0 +1,221 @@
+import type { Timer } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { systemErrorOf } from '../../base/system/files/disk-error.ts';
+import type { CheckpointRow } from '../directories/checkpoint-files.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import {
+  BYTES_PER_STEP,
+  background,
+  type CompactionPause,
+  compact,
+  type DirtyRange,
+  dirtyRange,
+} from './compaction.ts';
+
+/** The options of the cleaner, named like the broker's options without `log.cleaner.`. */
+export interface LogCleanerOptions {
+  readonly environment: LogEnvironment;
+  /** Returns the current logs. */
+  readonly logs: () => Iterable<PartitionLog>;
+  /** `backoff.ms`, default 15 s: the pause when there is nothing to do. */
+  readonly backoffMs?: number;
+  /** `dedupe.buffer.size`, default 128 MiB: the memory limit for the keys of one pass. */
+  readonly dedupeBufferBytes?: number;
+  /** `io.max.bytes.per.second`, default no limit. */
+  readonly bytesPerSecond?: (() => number) | undefined;
+  /** Called when the checkpoint of a log has moved. */
+  readonly onCheckpoint: (log: PartitionLog) => void;
+  /** Syncs the recovery point of a log to the disk before it returns. */
+  readonly syncRecoveryPoint: (log: PartitionLog) => void;
+}
+
+const DEFAULT_BACKOFF_MS = 15_000;
+const DEFAULT_DEDUPE_BUFFER_BYTES = 128 * 1024 * 1024;
+// The longest time for which the event loop is blocked.
+const SLICE_MS = 5;
+// The interval at which a compaction checks if the disk has finished.
+const DISK_POLL_MS = 10;
+
+// True for errors that may go away: a full disk may get free space again.
+function isDiskError(error: unknown): boolean {
+  if (error instanceof KafkaError) return error.errorName === 'KAFKA_STORAGE_ERROR';
+  return systemErrorOf(error) !== undefined;
+}
+
+interface Candidate {
+  readonly log: PartitionLog;
+  readonly range: DirtyRange;
+}
+
+/**
+ * Compacts logs with `cleanup.policy=compact` in the background, the dirtiest log first (Kafka's LogCleaner). It works in
+ * slices of a few ms, so the broker can do other work in between. A log that fails is skipped until the next start, or
+ * only for some time when the disk is the reason.
+ */
+export class LogCleaner {
+  readonly #options: LogCleanerOptions;
+  /** The first offset that is not compacted yet, by `topic-partition`. */
+  readonly #checkpoints = new Map<string, number>();
+  /** The time until which a log is skipped, in monotonic ms. */
+  readonly #skippedUntilMs = new Map<string, number>();
+  #timer: Timer | undefined;
+  #isStopped = true;
+  #underWay: { readonly log: PartitionLog; readonly steps: Generator<CompactionPause, void, undefined> } | undefined;
+
+  constructor(options: LogCleanerOptions) {
+    this.#options = options;
+  }
+
+  /** Sets the checkpoints of earlier compactions, by `topic-partition`. */
+  adopt(checkpoints: Iterable<readonly [string, number]>): void {
+    for (const [topicPartition, offset] of checkpoints) this.#checkpoints.set(topicPartition, offset);
+  }
+
+  /** The row for a log in cleaner-offset-checkpoint; undefined when the log was never compacted. */
+  checkpointOf(log: PartitionLog): CheckpointRow | undefined {
+    const offset = this.#checkpoints.get(log.topicPartition);
+    return offset === undefined ? undefined : { topic: log.topic, partition: log.partition, offset };
+  }
+
+  /** Makes a log dirty again from `offset` on; false when it is already. */
+  rewind(topicPartition: string, offset: number): boolean {
+    // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
+    const checkpoint = Math.max(1, offset);
+    if ((this.#checkpoints.get(topicPartition) ?? 0) <= checkpoint) return false;
+    this.#checkpoints.set(topicPartition, checkpoint);
+    return true;
+  }
+
+  forget(topicPartition: string): void {
+    this.#checkpoints.delete(topicPartition);
+    this.#skippedUntilMs.delete(topicPartition);
+  }
+
+  /** Cancels the compaction of a log that is about to be removed. */
+  giveUp(log: PartitionLog): void {
+    if (this.#underWay?.log === log) this.#underWay.steps.return();
+  }
+
+  start(): void {
+    this.#isStopped = false;
+    this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#underWay?.steps.return();
+    this.#underWay = undefined;
+  }
+
+  #schedule(delayMs: number, run: () => void): void {
+    const guarded = (): void => {
+      if (!this.#isStopped) run();
+    };
+    this.#timer = this.#options.environment.clock.schedule(delayMs, guarded, true);
+  }
+
+  /** Compacts one log completely and without a pause, for a caller that needs it now. False when there was nothing to do. */
+  cleanNow(log: PartitionLog): boolean {
+    const range = dirtyRange(log.cleanable(), this.#checkpoints.get(log.topicPartition), this.#nowMs);
+    if (range.endOffset <= range.firstDirtyOffset) return false;
+    const steps = this.#compact({ log, range }, false);
+    while (steps.next().done !== true);
+    return true;
+  }
+
+  get #nowMs(): number {
+    return this.#options.environment.clock.nowMs();
+  }
+
+  #next(): void {
+    const candidate = this.#dirtiest();
+    if (candidate === undefined) this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
+    else this.#run(candidate, this.#compact(candidate, true));
+  }
+
+  #dirtiest(): Candidate | undefined {
+    let best: Candidate | undefined;
+    const nowMs = this.#options.environment.clock.monotonicMs();
+    for (const log of this.#options.logs()) {
+      if (!log.config.cleanupPolicy.includes('compact')) continue;
+      if ((this.#skippedUntilMs.get(log.topicPartition) ?? 0) > nowMs) continue;
+      // The active segment is never compacted.
+      if (!log.hasSealedSegments) continue;
+      const range = this.#rangeOf(log);
+      if (range === undefined || range.endOffset <= range.firstDirtyOffset) continue;
+      if (range.dirtyRatio <= log.config.minCleanableDirtyRatio && !range.isOverdue) continue;
+      if (best === undefined || range.dirtyRatio > best.range.dirtyRatio) best = { log, range };
+    }
+    return best;
+  }
+
+  // Returns undefined when the log's files cannot be read, or a wrong index cannot be rebuilt.
+  #rangeOf(log: PartitionLog): DirtyRange | undefined {
+    try {
+      return dirtyRange(log.cleanable(), this.#checkpoints.get(log.topicPartition), this.#nowMs);
+    } catch (error) {
+      this.#failed(log.topicPartition, error);
+      return undefined;
+    }
+  }
+
+  #failed(topicPartition: string, error: unknown): void {
+    const isTemporary = isDiskError(error);
+    this.#options.environment.logger.error(
+      `${topicPartition} cannot be compacted ${isTemporary ? 'now' : 'and is skipped from now on'}`,
+      error,
+    );
+    this.#skip(topicPartition, isTemporary ? undefined : Number.POSITIVE_INFINITY);
+  }
+
+  *#compact({ log, range }: Candidate, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
+    yield* this.#moveRecoveryPoint(log, waitsForDisk);
+    const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
+    const cleanedUpTo = yield* compact(log.cleanable(), range, maxMapBytes, waitsForDisk);
+    // Nothing was compacted, and an immediate second attempt would have the same result.
+    if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
+    if (cleanedUpTo === undefined) return;
+    this.#checkpoints.set(log.topicPartition, cleanedUpTo);
+    this.#options.onCheckpoint(log);
+  }
+
+  // Recovery takes a gap above the recovery point for lost records, so this point must move before a compaction. The epochs
+  // must be on the disk too, because the remaining records will not show where an epoch began.
+  *#moveRecoveryPoint(log: PartitionLog, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
+    const endOffset = log.segmentBaseOffsets.at(-1) ?? 0;
+    if (log.recoveryPoint < endOffset) {
+      if (waitsForDisk) yield* background((done) => log.flushInBackground(done, endOffset));
+      else log.flush();
+    }
+    this.#options.syncRecoveryPoint(log);
+    log.keepEpochsOnDisk();
+  }
+
+  #skip(topicPartition: string, forMs = this.#options.backoffMs ?? DEFAULT_BACKOFF_MS): void {
+    this.#skippedUntilMs.set(topicPartition, this.#options.environment.clock.monotonicMs() + forMs);
+  }
+
+  #run(candidate: Candidate, steps: Generator<CompactionPause, void, undefined>): void {
+    const { clock } = this.#options.environment;
+    this.#underWay = { log: candidate.log, steps };
+    const end = clock.monotonicMs() + SLICE_MS;
+    const pauseMs = Math.round(
+      (BYTES_PER_STEP * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
+    );
+    try {
+      for (;;) {
+        const step = steps.next();
+        if (step.done === true) break;
+        if (step.value === 'turn' && pauseMs === 0 && clock.monotonicMs() < end) continue;
+        this.#schedule(step.value === 'disk' ? DISK_POLL_MS : pauseMs, () => this.#run(candidate, steps));
+        return;
+      }
+    } catch (error) {
+      this.#failed(candidate.log.topicPartition, error);
+    }
+    this.#underWay = undefined;
+    this.#schedule(0, () => this.#next());
+  }
+}

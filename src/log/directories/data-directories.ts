@@ -1,0 +1,167 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { type SystemError, systemErrorOf } from '../../base/system/files/disk-error.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { FolderLimits } from '../../base/system/files/folder-limits.ts';
+import type { Uuid } from '../../base/uuid.ts';
+import type { LogManagerOptions } from '../log-manager-options.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import { FilePool } from '../segments/file-pool.ts';
+import { DataDirectory } from './data-directory.ts';
+import { isDiskFailure, watchedFileSystem } from './disk-watch.ts';
+import { FolderRenames } from './folder-renames.ts';
+import { folderProblem, newFolderProblem } from './partition-folders.ts';
+
+type DirectoriesOptions = Pick<LogManagerOptions, 'environment' | 'offlineDirectories' | 'isFirstForMetadataOnly'>;
+
+/** The time for which a data directory counts as working after a test. */
+const TRUSTED_MS = 5000;
+
+/**
+ * The data directories of a broker (`log.dirs`), and which of them work. A directory whose disk fails is offline until the
+ * broker restarts, as in Kafka (KIP-112).
+ */
+export class DataDirectories {
+  /** The environment for all logs. This class gets every error of its file system. */
+  readonly environment: LogEnvironment;
+  readonly renames: FolderRenames;
+  /** The disk without the watch, for questions that it answers with an error. */
+  readonly #disk: FileSystem;
+  readonly #onFailed: (directory: DataDirectory, error: SystemError) => void;
+  readonly #online: DataDirectory[] = [];
+  readonly #offline: Set<string>;
+  readonly #trusted = new Set<DataDirectory>();
+  readonly #isFirstForMetadataOnly: boolean;
+  #first: DataDirectory | undefined;
+  #ids: ReadonlyMap<string, Uuid> | undefined;
+
+  /** @param onFailed called when a disk has failed, in a new turn of the event loop; it must call {@link takeOffline} */
+  constructor(
+    { environment, offlineDirectories = [], isFirstForMetadataOnly = false }: DirectoriesOptions,
+    onFailed: (directory: DataDirectory, error: SystemError) => void,
+  ) {
+    const fileSystem = watchedFileSystem(environment.fileSystem, (...refusal) => this.#onDiskError(...refusal));
+    const filePool = new FilePool(fileSystem, environment.filePool);
+    this.environment = { ...environment, fileSystem, filePool };
+    this.renames = new FolderRenames(this.environment);
+    this.#disk = environment.fileSystem;
+    this.#offline = new Set(offlineDirectories);
+    this.#isFirstForMetadataOnly = isFirstForMetadataOnly;
+    this.#onFailed = onFailed;
+  }
+
+  get online(): readonly DataDirectory[] {
+    return this.#online;
+  }
+
+  /** The working directories of `log.dirs`. */
+  get forPartitions(): readonly DataDirectory[] {
+    return this.#online.slice(this.#isFirstForMetadataOnly ? 1 : 0);
+  }
+
+  get hasOffline(): boolean {
+    return this.#offline.size > 0;
+  }
+
+  /** The ids of the working directories by path, from meta.properties. */
+  get ids(): ReadonlyMap<string, Uuid> {
+    // The map is kept, because every change of a partition's metadata needs it.
+    this.#ids ??= new Map(this.forPartitions.map((directory) => [directory.path, directory.directoryId]));
+    return this.#ids;
+  }
+
+  /** The directory that also has the metadata log. The broker cannot run without it. */
+  get first(): DataDirectory | undefined {
+    return this.#first;
+  }
+
+  /** True while a sync or a rename is under way, which keeps files open or a folder in its place. */
+  get isBusy(): boolean {
+    return this.#online.some(({ path }) => this.environment.filePool.isSyncing(path) || this.renames.isWaitingIn(path));
+  }
+
+  /** The path of a directory whose disk ignores letter case; undefined when there is none. */
+  caseIgnoringPath(): string | undefined {
+    return this.forPartitions.find(({ limits }) => limits.ignoresCase)?.path;
+  }
+
+  /** The reason why one of the directories cannot have a partition's folder; undefined when all can. */
+  folderProblem(topic: string, partition: number): string | undefined {
+    return this.forPartitions.map(({ limits }) => folderProblem(limits, topic, partition)).find(Boolean);
+  }
+
+  /** The candidates in which a partition can get a folder of its own. Throws KAFKA_STORAGE_ERROR when there is none. */
+  withRoomFor(topic: string, partition: number, candidates: readonly DataDirectory[]): DataDirectory[] {
+    const problems = candidates.map(({ limits }) => newFolderProblem(limits, topic, partition));
+    const fitting = candidates.filter((_, i) => problems[i] === undefined);
+    if (fitting.length > 0) return fitting;
+    throw new KafkaError('KAFKA_STORAGE_ERROR', `${topic}-${partition} cannot be stored: ${problems[0]}`);
+  }
+
+  /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use, and any error of the first directory. */
+  open(path: string): void {
+    if (this.#offline.has(path)) return;
+    try {
+      const directory = new DataDirectory(this.environment, new FolderLimits(this.#disk, path, 'meta.properties'));
+      this.#first ??= directory;
+      this.#online.push(directory);
+      this.#ids = undefined;
+    } catch (error) {
+      if (this.#first === undefined || systemErrorOf(error) === undefined) throw error;
+      this.#offline.add(path);
+      this.#logFailure(path, error);
+    }
+  }
+
+  /** Stops all reading and writing in a data directory. Must not be called for the first one. */
+  takeOffline(directory: DataDirectory, error: unknown): void {
+    directory.hasFailed = true;
+    this.#online.splice(this.#online.indexOf(directory), 1);
+    this.#ids = undefined;
+    this.#offline.add(directory.path);
+    this.#logFailure(directory.path, error);
+  }
+
+  #logFailure(path: string, error: unknown): void {
+    this.environment.logger.error(`${path} has failed; its partitions are offline until the next start`, error);
+  }
+
+  #onDiskError(path: string, error: SystemError, isCertain: boolean): void {
+    const { clock } = this.environment;
+    const directory = this.#directoryOf(path);
+    if (directory === undefined || directory.hasFailed) return;
+    if (isCertain) {
+      directory.hasFailed = true;
+      clock.schedule(0, () => this.#onFailed(directory, error));
+    } else if (!this.#trusted.has(directory)) {
+      this.#trusted.add(directory);
+      clock.schedule(TRUSTED_MS, () => this.#trusted.delete(directory), true);
+      clock.schedule(0, () => this.#testDisk(directory, path, error));
+    }
+  }
+
+  #directoryOf(path: string): DataDirectory | undefined {
+    const holders = this.#online.filter((directory) => `${path}/`.startsWith(`${directory.path}/`));
+    return holders.sort((a, b) => b.path.length - a.path.length)[0];
+  }
+
+  // The error may concern only one file, so the disk is tested.
+  #testDisk(directory: DataDirectory, path: string, found: SystemError): void {
+    if (directory.hasFailed || !this.#online.includes(directory)) return;
+    try {
+      directory.tryOut();
+    } catch (thrown) {
+      const error = systemErrorOf(thrown);
+      // If the failure is certain, the test's own write has already reported it.
+      if (error === undefined || directory.hasFailed) return;
+      if (isDiskFailure(error)) {
+        directory.hasFailed = true;
+        this.#onFailed(directory, error);
+        return;
+      }
+    }
+    // A log was still in use when its folder was renamed for deletion.
+    const [folder = '', file] = path.slice(directory.path.length + 1).split('/');
+    if (found.code === 'ENOENT' && file !== undefined && !directory.logs.has(folder)) return;
+    this.environment.logger.error(`${path} cannot be used, though the disk of ${directory.path} works`, found);
+  }
+}

@@ -1,0 +1,185 @@
+import { METADATA_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { FileLock } from '../../base/system/files/file-lock.ts';
+import type { FolderLimits } from '../../base/system/files/folder-limits.ts';
+import { isUuid, type Uuid } from '../../base/uuid.ts';
+import { decodeProperties } from '../../configs/properties.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import {
+  type CheckpointRow,
+  CLEANER_OFFSET_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+  OffsetCheckpoint,
+  type OffsetsByPartition,
+  RECOVERY_POINT_CHECKPOINT,
+  REPLICATION_OFFSET_CHECKPOINT,
+  readOffsetCheckpoint,
+} from './checkpoint-files.ts';
+import { lockDirectory } from './directory-lock.ts';
+
+const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
+
+/** The offsets in the files of a data directory when it was opened. */
+export interface FoundOffsets {
+  readonly recoveryPoints: OffsetsByPartition;
+  readonly logStartOffsets: OffsetsByPartition;
+  readonly highWatermarks: OffsetsByPartition;
+  readonly cleanerOffsets: OffsetsByPartition;
+}
+
+function rowOf({ topic, partition }: PartitionLog, offset: number): CheckpointRow {
+  return { topic, partition, offset };
+}
+
+/** A data directory (an entry of `log.dirs`): its lock, id, checkpoints and the mark of a clean stop. */
+export class DataDirectory {
+  readonly path: string;
+  readonly directoryId: Uuid;
+  readonly limits: FolderLimits;
+  /** Tells whether the last stop was clean. The next field is the broker epoch of that stop; -1 after an unclean one. */
+  readonly hadCleanShutdown: boolean;
+  readonly cleanShutdownEpoch: number;
+  readonly found: FoundOffsets;
+  /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
+  hasFailed = false;
+  /** The logs in this directory by `topic-partition`. */
+  readonly logs = new Map<string, PartitionLog>();
+  /** The offset up to which the metadata log is on the disk; 0 when there is no such log or no entry for it. */
+  metadataRecoveryPoint: () => number;
+  readonly #environment: LogEnvironment;
+  readonly #lock: FileLock;
+  readonly #recoveryPoints: OffsetCheckpoint;
+  readonly #logStartOffsets: OffsetCheckpoint;
+  readonly #highWatermarks: OffsetCheckpoint;
+  readonly #cleanerOffsets: OffsetCheckpoint;
+
+  /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use or not formatted. */
+  constructor(environment: LogEnvironment, limits: FolderLimits) {
+    const { path } = limits;
+    const { fileSystem, logger } = environment;
+    this.#environment = environment;
+    this.path = path;
+    this.limits = limits;
+    this.#lock = lockDirectory(fileSystem, path, logger);
+    try {
+      this.directoryId = this.#readDirectoryId();
+      const cleanShutdownEpoch = this.#readCleanShutdown();
+      this.hadCleanShutdown = cleanShutdownEpoch !== undefined;
+      this.cleanShutdownEpoch = cleanShutdownEpoch ?? -1;
+      // A crash while the logs are loaded must count as an unclean stop.
+      fileSystem.remove(`${path}/${CLEAN_SHUTDOWN}`);
+      this.found = {
+        recoveryPoints: readOffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, logger),
+        logStartOffsets: readOffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, logger),
+        highWatermarks: readOffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, logger),
+        cleanerOffsets: readOffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, logger),
+      };
+    } catch (error) {
+      this.#lock.release();
+      throw error;
+    }
+    const found = this.found.recoveryPoints.get(`${METADATA_TOPIC}-0`) ?? 0;
+    this.metadataRecoveryPoint = () => found;
+    this.#recoveryPoints = new OffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, true);
+    this.#logStartOffsets = new OffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, true);
+    this.#highWatermarks = new OffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
+    this.#cleanerOffsets = new OffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
+    // Kafka also creates this file at once. A damaged file is emptied, so that it is not reported at each start.
+    if (this.found.cleanerOffsets.size === 0) {
+      const file = fileSystem.open(`${path}/${CLEANER_OFFSET_CHECKPOINT}`, 'write');
+      file.truncate(0);
+      file.close();
+    }
+  }
+
+  #readDirectoryId(): Uuid {
+    const { fileSystem } = this.#environment;
+    const path = `${this.path}/meta.properties`;
+    const properties = fileSystem.exists(path) ? decodeProperties(fileSystem.readFile(path), path) : undefined;
+    const directoryId = properties?.get('directory.id');
+    if (directoryId !== undefined && isUuid(directoryId)) return directoryId;
+    throw new KafkaError(
+      'KAFKA_STORAGE_ERROR',
+      `No \`meta.properties\` with a directory.id found in ${this.path} (have you run \`kafka-storage.sh\` to format the directory?)`,
+    );
+  }
+
+  // Returns undefined after an unclean stop.
+  #readCleanShutdown(): number | undefined {
+    const { fileSystem, logger } = this.#environment;
+    const path = `${this.path}/${CLEAN_SHUTDOWN}`;
+    if (!fileSystem.exists(path)) return undefined;
+    const text = fileSystem.readFile(path).toString();
+    const epoch = /^\s*\{\s*"version"\s*:\s*0\s*,\s*"brokerEpoch"\s*:\s*(-?\d+)\s*\}\s*$/.exec(text)?.[1];
+    if (epoch !== undefined) return Number(epoch);
+    logger.warn(`${path} is damaged: the last stop counts as unclean`);
+    return undefined;
+  }
+
+  /** Logs an error if the log `name` was here at the last clean stop: its folder was removed, or the disk lost it. */
+  tellIfLost(name: string): void {
+    const endOffset = this.found.highWatermarks.get(name) ?? 0;
+    if (!this.hadCleanShutdown || endOffset === 0) return;
+    const message = `${this.path}/${name} is missing, though it had records up to offset ${endOffset - 1}`;
+    this.#environment.logger.error(`${message}: the partition starts empty here`);
+  }
+
+  /** Writes the recovery-point and log-start checkpoints. */
+  checkpointOffsets(): void {
+    this.checkpointRecoveryPoints();
+    const moved = [...this.logs.values()].filter((log) => log.logStartOffset > (log.segmentBaseOffsets[0] ?? 0));
+    this.#logStartOffsets.write(moved.map((log) => rowOf(log, log.logStartOffset)));
+  }
+
+  /** Always syncs the file. If a power failure emptied it, gaps that compaction left would look like lost records. */
+  checkpointRecoveryPoints(): void {
+    const rows = [...this.logs.values()].map((log) => rowOf(log, log.recoveryPoint));
+    const metadata = this.metadataRecoveryPoint();
+    if (metadata > 0) rows.push({ topic: METADATA_TOPIC, partition: 0, offset: metadata });
+    this.#recoveryPoints.write(rows);
+  }
+
+  checkpointHighWatermarks(): void {
+    this.#highWatermarks.write([...this.logs.values()].map((log) => rowOf(log, log.highWatermark)));
+  }
+
+  /** Tests the disk with a write; throws when it fails. */
+  tryOut(): void {
+    this.#highWatermarks.forget();
+    this.#highWatermarks.write(
+      [...this.logs.values()].map((log) => rowOf(log, log.highWatermark)),
+      true,
+    );
+  }
+
+  checkpointAll(cleanedRowOf: (log: PartitionLog) => CheckpointRow | undefined): void {
+    this.checkpointOffsets();
+    this.checkpointHighWatermarks();
+    this.#cleanerOffsets.write([...this.logs.values()].flatMap((log) => cleanedRowOf(log) ?? []));
+  }
+
+  /** Writes the checkpoints and the mark of a clean stop, then unlocks the directory. All logs must be closed cleanly before. */
+  closeCleanly(brokerEpoch: number): void {
+    this.checkpointHighWatermarks();
+    this.checkpointOffsets();
+    const mark = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
+    this.#environment.fileSystem.writeFileAtomically(`${this.path}/${CLEAN_SHUTDOWN}`, mark);
+    this.#unlock();
+  }
+
+  /** Unlocks the directory without the mark of a clean stop, so the next start recovers its logs. */
+  closeUncleanly(): void {
+    this.#unlock();
+  }
+
+  #unlock(): void {
+    try {
+      this.#lock.release();
+      // The folder may be removed next, which Windows refuses while a file is open.
+      this.#environment.filePool.closeBelow(this.path);
+    } catch {
+      // The lock file stays on a failed disk, but the lock itself has ended.
+    }
+  }
+}

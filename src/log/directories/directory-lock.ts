@@ -1,0 +1,53 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { FileInUseError, type FileLock } from '../../base/system/files/file-lock.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+
+const LOCK_FILE = '.lock';
+const IDENTITY_FILE = 'meta.properties';
+
+/** Locks a data directory with the lock that Apache Kafka uses. Throws KAFKA_STORAGE_ERROR when it is in use. */
+export function lockDirectory(fileSystem: FileSystem, directory: string, logger: Logger): FileLock {
+  const path = `${directory}/${LOCK_FILE}`;
+  const lock = acquireLock(directory, () => fileSystem.lock(path));
+  if (lock.weakness !== undefined) {
+    logger.warn(`${path} only keeps other ottlas out, not Apache Kafka: file locks do not work (${lock.weakness})`);
+  }
+  try {
+    const second = lockIdentity(fileSystem, directory);
+    const release = (): void => {
+      second?.release();
+      lock.release();
+    };
+    return { weakness: lock.weakness, release };
+  } catch (error) {
+    lock.release();
+    throw error;
+  }
+}
+
+// People remove a lock file that is in their way, even if its broker still runs. They do not remove meta.properties, so
+// that file is locked too. If it is read-only, the first lock must be enough.
+function lockIdentity(fileSystem: FileSystem, directory: string): FileLock | undefined {
+  const path = `${directory}/${IDENTITY_FILE}`;
+  if (!fileSystem.exists(path)) return undefined;
+  try {
+    return acquireLock(directory, () => fileSystem.lockAsItIs(path), `its ${LOCK_FILE} was removed, but it still runs`);
+  } catch (error) {
+    if (error instanceof KafkaError) throw error;
+    return undefined;
+  }
+}
+
+function acquireLock(directory: string, lock: () => FileLock, holder?: string): FileLock {
+  try {
+    return lock();
+  } catch (error) {
+    if (!(error instanceof FileInUseError)) throw error;
+    const who = error.holder ?? holder;
+    throw new KafkaError(
+      'KAFKA_STORAGE_ERROR',
+      `Failed to acquire lock on file ${LOCK_FILE} in ${directory}. A Kafka instance in another process or thread is using this directory${who === undefined ? '' : ` (${who})`}.`,
+    );
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * Keeps a full disk usable. Deleting a topic writes to the metadata log, and a start writes checkpoints, so a user could never
+ * get room back from a disk without any. While a disk is nearly full, a file holds some space for these writes.
+ */
+import { sep } from 'node:path';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { INTERNAL_TOPICS, METADATA_TOPIC } from '../../base/internal-topics.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Random } from '../../base/random.ts';
+import { isDiskFull } from '../../base/system/files/disk-error.ts';
+import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
+
+export interface DiskReserveOptions {
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };
+}
+
+const MIB = 1024 * 1024;
+const RESERVE_BYTES = 4 * MIB;
+/** A disk with more free space than this needs no reserve yet. */
+const NEARLY_FULL_BYTES = 1024 * MIB;
+const CHECK_INTERVAL_MS = 2000;
+/** The disk is also checked after so many written bytes, because fast clients can fill it between two checks. */
+const CHECK_INTERVAL_BYTES = 128 * MIB;
+/** A segment with the name of its topic, or the file with which a fenced broker tests for room. */
+const RECORDS_FILE = /[\\/](?:([^\\/]+)-\d+(?:\.\w+-future)?[\\/]\d+\.log(?:\.cleaned)?|\.room)$/;
+
+/** `records` never get the reserve. `coordinator` records get a part of it, so that groups can still read. */
+type WriteKind = 'records' | 'coordinator' | 'essential';
+
+function kindOf(path: string): WriteKind {
+  const match = RECORDS_FILE.exec(path);
+  if (match === null || match[1] === METADATA_TOPIC) return 'essential';
+  return INTERNAL_TOPICS.has(match[1] ?? '') ? 'coordinator' : 'records';
+}
+
+/** The reserve of one data dir. */
+class Reserve {
+  readonly directory: string;
+  readonly #path: string;
+  readonly #options: DiskReserveOptions;
+  /** True from the use of the reserve until there is room for a new one. Records are refused meanwhile. */
+  isSpent = false;
+  #coordinatorBytesLeft = 0;
+  #uncheckedBytes = 0;
+
+  constructor(directory: string, options: DiskReserveOptions) {
+    this.directory = directory;
+    this.#path = `${directory}/.reserve`;
+    this.#options = options;
+  }
+
+  /** Makes or removes the file, as the free space asks for. */
+  check(): void {
+    const { fileSystem, logger, diskSpace } = this.#options;
+    this.#uncheckedBytes = 0;
+    try {
+      const { totalBytes, usableBytes } = diskSpace(this.directory);
+      const sizeBytes = Math.min(RESERVE_BYTES, Math.floor(totalBytes / 8));
+      const isNeeded = sizeBytes > 0 && usableBytes < NEARLY_FULL_BYTES;
+      const exists = fileSystem.exists(this.#path);
+      if (exists && usableBytes > 2 * NEARLY_FULL_BYTES) fileSystem.remove(this.#path);
+      if (isNeeded && !exists) {
+        // Without some room beside the reserve, the disk would be full again at once.
+        if (usableBytes < sizeBytes * 1.25) {
+          this.#spend(Math.min(usableBytes, sizeBytes));
+          return;
+        }
+        this.#create(sizeBytes);
+      }
+      if (this.isSpent) logger.warn(`the disk of ${this.directory} has room again`);
+      this.isSpent = false;
+    } catch {
+      // The next check tries again. The writes of the logs report a disk that does not work.
+    }
+  }
+
+  #create(sizeBytes: number): void {
+    const { fileSystem, random } = this.#options;
+    const file = fileSystem.open(this.#path, 'write');
+    try {
+      // Zeros take no space on a disk that compresses.
+      file.write([random.bytes(sizeBytes)], 0);
+      file.close();
+    } catch (error) {
+      file.close();
+      fileSystem.remove(this.#path);
+      throw error;
+    }
+  }
+
+  #spend(freeBytes: number): void {
+    if (this.isSpent) return;
+    this.isSpent = true;
+    this.#coordinatorBytesLeft = freeBytes / 4;
+    const remedy = 'Delete a topic or records, or make room on the disk';
+    this.#options.logger.warn(`the disk of ${this.directory} is full: new records are refused. ${remedy}`);
+  }
+
+  /** Gives up the file when `error` says that the disk is full. True when the failed write may be repeated. */
+  release(error: unknown): boolean {
+    const { fileSystem } = this.#options;
+    if (!isDiskFull(error) || !fileSystem.exists(this.#path)) return false;
+    const sizeBytes = fileSystem.fileSizeBytes(this.#path);
+    fileSystem.remove(this.#path);
+    this.#spend(sizeBytes);
+    return true;
+  }
+
+  write(file: FileHandle, kind: WriteKind, chunks: readonly Uint8Array[], position: number): number {
+    const isRefused = kind === 'records' || (kind === 'coordinator' && this.#coordinatorBytesLeft <= 0);
+    if (this.isSpent && isRefused) {
+      throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC', path: file.path });
+    }
+    let sizeBytes: number;
+    try {
+      sizeBytes = file.write(chunks, position);
+    } catch (error) {
+      if (kind === 'records' || !this.release(error)) throw error;
+      sizeBytes = file.write(chunks, position);
+    }
+    if (kind === 'coordinator') this.#coordinatorBytesLeft -= sizeBytes;
+    this.#uncheckedBytes += sizeBytes;
+    if (this.#uncheckedBytes >= CHECK_INTERVAL_BYTES) this.check();
+    return sizeBytes;
+  }
+}
+
+/** The reserves of a node's data dirs. */
+export class DiskReserves {
+  /** The node's disk. A write that the node cannot do without takes the reserve when the disk is full. */
+  readonly fileSystem: FileSystem;
+  readonly #clock: Clock;
+  readonly #reserves: readonly Reserve[];
+  readonly #removals = new Set<() => void>();
+  #timer: Timer | undefined;
+
+  constructor(directories: readonly string[], options: DiskReserveOptions) {
+    const disk = options.fileSystem;
+    this.#clock = options.clock;
+    this.#reserves = directories.map((directory) => new Reserve(directory, options));
+    // A simulated disk is an object of a class, so its methods cannot be spread.
+    const replaced: Partial<FileSystem> = {
+      open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : this.#openForWriting(disk, path)),
+      writeFileAtomically: (path, ...rest) => this.#essential(path, () => disk.writeFileAtomically(path, ...rest)),
+      makeDirectory: (path) => this.#essential(path, () => disk.makeDirectory(path)),
+      rename: (from, to) => this.#essential(to, () => disk.rename(from, to)),
+      lock: (path) => this.#essential(path, () => disk.lock(path)),
+    };
+    this.fileSystem = new Proxy(disk, {
+      get(target, name: keyof FileSystem) {
+        const member = replaced[name] ?? target[name];
+        return typeof member === 'function' ? member.bind(target) : member;
+      },
+    });
+  }
+
+  /** True while one of the disks has used its reserve. */
+  get isFull(): boolean {
+    return this.#reserves.some(({ isSpent }) => isSpent);
+  }
+
+  /** Starts the checks. The data dirs must be locked. */
+  start(): void {
+    for (const reserve of this.#reserves) reserve.check();
+    if (this.isFull) for (const remove of [...this.#removals]) remove();
+    this.#timer = this.#clock.schedule(CHECK_INTERVAL_MS, () => this.start(), true);
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Removes deleted files after a delay, or sooner when a disk is full. */
+  readonly scheduleRemoval = (delayMs: number, remove: () => void): void => {
+    const run = (): void => {
+      timer.cancel();
+      if (this.#removals.delete(run)) remove();
+    };
+    const timer = this.#clock.schedule(this.isFull ? 0 : delayMs, run, true);
+    this.#removals.add(run);
+  };
+
+  #reserveOf(path: string): Reserve | undefined {
+    return this.#reserves.find(
+      ({ directory }) => path.startsWith(directory) && ['/', sep].includes(path[directory.length] ?? '/'),
+    );
+  }
+
+  #essential<T>(path: string, write: () => T): T {
+    try {
+      return write();
+    } catch (error) {
+      if (this.#reserveOf(path)?.release(error) !== true) throw error;
+      return write();
+    }
+  }
+
+  #openForWriting(disk: FileSystem, path: string): FileHandle {
+    const file = this.#essential(path, () => disk.open(path, 'write'));
+    const reserve = this.#reserveOf(path);
+    return reserve === undefined ? file : new ReservedFile(file, reserve);
+  }
+}
+
+class ReservedFile implements FileHandle {
+  readonly path: string;
+  readonly #file: FileHandle;
+  readonly #reserve: Reserve;
+  readonly #kind: WriteKind;
+
+  constructor(file: FileHandle, reserve: Reserve) {
+    this.path = file.path;
+    this.#file = file;
+    this.#reserve = reserve;
+    this.#kind = kindOf(file.path);
+  }
+
+  write(chunks: readonly Uint8Array[], position: number): number {
+    return this.#reserve.write(this.#file, this.#kind, chunks, position);
+  }
+
+  read(into: Uint8Array, offset: number, length: number, position: number): number {
+    return this.#file.read(into, offset, length, position);
+  }
+
+  truncate(sizeBytes: number): void {
+    this.#file.truncate(sizeBytes);
+  }
+
+  sizeBytes(): number {
+    return this.#file.sizeBytes();
+  }
+
+  sync(): void {
+    this.#file.sync();
+  }
+
+  syncInBackground(done: (error: Error | undefined) => void): void {
+    this.#file.syncInBackground(done);
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+}

@@ -1,0 +1,150 @@
+import { type SystemError, systemErrorOf } from '../../base/system/files/disk-error.ts';
+import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
+
+/** Temporary errors: the disk works, but it is full, or the process has too many open files. */
+const TEMPORARY: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN', 'EINTR']);
+/** Errors that may concern a single file or folder: somebody removed it, or it has another owner. */
+const OF_ONE_FILE: ReadonlySet<string> = new Set([
+  'ENOENT',
+  'EEXIST',
+  'ENOTDIR',
+  'EISDIR',
+  'ENOTEMPTY',
+  'EACCES',
+  'EPERM',
+  'EBUSY',
+  'EBADF',
+  'EINVAL',
+]);
+
+/**
+ * Tells whether an error means that a disk does not work, and not only that it is full for now. The data directories
+ * handle and log such errors, so other code does not need to.
+ */
+export function isDiskFailure(error: unknown): boolean {
+  const refusal = systemErrorOf(error);
+  return refusal !== undefined && !TEMPORARY.has(refusal.code);
+}
+
+/**
+ * Receives every error of a disk. `isCertain` means that the disk did not store what was written. Then nothing on it can
+ * be trusted, because a later sync does not tell what an earlier one lost. Other errors may concern only one file.
+ */
+export type DiskErrorListener = (path: string, error: SystemError, isCertain: boolean) => void;
+
+class Watch {
+  readonly #listener: DiskErrorListener;
+
+  constructor(listener: DiskErrorListener) {
+    this.#listener = listener;
+  }
+
+  report(path: string, error: unknown, isWrite: boolean): void {
+    const refusal = systemErrorOf(error);
+    if (refusal === undefined || !isDiskFailure(refusal)) return;
+    this.#listener(path, refusal, isWrite && !OF_ONE_FILE.has(refusal.code));
+  }
+
+  read<T>(path: string, run: () => T): T {
+    return this.#run(path, run, false);
+  }
+
+  write<T>(path: string, run: () => T): T {
+    return this.#run(path, run, true);
+  }
+
+  #run<T>(path: string, run: () => T, isWrite: boolean): T {
+    try {
+      return run();
+    } catch (error) {
+      this.report(path, error, isWrite);
+      throw error;
+    }
+  }
+}
+
+class WatchedFile implements FileHandle {
+  readonly path: string;
+  readonly #handle: FileHandle;
+  readonly #watch: Watch;
+
+  constructor(handle: FileHandle, watch: Watch) {
+    this.path = handle.path;
+    this.#handle = handle;
+    this.#watch = watch;
+  }
+
+  read(into: Uint8Array, offset: number, length: number, position: number): number {
+    try {
+      return this.#handle.read(into, offset, length, position);
+    } catch (error) {
+      this.#watch.report(this.path, error, false);
+      throw error;
+    }
+  }
+
+  write(chunks: readonly Uint8Array[], position: number): number {
+    try {
+      return this.#handle.write(chunks, position);
+    } catch (error) {
+      this.#watch.report(this.path, error, true);
+      throw error;
+    }
+  }
+
+  truncate(sizeBytes: number): void {
+    this.#watch.write(this.path, () => this.#handle.truncate(sizeBytes));
+  }
+
+  sizeBytes(): number {
+    return this.#handle.sizeBytes();
+  }
+
+  sync(): void {
+    this.#watch.write(this.path, () => this.#handle.sync());
+  }
+
+  syncInBackground(done: (error: Error | undefined) => void): void {
+    this.#handle.syncInBackground((error) => {
+      if (error !== undefined) this.#watch.report(this.path, error, true);
+      done(error);
+    });
+  }
+
+  close(): void {
+    this.#handle.close();
+  }
+}
+
+/** Wraps a file system: `listener` gets all its errors, and the callers still get them too. */
+export function watchedFileSystem(disk: FileSystem, listener: DiskErrorListener): FileSystem {
+  const watch = new Watch(listener);
+  return {
+    open: (path, mode) => {
+      const open = () => new WatchedFile(disk.open(path, mode), watch);
+      return mode === 'write' ? watch.write(path, open) : watch.read(path, open);
+    },
+    exists: (path) => disk.exists(path),
+    list: (directory) => watch.read(directory, () => disk.list(directory)),
+    isDirectory: (path) => disk.isDirectory(path),
+    isLink: (path) => disk.isLink(path),
+    fileSizeBytes: (path) => watch.read(path, () => disk.fileSizeBytes(path)),
+    modifiedMs: (path) => watch.read(path, () => disk.modifiedMs(path)),
+    readFile: (path) => watch.read(path, () => disk.readFile(path)),
+    writeFileAtomically: (path, data, fileMode) =>
+      watch.write(path, () => disk.writeFileAtomically(path, data, fileMode)),
+    makeDirectory: (path) => watch.write(path, () => disk.makeDirectory(path)),
+    rename: (from, to) => watch.write(to, () => disk.rename(from, to)),
+    remove: (path) => watch.write(path, () => disk.remove(path)),
+    removeDirectory: (path) => watch.write(path, () => disk.removeDirectory(path)),
+    lock: (path) => disk.lock(path),
+    lockAsItIs: (path) => disk.lockAsItIs(path),
+    syncDirectory: (path) => watch.write(path, () => disk.syncDirectory(path)),
+    syncDirectoryInBackground: (path, done) => {
+      disk.syncDirectoryInBackground(path, (error) => {
+        if (error !== undefined) watch.report(path, error, true);
+        done(error);
+      });
+    },
+  };
+}

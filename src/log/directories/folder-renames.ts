@@ -1,0 +1,91 @@
+import type { Timer } from '../../base/clock.ts';
+import { isHeldByOthers } from '../../base/system/files/held-files.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+
+/** The time between two looks at a folder in which a sync still runs. */
+const SYNC_POLL_MS = 5;
+/** Another program may hold a file of the folder for about a minute. */
+const HELD_BACKOFF_MS = 250;
+const MAX_HELD_ATTEMPTS = 240;
+
+interface Rename {
+  readonly from: string;
+  readonly to: string;
+  readonly done: () => void;
+  attempts: number;
+}
+
+/**
+ * Renames folders that are no longer used. Windows refuses that while a file in the folder is open, and a file cannot be closed
+ * during its sync. So a rename may have to wait. The renames of one partition keep their order.
+ */
+export class FolderRenames {
+  readonly #environment: LogEnvironment;
+  /** The key is `topic-partition` in lower case, because the disk may ignore letter case. */
+  readonly #waiting = new Map<string, { readonly renames: Rename[]; readonly timer: Timer }>();
+
+  constructor(environment: LogEnvironment) {
+    this.#environment = environment;
+  }
+
+  /** Renames a folder whose files were closed, now if possible, and then calls `done`. Throws when the disk refuses it now. */
+  rename(topicPartition: string, from: string, to: string, done: () => void): void {
+    const key = topicPartition.toLowerCase();
+    const rename = { from, to, done, attempts: 0 };
+    const waiting = this.#waiting.get(key);
+    if (waiting === undefined) this.#run(key, [rename]);
+    else waiting.renames.push(rename);
+  }
+
+  /** True while a folder of the partition waits for its new name. */
+  isWaiting(topicPartition: string): boolean {
+    return this.#waiting.size > 0 && this.#waiting.has(topicPartition.toLowerCase());
+  }
+
+  isWaitingIn(dataDirectory: string): boolean {
+    const isInside = ({ from }: Rename): boolean => from.startsWith(`${dataDirectory}/`);
+    return [...this.#waiting.values()].some(({ renames }) => renames.some(isInside));
+  }
+
+  /** Stops trying. The next start sets the remaining folders aside. */
+  stop(): void {
+    for (const { timer } of this.#waiting.values()) timer.cancel();
+  }
+
+  #run(key: string, renames: Rename[]): void {
+    for (let next = renames[0]; next !== undefined; next = renames[0]) {
+      const delayMs = this.#try(next);
+      if (delayMs !== undefined) {
+        const timer = this.#environment.clock.schedule(delayMs, () => this.#resume(key, renames), true);
+        this.#waiting.set(key, { renames, timer });
+        return;
+      }
+      next.done();
+      renames.shift();
+    }
+  }
+
+  #resume(key: string, renames: Rename[]): void {
+    this.#waiting.delete(key);
+    while (renames.length > 0 && !this.#waiting.has(key)) {
+      try {
+        this.#run(key, renames);
+      } catch (error) {
+        this.#environment.logger.warn(`${renames.shift()?.from} could not be renamed: ${String(error)}`);
+      }
+    }
+  }
+
+  // Returns the time until the next attempt; undefined when the folder was renamed.
+  #try(rename: Rename): number | undefined {
+    const { filePool, fileSystem } = this.#environment;
+    if (filePool.isSyncing(rename.from)) return SYNC_POLL_MS;
+    try {
+      fileSystem.rename(rename.from, rename.to);
+      return undefined;
+    } catch (error) {
+      if (!isHeldByOthers(error) || ++rename.attempts >= MAX_HELD_ATTEMPTS) throw error;
+      return HELD_BACKOFF_MS;
+    }
+  }
+}

@@ -1,0 +1,34 @@
+import { INTERNAL_TOPICS, METADATA_TOPIC } from '../../base/internal-topics.ts';
+import { type FolderLimits, MAX_NAME_LENGTH } from '../../base/system/files/folder-limits.ts';
+
+/** The characters that a folder's name gains when its log is moved or deleted: `.<32 digits>-delete`. */
+const MARK_LENGTH = 40;
+const LONGEST_FILE = '00000000000000000000.timeindex.cleaned.deleted';
+
+/** The reason why a disk cannot have the folder of a partition, whatever else it holds; undefined when it can. */
+export function folderProblem(limits: FolderLimits, topic: string, partition: number): string | undefined {
+  const name = `${topic}-${partition}`;
+  const device = limits.deviceOf(name);
+  if (device !== undefined) return `its folder would be ${name}, which Windows takes for the device ${device}`;
+  const lowerCase = topic.toLowerCase();
+  if (lowerCase !== topic && (lowerCase === METADATA_TOPIC || INTERNAL_TOPICS.has(lowerCase)) && limits.ignoresCase) {
+    return `the disk of ${limits.path} ignores letter case, so it would share its folders with the topic '${lowerCase}'`;
+  }
+  // A marked name is cut to the greatest length of a name.
+  const length = Math.max(name.length, Math.min(MAX_NAME_LENGTH, name.length + MARK_LENGTH));
+  const excess = length + 1 + LONGEST_FILE.length - limits.maxPathLength;
+  if (excess > 0) {
+    return `the paths of the files of partition ${partition} in ${limits.path} would be too long for this system, by ${excess}; use a shorter name or a shorter data folder`;
+  }
+  if (length <= limits.maxNameLength) return undefined;
+  return `the folder of partition ${partition} needs a name of up to ${length} characters, and the disk of ${limits.path} allows ${limits.maxNameLength}`;
+}
+
+/** The reason why a partition cannot get its folder now; undefined when it can. */
+export function newFolderProblem(limits: FolderLimits, topic: string, partition: number): string | undefined {
+  const problem = folderProblem(limits, topic, partition);
+  if (problem !== undefined) return problem;
+  const other = limits.otherSpellingOf(`${topic}-${partition}`);
+  if (other === undefined) return undefined;
+  return `the disk of ${limits.path} ignores letter case, and the folder ${other} belongs to another topic; delete one of the two topics, or use a disk that tells letter case apart`;
+}

@@ -1,0 +1,66 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+
+/** The queue waits until no job was added for this time: logs are created in bursts, and syncs would slow them down. */
+const QUIET_MS = 5000;
+
+/** A job that waits for the disk. It calls `done` at once or later, or throws when the disk fails. */
+export type SyncJob = (done: () => void) => void;
+
+/** Runs syncs that nobody waits for, one at a time and only in quiet moments. */
+export class SyncQueue {
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  #jobs: SyncJob[] = [];
+  #timer: Timer | undefined;
+  readonly #onIdle: () => void;
+  #isUnderWay = false;
+
+  /** @param onIdle called when all jobs are done */
+  constructor(clock: Clock, logger: Logger, onIdle: () => void) {
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#onIdle = onIdle;
+  }
+
+  add(job: SyncJob): void {
+    this.#jobs.push(job);
+    this.#timer?.cancel();
+    this.#timer = this.#clock.schedule(
+      QUIET_MS,
+      () => {
+        this.#timer = undefined;
+        this.#next();
+      },
+      true,
+    );
+  }
+
+  #next(): void {
+    while (!this.#isUnderWay && this.#timer === undefined) {
+      const job = this.#jobs.shift();
+      if (job === undefined) {
+        this.#onIdle();
+        return;
+      }
+      this.#isUnderWay = true;
+      let isWithinJob = true;
+      const done = (): void => {
+        this.#isUnderWay = false;
+        if (!isWithinJob) this.#next();
+      };
+      try {
+        job(done);
+      } catch (error) {
+        this.#logger.warn(`a sync in the background failed: ${String(error)}`);
+        done();
+      }
+      isWithinJob = false;
+    }
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#jobs = [];
+  }
+}

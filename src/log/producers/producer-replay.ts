@@ -1,0 +1,105 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import * as batch from '../../records/record-batch.ts';
+import type { LogSegment } from '../segments/log-segment.ts';
+import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
+import type { ProducerAppendContext } from './producer-append.ts';
+import type { ProducerStates } from './producer-state.ts';
+
+/**
+ * Applies one batch to the producers without checks, as a follower does. Returns the transaction that the batch aborts, if
+ * there is one.
+ */
+export function replayBatch(
+  producers: ProducerStates,
+  context: ProducerAppendContext,
+  bytes: Buffer,
+  at: number,
+): AbortedTransactionEntry | undefined {
+  if (!batch.hasProducerId(bytes, at)) return undefined;
+  try {
+    const append = producers.prepare(batch.producerId(bytes, at), context);
+    const completed = append.append(bytes, at);
+    producers.apply(append);
+    if (completed === undefined) return undefined;
+    const lastStableOffset = producers.lastStableOffsetAfter(completed);
+    producers.complete(completed);
+    return completed.isAborted ? { ...completed, lastStableOffset } : undefined;
+  } catch (error) {
+    // The batch itself is valid, but an earlier one may be damaged.
+    if (error instanceof KafkaError) return undefined;
+    throw error;
+  }
+}
+
+/** Restores `producers` as they were at the end offset: the newest snapshot, then the batches after it. */
+export function rebuildProducers(
+  segments: readonly LogSegment[],
+  producers: ProducerStates,
+  context: ProducerAppendContext,
+  range: {
+    readonly logStartOffset: number;
+    readonly logEndOffset: number;
+    readonly nowMs: number;
+    /** True when there were no producers before a truncation. Then there are none after it. */
+    readonly hadNone?: boolean;
+  },
+): void {
+  const { logStartOffset, logEndOffset, nowMs } = range;
+  producers.truncateAndReload(logStartOffset, logEndOffset, nowMs);
+  if (range.hadNone !== true) replayUpTo(segments, producers, context, logEndOffset);
+  producers.mapEndOffset = logEndOffset;
+  producers.takeSnapshot();
+}
+
+/** Applies the batches from the offset of `producers` up to `endOffset`. Returns the transactions that they abort. */
+export function replayUpTo(
+  segments: readonly LogSegment[],
+  producers: ProducerStates,
+  context: ProducerAppendContext,
+  endOffset: number,
+): AbortedTransactionEntry[] {
+  const entries: AbortedTransactionEntry[] = [];
+  for (const [i, segment] of segments.entries()) {
+    const from = Math.max(producers.mapEndOffset, segment.baseOffset);
+    if (from >= Math.min(endOffset, segments[i + 1]?.baseOffset ?? endOffset)) continue;
+    const scanner = segment.findBatch(from, 'whole');
+    if (scanner === undefined) continue;
+    do {
+      if (batch.baseOffset(scanner.buffer, scanner.at) >= endOffset) break;
+      const aborted = replayBatch(producers, context, scanner.buffer, scanner.at);
+      if (aborted !== undefined) entries.push(aborted);
+    } while (scanner.next());
+  }
+  producers.mapEndOffset = endOffset;
+  return entries;
+}
+
+/**
+ * Rewrites a segment's index with the aborted transactions that a replay has found. A replay cannot see into damage, so
+ * the former entries of transactions that touch damage stay.
+ */
+export function rebuildAborted(
+  segments: readonly LogSegment[],
+  segment: LogSegment,
+  former: readonly AbortedTransactionEntry[],
+  replayed: readonly AbortedTransactionEntry[],
+): void {
+  // Damage at the end of the log is left out, because it is cut off.
+  const damage = segments.flatMap(({ health }, i) =>
+    health.stretches.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
+      firstOffset,
+      nextOffset,
+    })),
+  );
+  const byMarker = new Map(replayed.map((entry) => [entry.lastOffset, entry]));
+  for (const entry of former) {
+    const found = byMarker.get(entry.lastOffset);
+    // Without a replayed entry, the marker itself must be damaged: it may have been cut off instead.
+    const from = found?.producerId === entry.producerId ? found.firstOffset : entry.lastOffset;
+    const touchesDamage = damage.some(
+      ({ firstOffset, nextOffset }) => firstOffset <= entry.lastOffset && from < nextOffset,
+    );
+    if (touchesDamage) byMarker.set(entry.lastOffset, entry);
+  }
+  segment.transactionIndex.replace([...byMarker.values()].sort((a, b) => a.lastOffset - b.lastOffset));
+}

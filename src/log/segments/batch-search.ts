@@ -1,0 +1,141 @@
+import * as batch from '../../records/record-batch.ts';
+import type { PooledFile } from './file-pool.ts';
+
+/** The fields of a batch header that must match the batches before and after it. */
+export interface BatchHead {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly leaderEpoch: number;
+  readonly sizeBytes: number;
+}
+
+/** The part of a file in which to search for batches, and the offsets that they may have. */
+export interface SearchRange {
+  readonly file: PooledFile;
+  readonly endPosition: number;
+  /** The base offset of the segment. */
+  readonly baseOffset: number;
+  /** The range of the next segment. */
+  readonly following?: SearchRange | undefined;
+}
+
+const MAX_RELATIVE_OFFSET = 0x7fffffff;
+const CHUNK_BYTES = 1024 * 1024;
+/** The number of matching batches in a row that cannot be a coincidence. */
+const ENOUGH_BATCHES = 16;
+const scratch = Buffer.alloc(batch.BATCH_HEADER_SIZE);
+
+/** Reads the header at `at`; the file has `left` bytes from there. Undefined when it cannot be a batch of this segment. */
+export function headAt(buffer: Buffer, at: number, left: number, baseOffset: number): BatchHead | undefined {
+  if (left < batch.BATCH_HEADER_SIZE || batch.magic(buffer, at) !== batch.CURRENT_MAGIC) return undefined;
+  const sizeBytes = batch.batchSizeBytes(buffer, at);
+  if (sizeBytes < batch.BATCH_HEADER_SIZE || sizeBytes > left) return undefined;
+  // An offset that is not a safe integer would throw.
+  if (buffer.readUInt32BE(at) >= 0x20_0000) return undefined;
+  const firstOffset = batch.baseOffset(buffer, at);
+  const lastOffset = batch.lastOffset(buffer, at);
+  if (firstOffset < baseOffset || lastOffset < firstOffset) return undefined;
+  if (lastOffset - baseOffset > MAX_RELATIVE_OFFSET) return undefined;
+  return { firstOffset, lastOffset, leaderEpoch: batch.partitionLeaderEpoch(buffer, at), sizeBytes };
+}
+
+/** Does the same as {@link headAt} for a position in the file. */
+export function readHead({ file, endPosition, baseOffset }: SearchRange, position: number): BatchHead | undefined {
+  const left = endPosition - position;
+  if (left < batch.BATCH_HEADER_SIZE) return undefined;
+  const count = file.handle().read(scratch, 0, scratch.length, position);
+  return count < scratch.length ? undefined : headAt(scratch, 0, left, baseOffset);
+}
+
+/** True when `earlier` cannot be directly before `later`: offsets always rise, and leader epochs never fall. */
+export function contradicts(earlier: BatchHead, later: BatchHead): boolean {
+  if (later.firstOffset <= earlier.lastOffset) return true;
+  return later.leaderEpoch >= 0 && earlier.leaderEpoch > later.leaderEpoch;
+}
+
+interface Place {
+  readonly range: SearchRange;
+  readonly position: number;
+  readonly head: BatchHead;
+}
+
+// Finds the next batch, which may be in the next segment.
+function placeAfter({ range, position, head }: Place): Place | undefined {
+  const nextPosition = position + head.sizeBytes;
+  const isAtEnd = nextPosition === range.endPosition;
+  const nextRange = isAtEnd ? range.following : range;
+  if (nextRange === undefined) return undefined;
+  const place = isAtEnd ? 0 : nextPosition;
+  const next = readHead(nextRange, place);
+  return next === undefined ? undefined : { range: nextRange, position: place, head: next };
+}
+
+/**
+ * Tells whether the batch at `position` is the wrong one of two neighbours that contradict each other. The CRC does not
+ * cover the base offset and the leader epoch. So the third batch decides, or the expected values if they are known.
+ */
+export function isOddOneOut(
+  range: SearchRange,
+  position: number,
+  head: BatchHead,
+  expectedOffset: number | undefined,
+  expectedEpoch: number | undefined,
+): boolean {
+  const next = placeAfter({ range, position, head });
+  if (next === undefined || !contradicts(head, next.head)) return false;
+  const third = placeAfter(next)?.head;
+  if (third !== undefined && contradicts(head, third)) return true;
+  if (third !== undefined && contradicts(next.head, third)) return false;
+  const { firstOffset, lastOffset } = next.head;
+  if (firstOffset > head.lastOffset) {
+    const isLikeOthers = third?.leaderEpoch === head.leaderEpoch || expectedEpoch === head.leaderEpoch;
+    return expectedEpoch !== undefined && !isLikeOthers;
+  }
+  return head.firstOffset !== expectedOffset && lastOffset + 1 === third?.firstOffset;
+}
+
+/**
+ * Finds the first valid batch after damaged bytes and returns its position; undefined when there is none. It searches byte
+ * by byte, because the length in a damaged batch may be wrong.
+ *
+ * @param firstOffset the next expected offset
+ */
+export function findBatchFrom(range: SearchRange, position: number, firstOffset: number): number | undefined {
+  const { file, endPosition, baseOffset } = range;
+  const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, Math.max(0, endPosition - position)));
+  for (let start = position; endPosition - start >= batch.BATCH_HEADER_SIZE; ) {
+    const length = file.handle().read(buffer, 0, Math.min(buffer.length, endPosition - start), start);
+    if (length < batch.BATCH_HEADER_SIZE) return undefined;
+    const last = length - batch.BATCH_HEADER_SIZE;
+    for (let at = 0; at <= last; at++) {
+      const magicAt = buffer.indexOf(batch.CURRENT_MAGIC, at + batch.MAGIC_AT);
+      at = magicAt - batch.MAGIC_AT;
+      if (magicAt < 0 || at > last) break;
+      const found = start + at;
+      const head = headAt(buffer, at, endPosition - found, baseOffset);
+      if (head === undefined || head.firstOffset < firstOffset) continue;
+      // Records may contain bytes that look like batches. But their offsets do not fit, and no batches follow them.
+      const isNear = head.firstOffset - firstOffset <= found - position + 1;
+      if ((isNear || isFollowed(range, found, head)) && hasValidCrc(range, found, head)) return found;
+    }
+    start += last + 1;
+  }
+  return undefined;
+}
+
+function isFollowed(range: SearchRange, position: number, first: BatchHead): boolean {
+  let at = position + first.sizeBytes;
+  let before = first;
+  for (let count = 1; count < ENOUGH_BATCHES && at < range.endPosition; count++) {
+    const head = readHead(range, at);
+    if (head === undefined || contradicts(before, head)) return false;
+    at += head.sizeBytes;
+    before = head;
+  }
+  return true;
+}
+
+export function hasValidCrc({ file }: SearchRange, position: number, { sizeBytes }: BatchHead): boolean {
+  const bytes = Buffer.allocUnsafe(sizeBytes);
+  return file.handle().read(bytes, 0, sizeBytes, position) === sizeBytes && batch.hasValidCrc(bytes, 0);
+}

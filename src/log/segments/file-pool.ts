@@ -1,0 +1,189 @@
+import { soon } from '../../base/clock.ts';
+import type { Descriptors } from '../../base/system/files/descriptors.ts';
+import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
+
+/** More open files bring no speed. */
+const MAX_OPEN_FILES = 4000;
+/** The limit of the process is not needed for this many files, so a small broker does not have to find it out. */
+const FEW_FILES = 32;
+const MIN_OPEN_FILES = 8;
+/** After a shortage, one more file may stay open each time that this many were opened. */
+const OPENINGS_PER_GROWTH = 100;
+
+/** A file that is opened when it is used, and may be closed between two uses. */
+export class PooledFile {
+  path: string;
+  readonly #fileSystem: FileSystem;
+  readonly #files: OpenFiles;
+  #handle: FileHandle | undefined;
+  /** The pool's tick at the last use. */
+  lastUsed = 0;
+  #pins = 0;
+  #closesWhenUnpinned = false;
+
+  constructor(pool: FilePool, path: string) {
+    this.#fileSystem = pool.fileSystem;
+    this.#files = pool.files;
+    this.path = path;
+  }
+
+  /** Returns the open file, and creates a missing one. It is valid until the next use of another file. */
+  handle(): FileHandle {
+    this.lastUsed = this.#files.nextTick();
+    if (this.#handle === undefined) {
+      this.#handle = this.#fileSystem.open(this.path, 'write');
+      this.#files.opened(this);
+    }
+    return this.#handle;
+  }
+
+  get isOpen(): boolean {
+    return this.#handle !== undefined;
+  }
+
+  get isPinned(): boolean {
+    return this.#pins > 0;
+  }
+
+  /** Syncs the file to the disk without blocking the event loop. The file stays open meanwhile. */
+  syncInBackground(done: (error: Error | undefined) => void): void {
+    let handle: FileHandle;
+    try {
+      handle = this.handle();
+      // Thousands of logs may be synced at the same moment, and not all of their files can stay open.
+      if (!this.#files.mayPinMore) {
+        handle.sync();
+        soon(() => done(undefined));
+        return;
+      }
+    } catch (error) {
+      done(error instanceof Error ? error : new Error(String(error)));
+      return;
+    }
+    this.#pins++;
+    this.#files.pinned.add(this);
+    handle.syncInBackground((error) => {
+      if (--this.#pins === 0) this.#files.pinned.delete(this);
+      if (this.#pins === 0 && this.#closesWhenUnpinned) this.close();
+      done(error);
+    });
+  }
+
+  /** Closes the file, but not before a running sync has ended. The next use opens it again. */
+  close(): void {
+    this.#closesWhenUnpinned = this.#pins > 0;
+    if (this.#handle === undefined || this.#pins > 0) return;
+    const handle = this.#handle;
+    this.#handle = undefined;
+    this.#files.closed(this);
+    handle.close();
+  }
+}
+
+/** Limits the number of open files. The files that were unused for the longest time are closed first. */
+class OpenFiles {
+  readonly all = new Set<PooledFile>();
+  /** The files that are being synced. */
+  readonly pinned = new Set<PooledFile>();
+  readonly #limit: () => number;
+  /** The number of files that the process had room for at the last shortage. */
+  #room = Number.POSITIVE_INFINITY;
+  #tick = 0;
+
+  constructor(limit: () => number) {
+    this.#limit = limit;
+  }
+
+  get #max(): number {
+    return Math.min(this.#limit(), this.#room);
+  }
+
+  get mayPinMore(): boolean {
+    return this.pinned.size < MIN_OPEN_FILES || this.pinned.size < this.#max / 2;
+  }
+
+  nextTick(): number {
+    return ++this.#tick;
+  }
+
+  opened(file: PooledFile): void {
+    this.all.add(file);
+    this.#room += 1 / OPENINGS_PER_GROWTH;
+    // A quarter of the files is closed at once, so that the list is not sorted for every new file.
+    if (this.all.size > this.#max) this.#closeOldest(Math.max(1, this.all.size >> 2), file);
+  }
+
+  closed(file: PooledFile): void {
+    this.all.delete(file);
+  }
+
+  /** Closes half of the files, and keeps fewer open from now on. Returns false when none could be closed. */
+  shrink(): boolean {
+    const before = this.all.size;
+    this.#room = Math.max(MIN_OPEN_FILES, before >> 1);
+    this.#closeOldest(Math.ceil(before / 2));
+    return this.all.size < before;
+  }
+
+  #closeOldest(count: number, except?: PooledFile): void {
+    const candidates = [...this.all].filter((file) => file !== except && !file.isPinned);
+    candidates.sort((a, b) => a.lastUsed - b.lastUsed);
+    for (const file of candidates.slice(0, count)) file.close();
+  }
+}
+
+const filesByProcess = new WeakMap<Descriptors, OpenFiles>();
+
+/** The files of all brokers in a process. They get half of its descriptors; the other half is for sockets. */
+function filesOf(descriptors: Descriptors): OpenFiles {
+  const known = filesByProcess.get(descriptors);
+  if (known !== undefined) return known;
+  const files: OpenFiles = new OpenFiles(() =>
+    files.all.size <= FEW_FILES ? MAX_OPEN_FILES : Math.min(MAX_OPEN_FILES, descriptors.limit / 2),
+  );
+  descriptors.onShortage = () => files.shrink();
+  filesByProcess.set(descriptors, files);
+  return files;
+}
+
+/** True when a file is `path` or lies below it. */
+function isAt({ path: file }: PooledFile, path: string): boolean {
+  return file.startsWith(path) && ['', '/', '\\'].includes(file.charAt(path.length));
+}
+
+/** The files of logs on one disk. */
+export class FilePool {
+  readonly fileSystem: FileSystem;
+  readonly files: OpenFiles;
+
+  /** @param limit a number of files for this pool alone, or another pool to share with; default: the limit of the process */
+  constructor(fileSystem: FileSystem, limit?: number | FilePool) {
+    const { descriptors } = fileSystem;
+    this.fileSystem = fileSystem;
+    if (limit instanceof FilePool) this.files = limit.files;
+    else if (limit === undefined && descriptors !== undefined) this.files = filesOf(descriptors);
+    else this.files = new OpenFiles(() => limit ?? MAX_OPEN_FILES);
+  }
+
+  get openFiles(): number {
+    return this.files.all.size;
+  }
+
+  /** True while a sync keeps a file open, or any file below a folder. */
+  isSyncing(path: string): boolean {
+    for (const file of this.files.pinned) if (isAt(file, path)) return true;
+    return false;
+  }
+
+  /** Closes the files below a folder. */
+  closeBelow(folder: string): void {
+    for (const file of this.files.all) if (isAt(file, folder)) file.close();
+  }
+
+  /** Syncs a file that is not kept open, without blocking the event loop. */
+  syncInBackground(path: string, done: (error: Error | undefined) => void): void {
+    const file = new PooledFile(this, path);
+    file.syncInBackground(done);
+    file.close();
+  }
+}

@@ -1,0 +1,222 @@
+import type { LogConfig } from '../../configs/topic-configs.ts';
+import { scheduleRemoval } from '../directories/retired-directory.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import type { LogDamage } from '../recovery/log-damage.ts';
+import { createSegment } from '../recovery/log-loader.ts';
+import {
+  CLEANED_SUFFIX,
+  OFFSET_INDEX_SUFFIX,
+  offsetFileName,
+  SWAP_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  TRANSACTION_INDEX_SUFFIX,
+} from './log-files.ts';
+import type { LogSegment } from './log-segment.ts';
+import type { DamagedStretch } from './segment-health.ts';
+
+/** The segments of a log, sorted by base offset; the last one is active. Manages files, not the meaning of offsets. */
+export class SegmentList {
+  readonly #environment: LogEnvironment;
+  #directory: string;
+  #segments: LogSegment[];
+  #active: LogSegment;
+  #sealedBytes = 0;
+  /** A replacement that is not complete on the disk. */
+  #swap: { readonly former: readonly LogSegment[]; readonly cleaned: LogSegment; readonly delayMs: number } | undefined;
+  /** Called when damage is found. */
+  onDamage: ((segment: LogSegment, stretch: DamagedStretch) => void) | undefined;
+
+  constructor(environment: LogEnvironment, directory: string, segments: readonly LogSegment[], active: LogSegment) {
+    this.#environment = environment;
+    this.#directory = directory;
+    this.#segments = [...segments];
+    this.#active = active;
+    this.#recount();
+    for (const segment of segments) {
+      for (const stretch of segment.health.stretches) this.#logDamage(segment, stretch);
+      this.#watch(segment);
+    }
+  }
+
+  #watch(segment: LogSegment): void {
+    segment.health.listener = {
+      damaged: (stretch) => {
+        this.#logDamage(segment, stretch);
+        this.onDamage?.(segment, stretch);
+      },
+      indexRebuilt: (path) => {
+        this.#environment.logger.warn(`${path} contradicts the records and was rebuilt`);
+      },
+    };
+  }
+
+  #logDamage(segment: LogSegment, stretch: DamagedStretch): void {
+    const { path, position, sizeBytes, firstOffset, nextOffset } = this.#describe(segment, stretch);
+    const until = nextOffset === Number.POSITIVE_INFINITY ? 'on' : `to ${nextOffset - 1}`;
+    const cost = nextOffset > firstOffset ? `offsets from ${firstOffset} ${until} cannot be read` : 'no record is lost';
+    this.#environment.logger.error(
+      `${path} is damaged at byte ${position} (${sizeBytes === 0 ? 'the rest is missing' : `${sizeBytes} bytes`}): ${cost}`,
+    );
+  }
+
+  #describe(segment: LogSegment, stretch: DamagedStretch): LogDamage {
+    const { position, endPosition, firstOffset } = stretch;
+    const next = this.#segments[this.#segments.indexOf(segment) + 1];
+    const nextOffset = stretch.nextOffset ?? next?.baseOffset ?? Number.POSITIVE_INFINITY;
+    const kind = endPosition > position ? 'damaged' : 'missing';
+    return { path: segment.path, position, sizeBytes: endPosition - position, firstOffset, nextOffset, kind };
+  }
+
+  /** The damaged parts in ascending order. At the end of the log `nextOffset` is infinite. */
+  get damage(): LogDamage[] {
+    return this.#segments.flatMap((segment) => {
+      return segment.health.stretches.map((stretch) => this.#describe(segment, stretch));
+    });
+  }
+
+  #recount(): void {
+    this.#sealedBytes = 0;
+    for (const [i, segment] of this.#segments.entries()) {
+      segment.following = this.#segments[i + 1];
+      if (segment !== this.#active) this.#sealedBytes += segment.sizeBytes;
+    }
+  }
+
+  get directory(): string {
+    return this.#directory;
+  }
+
+  get all(): readonly LogSegment[] {
+    return this.#segments;
+  }
+
+  get active(): LogSegment {
+    return this.#active;
+  }
+
+  get first(): LogSegment {
+    return this.#segments[0] ?? this.#active;
+  }
+
+  get sizeBytes(): number {
+    return this.#sealedBytes + this.#active.sizeBytes;
+  }
+
+  /** The index of the segment that may contain `offset`; 0 when all segments start later. */
+  floorIndex(offset: number): number {
+    let low = 0;
+    let high = this.#segments.length - 1;
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if ((this.#segments[middle]?.baseOffset ?? 0) <= offset) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+
+  /**
+   * Starts a new active segment at `baseOffset`. Completes the files of the old one and returns it. Returns undefined and
+   * keeps the active segment when it is empty and already starts there.
+   */
+  roll(baseOffset: number, config: LogConfig): LogSegment | undefined {
+    const former = this.#active;
+    if (former.baseOffset === baseOffset && former.sizeBytes === 0) return undefined;
+    former.seal();
+    former.release();
+    const { fileSystem } = this.#environment;
+    for (const suffix of [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX]) {
+      fileSystem.remove(`${this.#directory}/${offsetFileName(baseOffset, suffix)}`);
+    }
+    this.#push(createSegment(this.#environment, this.#directory, baseOffset, config));
+    return former;
+  }
+
+  #push(segment: LogSegment): void {
+    this.#watch(segment);
+    this.#segments.push(segment);
+    this.#active = segment;
+    this.#recount();
+  }
+
+  /** Removes the first `count` segments, but never the active one. Their files are removed after `delayMs`. */
+  removeFirst(count: number, delayMs: number): LogSegment[] {
+    this.finishSwap();
+    const removed = this.#segments.splice(0, Math.min(count, this.#segments.length - 1));
+    this.#recount();
+    this.#retire(removed, delayMs);
+    return removed;
+  }
+
+  #retire(segments: readonly LogSegment[], delayMs: number): void {
+    for (const segment of segments) this.removeLater(segment.retire(), delayMs);
+  }
+
+  /** Removes files after `delayMs`. */
+  removeLater(paths: readonly string[], delayMs: number): void {
+    const { fileSystem, logger } = this.#environment;
+    if (paths.length === 0) return;
+    scheduleRemoval(this.#environment, delayMs, () => {
+      try {
+        for (const path of paths) fileSystem.remove(path);
+      } catch (error) {
+        logger.warn(`${paths.join(', ')} could not be removed: ${String(error)}`);
+      }
+    });
+  }
+
+  /** Replaces segments with a compacted one, whose files end with `.cleaned`. */
+  replace(former: readonly LogSegment[], cleaned: LogSegment, delayMs: number): void {
+    this.finishSwap();
+    const [first] = former;
+    const at = first === undefined ? -1 : this.#segments.indexOf(first);
+    if (at < 0) throw new RangeError('the segments that were compacted no longer exist');
+    // After a crash in between, the next start completes or undoes the change (log-loader.ts).
+    cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
+    this.#segments.splice(at, former.length, cleaned);
+    this.#watch(cleaned);
+    this.#recount();
+    this.#swap = { former, cleaned, delayMs };
+    this.finishSwap();
+  }
+
+  // Completes a replacement that a full disk has interrupted. Until then the files differ from the segments here, and another
+  // change would confuse old and new files.
+  finishSwap(): void {
+    if (this.#swap === undefined) return;
+    const { former, cleaned, delayMs } = this.#swap;
+    this.#retire(former, delayMs);
+    cleaned.changeSuffix(SWAP_SUFFIX, '');
+    this.#swap = undefined;
+  }
+
+  /**
+   * Removes the batch that contains `offset` and everything after it; `offset` must not be below the first segment. Returns
+   * the new end of the log and the removed segments.
+   */
+  truncateTo(offset: number, delayMs: number): { readonly endOffset: number; readonly removed: LogSegment[] } {
+    this.finishSwap();
+    const keep = this.floorIndex(offset) + 1;
+    // A segment that starts exactly at `offset` is kept, but becomes empty.
+    const removed = this.#segments.splice(keep);
+    this.#active = this.#segments.at(-1) ?? this.#active;
+    const endOffset = this.#active.truncateTo(offset, this.#environment.clock.nowMs());
+    this.#recount();
+    this.#retire(removed, delayMs);
+    return { endOffset, removed };
+  }
+
+  /** Replaces all segments with an empty one at `offset`. */
+  replaceAll(offset: number, config: LogConfig, delayMs: number): void {
+    this.finishSwap();
+    const removed = this.#segments;
+    this.#segments = [];
+    this.#retire(removed, delayMs);
+    this.#push(createSegment(this.#environment, this.#directory, offset, config));
+  }
+
+  /** Changes the paths of all files, after their directory was renamed. */
+  moveTo(directory: string): void {
+    this.#directory = directory;
+    for (const segment of this.#segments) segment.moveTo(directory);
+  }
+}

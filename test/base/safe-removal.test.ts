@@ -1,0 +1,116 @@
+/** Goal: removing a data dir deletes every file that ottla wrote, and no other file. */
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { FileInUseError } from '../../src/base/system/files/file-lock.ts';
+import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
+import { DATA_DIR_FILES, leftAlone, removeDataDir, removeOwnFiles } from '../../src/base/system/files/safe-removal.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { withSlashes } from '../support/system.ts';
+
+let root: string;
+let folder: string;
+beforeEach(() => {
+  root = temporaryFolder();
+  folder = join(root, 'data');
+});
+afterEach(() => removeFolder(root));
+
+function write(...names: string[]): void {
+  for (const name of names) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), name);
+  }
+}
+
+const HEX = '0123456789abcdef0123456789abcdef';
+const SEGMENT = '00000000000000000017';
+const OWN = [
+  'meta.properties',
+  'replication-offset-checkpoint',
+  'recovery-point-offset-checkpoint.tmp',
+  '.kafka_cleanshutdown',
+  '.lock',
+  `__cluster_metadata-0/${SEGMENT}-0000000003.checkpoint`,
+  '__cluster_metadata-0/quorum-state',
+  '__cluster_metadata-0/quorum-state.copy',
+  `a-topic-0/${SEGMENT}.log`,
+  `a-topic-0/${SEGMENT}.timeindex.deleted`,
+  `a-topic-0/${SEGMENT}.log.cleaned`,
+  'a-topic-0/partition.metadata',
+  `a-topic-1.${HEX}-delete/${SEGMENT}.index`,
+  `a-topic-2.${HEX}-stray/leader-epoch-checkpoint`,
+];
+
+describe('a data dir', () => {
+  test('is removed completely when it has only files of a broker', () => {
+    write(...OWN);
+    expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+    expect(readdirSync(root)).toEqual([]);
+    expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+  });
+
+  test('is kept with every file whose name or folder is not that of a broker file', () => {
+    const others = [
+      '0-notes.txt',
+      'a-topic-0/notes.txt',
+      'backup-1',
+      'src-2/index.js',
+      `src/${SEGMENT}.log`,
+      'src/meta.properties',
+    ];
+    write(...OWN, ...others);
+    mkdirSync(join(folder, 'replication-offset-checkpoint.d'));
+    const kept = removeDataDir(nodeFileSystem, folder);
+    expect(kept.map(withSlashes)).toEqual([
+      '0-notes.txt',
+      'a-topic-0/notes.txt',
+      'backup-1',
+      'replication-offset-checkpoint.d',
+      'src',
+      'src-2/index.js',
+    ]);
+    for (const name of others) expect(existsSync(join(folder, name)), name).toBe(true);
+    expect(readdirSync(folder)).toHaveLength(6);
+    expect(leftAlone(folder, kept)).toBe(
+      `${folder} was kept because it also has other files: 0-notes.txt, ${join('a-topic-0/notes.txt')}, backup-1, ` +
+        'replication-offset-checkpoint.d, src and 1 more',
+    );
+  });
+
+  test('loses links with the name of a partition, but not the files behind them', () => {
+    write('meta.properties');
+    const elsewhere = join(root, 'big-disk');
+    mkdirSync(elsewhere);
+    writeFileSync(join(elsewhere, `${SEGMENT}.log`), '');
+    symlinkSync(elsewhere, join(folder, 'a-topic-0'));
+    symlinkSync(join(root, 'nowhere'), join(folder, 'a-topic-1'));
+    symlinkSync(elsewhere, join(folder, 'mine'));
+    expect(removeDataDir(nodeFileSystem, folder)).toEqual(['mine']);
+    expect(readdirSync(folder)).toEqual(['mine']);
+    expect(readdirSync(elsewhere)).toEqual([`${SEGMENT}.log`]);
+  });
+
+  test('is not touched while it is in use', () => {
+    write(...OWN);
+    const lock = nodeFileSystem.lock(join(folder, '.lock'));
+    expect(() => removeDataDir(nodeFileSystem, folder)).toThrowError(FileInUseError);
+    expect(readdirSync(folder, { recursive: true }).length).toBeGreaterThan(OWN.length);
+    lock.release();
+    removeDataDir(nodeFileSystem, folder);
+    expect(existsSync(folder)).toBe(false);
+  });
+
+  test('counts as new after an interrupted removal: meta.properties is removed before the topic logs', () => {
+    write(...OWN);
+    const removed: string[] = [];
+    const remove = (path: string): void => {
+      removed.push(withSlashes(path.slice(folder.length + 1)));
+      nodeFileSystem.remove(path);
+    };
+    removeOwnFiles({ ...nodeFileSystem, remove }, folder, DATA_DIR_FILES);
+    const identity = removed.indexOf('meta.properties');
+    expect(removed.slice(0, identity).every((path) => path.startsWith('__cluster_metadata-0/'))).toBe(true);
+    expect(removed.slice(identity).some((path) => path.startsWith('__cluster_metadata-0/'))).toBe(false);
+  });
+});
