@@ -14,7 +14,7 @@
 export { KafkaError } from './base/kafka-error.ts';
 export type { Logger } from './base/logger.ts';
 export { ClusterError, type NodeRole } from './cluster/layout.ts';
-export type { NodeState } from './cluster/node-process.ts';
+export type { NodeState } from './cluster/processes/node-process.ts';
 export type { ClusterNode, ClusterTopic } from './cluster/running-cluster.ts';
 export type { FaultOptions } from './testing/faults.ts';
 export type { GroupExpectation } from './testing/group-standing.ts';

@@ -1,7 +1,7 @@
 import { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { launcherAddress, type NodeSpec } from './layout.ts';
-import { launcherProperties, launcherServers } from './security.ts';
+import { launcherProperties, launcherServers } from './security/access.ts';
 
 const PROBE_TIMEOUT_MS = 2000;
 

@@ -8,19 +8,19 @@ import { unregisterBroker } from '../client/admin/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { passwordResetText } from '../security/setup/choice.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
-import { absentNodes, wayBack } from './absence.ts';
-import { changeSpec, movedPort } from './changes.ts';
 import { clientOf } from './cluster-client.ts';
-import { Cuts } from './cuts.ts';
+import { Cuts } from './faults/cuts.ts';
+import { absentNodes, wayBack } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, type NodeSpec, portsOf } from './layout.ts';
-import { NodeProcess, type OttlaCommand } from './node-process.ts';
-import { type ClusterPlan, makeNode, planCluster } from './plan.ts';
-import { claimPorts, isFree, nextFreePort } from './ports.ts';
+import { NodeProcess, type OttlaCommand } from './processes/node-process.ts';
 import { waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
-import { prepareFolder, withSecurity } from './security.ts';
-import { initialControllers, nodeProperties } from './server-properties.ts';
-import { storeUsers, usersWithOtherPassword } from './users.ts';
+import { prepareFolder, withSecurity } from './security/access.ts';
+import { storeUsers, usersWithOtherPassword } from './security/users.ts';
+import { changeSpec, movedPort } from './spec/changes.ts';
+import { type ClusterPlan, makeNode, planCluster } from './spec/plan.ts';
+import { claimPorts, isFree, nextFreePort } from './spec/ports.ts';
+import { initialControllers, nodeProperties } from './spec/server-properties.ts';
 
 /** The services that a cluster uses. */
 export interface ClusterEnvironment {

@@ -2,7 +2,7 @@ import { describeCluster } from '../client/admin/cluster.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import { ClusterError, type NodeSpec } from './layout.ts';
-import { delay } from './node-process.ts';
+import { delay } from './processes/node-process.ts';
 
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 15;

@@ -5,7 +5,7 @@ import { describeTopics, listTopics } from '../client/admin/topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { ClusterError } from './layout.ts';
-import { delay } from './node-process.ts';
+import { delay } from './processes/node-process.ts';
 
 const POLL_MS = 100;
 

@@ -12,9 +12,9 @@ import type { Access } from '../security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clientOfAll } from './cluster-client.ts';
 import { ClusterError, type NodeRole } from './layout.ts';
-import type { NodeState } from './node-process.ts';
-import { ottlaCommand } from './ottla-command.ts';
-import { userAccess } from './security.ts';
+import type { NodeState } from './processes/node-process.ts';
+import { ottlaCommand } from './processes/ottla-command.ts';
+import { userAccess } from './security/access.ts';
 
 /** A topic that exists when the cluster is ready. */
 export interface ClusterTopic {

@@ -8,7 +8,7 @@ import { isSecretProperty } from '../configs/properties.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import type { NodeSpec } from './layout.ts';
-import type { NodeState } from './node-process.ts';
+import type { NodeState } from './processes/node-process.ts';
 
 /** The time that a quorum takes to notice a lost leader and to elect another. */
 const PATIENCE_MS = 5000;

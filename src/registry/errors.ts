@@ -1,4 +1,4 @@
-import type { StoredSchema } from './state.ts';
+import type { StoredSchema } from './store/state.ts';
 
 /** A refusal with the HTTP status, code and text of Confluent's registry. Serializers decide by the code. */
 export class RegistryError extends Error {

@@ -3,21 +3,21 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { safeLine } from '../base/text/escape.ts';
 import type { ClientEnvironment } from '../client/index.ts';
-import { Call, PlainText, type RegistryRequest, type Target } from './call.ts';
 import * as errors from './errors.ts';
-import { ParsedSchemas } from './parsed-schemas.ts';
-import { RecordDecoder } from './record-decoder.ts';
-import { findRoute, type ReadingRoute, type WritingRoute } from './routes.ts';
-import { type Batch, safeBatch } from './safe-batch.ts';
-import { SchemasTopic } from './schemas-topic.ts';
+import { Call, PlainText, type RegistryRequest, type Target } from './rest/call.ts';
+import { findRoute, type ReadingRoute, type WritingRoute } from './rest/routes.ts';
+import { RecordDecoder } from './serde/record-decoder.ts';
 import { Steps } from './steps.ts';
+import { ParsedSchemas } from './store/parsed-schemas.ts';
+import { type Batch, safeBatch } from './store/safe-batch.ts';
+import { SchemasTopic } from './store/schemas-topic.ts';
 import { InvalidSchemaError } from './types.ts';
 
-export type { RegistryRequest } from './call.ts';
-export { type OnRemark, remarkOnCopy } from './line-remarks.ts';
-export type { DecodedRecord, RecordHeader } from './record-decoder.ts';
-export { RecordDecoder, TopicDecoder } from './record-decoder.ts';
-export { type EncoderOptions, TopicEncoder } from './topic-encoder.ts';
+export type { RegistryRequest } from './rest/call.ts';
+export { type OnRemark, remarkOnCopy } from './serde/line-remarks.ts';
+export type { DecodedRecord, RecordHeader } from './serde/record-decoder.ts';
+export { RecordDecoder, TopicDecoder } from './serde/record-decoder.ts';
+export { type EncoderOptions, TopicEncoder } from './serde/topic-encoder.ts';
 
 export interface RegistryResponse {
   readonly status: number;

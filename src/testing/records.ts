@@ -2,7 +2,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { ProducerRecord } from '../client/producer.ts';
 import type { RecordCursor } from '../records/record-cursor.ts';
 import type { TopicDecoder } from '../registry/index.ts';
-import { mayHaveSchema } from '../registry/schema-marks.ts';
+import { mayHaveSchema } from '../registry/serde/schema-marks.ts';
 import { unknownOption } from './options.ts';
 
 /** A key, value or header to write. An object is written as JSON. */

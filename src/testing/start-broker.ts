@@ -10,7 +10,7 @@ import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
-import { ownName } from '../cluster/own-name.ts';
+import { ownName } from '../cluster/processes/command-name.ts';
 import type { SecuredBroker } from '../node/secure-broker.ts';
 import { prepareSecurity, protectionWarning } from '../node/start-security.ts';
 import { PageDoor } from '../page/door.ts';

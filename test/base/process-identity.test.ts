@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { findProcess, identifySelf, isSameProcess, seenAt } from '../../src/base/system/processes/process-identity.ts';
 import { markText } from '../../src/base/system/processes/process-mark.ts';
-import { withLauncherLock } from '../../src/cluster/launcher-lock.ts';
+import { withLauncherLock } from '../../src/cluster/processes/launcher-lock.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 const folder = temporaryFolder();

@@ -6,7 +6,7 @@ import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../src/cluster/cluster.ts';
-import { ottlaCommand } from '../../src/cluster/ottla-command.ts';
+import { ottlaCommand } from '../../src/cluster/processes/ottla-command.ts';
 import type { VerbContext } from '../../src/tools/cluster/command.ts';
 import { superviseInForeground } from '../../src/tools/cluster/supervise.ts';
 import { status } from '../../src/tools/cluster/verbs.ts';

@@ -2,7 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { claimPorts } from '../../src/cluster/ports.ts';
+import { claimPorts } from '../../src/cluster/spec/ports.ts';
 import { freePort, repository, run } from '../support/processes.ts';
 
 test('a client that waits for the cluster does not hold up the check', async () => {

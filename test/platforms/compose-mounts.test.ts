@@ -1,7 +1,7 @@
 /** Goal: the results that the tests of mounts expect are those of `docker compose config`. */
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { PROJECT_FOLDERS, writeMountCases } from '../cluster/mount-cases.ts';
+import { PROJECT_FOLDERS, writeMountCases } from '../cluster/compose/mount-cases.ts';
 import { isMissing, removeFolder, run, temporaryFolder } from '../support/processes.ts';
 
 interface Config {

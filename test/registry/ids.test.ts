@@ -13,8 +13,8 @@ import {
 import { deleteRecords } from '../../src/client/admin/offsets.ts';
 import { createTopics, describeTopics } from '../../src/client/admin/topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { SchemasTopic } from '../../src/registry/schemas-topic.ts';
-import { SchemaState } from '../../src/registry/state.ts';
+import { SchemasTopic } from '../../src/registry/store/schemas-topic.ts';
+import { SchemaState } from '../../src/registry/store/state.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { until } from '../support/wait.ts';
 import { ask, avroRecord, registryAt } from './harness.ts';

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { defaultEnvironment } from '../../src/client/environment.ts';
-import { SchemasTopic } from '../../src/registry/schemas-topic.ts';
+import { SchemasTopic } from '../../src/registry/store/schemas-topic.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
 import { CHECKS_FIGURES, expectFigureBelow } from '../support/figures.ts';
 import { ask, registryAt } from './harness.ts';

@@ -1,7 +1,7 @@
 /** Goal: parsed schemas are kept as long as they are few or small, so that they never need much memory. */
 import { expect, test } from 'vitest';
-import { ParsedSchemas } from '../../src/registry/parsed-schemas.ts';
-import { SchemaState, type StoredSchema } from '../../src/registry/state.ts';
+import { ParsedSchemas } from '../../src/registry/store/parsed-schemas.ts';
+import { SchemaState, type StoredSchema } from '../../src/registry/store/state.ts';
 import { avroRecord } from './harness.ts';
 
 function stored(id: number, length: number): StoredSchema {

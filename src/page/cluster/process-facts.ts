@@ -1,5 +1,5 @@
 import { defaultFolder } from '../../base/system/files/user-folders.ts';
-import { absentNodes } from '../../cluster/absence.ts';
+import { absentNodes } from '../../cluster/faults/unavailable-nodes.ts';
 import type { ProcessFacts } from '../../doctor/facts.ts';
 import { shellLine } from '../../doctor/words.ts';
 import type { PageContext } from '../context.ts';

@@ -1,5 +1,5 @@
 import type { DecodedRecord, RecordHeader } from '../../registry/index.ts';
-import { schemaHeader } from '../../registry/schema-marks.ts';
+import { schemaHeader } from '../../registry/serde/schema-marks.ts';
 import type { ContentFormat } from '../api.ts';
 import type { PageContext } from '../context.ts';
 

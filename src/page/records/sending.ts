@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer.ts';
 import { errorOf } from '../../network/errors.ts';
 import type { RecordDecoder } from '../../registry/index.ts';
-import { schemaHeader, withSchemaHeader } from '../../registry/schema-marks.ts';
+import { schemaHeader, withSchemaHeader } from '../../registry/serde/schema-marks.ts';
 import type { RecordPlace } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { HttpError } from '../http/answer.ts';

@@ -6,7 +6,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { canonicalNumber } from './decimal.ts';
 import { AS_WRITTEN, type Json, JsonNumber, printJson, tryParseJson } from './json-text.ts';
-import { type Place, pathOf } from './misfit.ts';
+import { type Place, pathOf } from './mismatch.ts';
 
 export interface RestoreOptions {
   /** A copy of the original that went through the same program; a number that is whole there was not rounded by it. */

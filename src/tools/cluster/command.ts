@@ -45,7 +45,7 @@ async function makeContext(io: ToolIo, options: CommonOptions): Promise<VerbCont
   const [{ Cluster }, { requireDefaultFolder }, { ottlaCommand }] = await Promise.all([
     import('../../cluster/cluster.ts'),
     import('../../cluster/layout.ts'),
-    import('../../cluster/ottla-command.ts'),
+    import('../../cluster/processes/ottla-command.ts'),
   ]);
   const { resolve } = await import('node:path');
   const environment: ClusterEnvironment = {

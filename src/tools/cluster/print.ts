@@ -1,7 +1,7 @@
 import { safeText } from '../../base/text/escape.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { NodeSpec } from '../../cluster/layout.ts';
-import { userAccess } from '../../cluster/security.ts';
+import { userAccess } from '../../cluster/security/access.ts';
 import type { ClusterStatus, NodeStatus } from '../../cluster/status.ts';
 import { exportLine, otherClientsText, protectionJson, protectionText, type WayIn } from '../shared/admin/way-in.ts';
 import { type TableColumn, wrapped } from '../shared/terminal/table-width.ts';

@@ -1,5 +1,5 @@
 import { Cluster } from '../../cluster/cluster.ts';
-import { delay } from '../../cluster/node-process.ts';
+import { delay } from '../../cluster/processes/node-process.ts';
 import { LiveView } from '../shared/terminal/live-view.ts';
 import type { VerbContext } from './command.ts';
 import { Interruption } from './interruption.ts';

@@ -2,12 +2,12 @@
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { leftAlone } from '../../base/system/files/safe-removal.ts';
-import { wayBack } from '../../cluster/absence.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { withLauncherLock } from '../../cluster/launcher-lock.ts';
+import { wayBack } from '../../cluster/faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
-import { delay } from '../../cluster/node-process.ts';
-import type { ClusterPlan } from '../../cluster/plan.ts';
+import { withLauncherLock } from '../../cluster/processes/launcher-lock.ts';
+import { delay } from '../../cluster/processes/node-process.ts';
+import type { ClusterPlan } from '../../cluster/spec/plan.ts';
 import { clusterStatus } from '../../cluster/status.ts';
 import { passwordResetText, type SecurityChoice } from '../../security/setup/choice.ts';
 import { type SecurityOptions, usersOf } from '../shared/options/security-options.ts';

@@ -1,4 +1,4 @@
-import { ottlaCommand } from '../../cluster/ottla-command.ts';
+import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
 import { toolNames } from '../tools.ts';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { Option } from 'commander';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
-import type { ComposeError } from '../../cluster/compose/problems.ts';
+import type { ComposeError } from '../../cluster/compose/project/problems.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import {
   collect,
@@ -286,7 +286,7 @@ class ComposeProgram {
       { resolve },
     ] = await Promise.all([
       import('./files.ts'),
-      import('../../cluster/compose/file.ts'),
+      import('../../cluster/compose/project/file.ts'),
       import('../../cluster/compose/document/reading.ts'),
       import('./project.ts'),
       import('node:path'),

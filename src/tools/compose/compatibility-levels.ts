@@ -1,7 +1,7 @@
 import { parseHostPort } from '../../client/bootstrap.ts';
 import { clientOf } from '../../cluster/cluster-client.ts';
-import type { ComposeFile } from '../../cluster/compose/file.ts';
-import { wantedLevel } from '../../cluster/compose/schema-registry.ts';
+import { wantedLevel } from '../../cluster/compose/planning/schema-registry.ts';
+import type { ComposeFile } from '../../cluster/compose/project/file.ts';
 import { launcherAddress } from '../../cluster/layout.ts';
 import { callPage, type OtherPage, routeOf } from '../../page/http/ask-page.ts';
 import { registryUrl, type ServedRegistry } from './context.ts';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { safeLine } from '../../base/text/escape.ts';
 import type { ClusterEnvironment } from '../../cluster/cluster.ts';
-import type { ComposeFile } from '../../cluster/compose/file.ts';
+import type { ComposeFile } from '../../cluster/compose/project/file.ts';
 import { ClusterError, portsOf } from '../../cluster/layout.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { type ComposeProject, findClusters, type ProjectCluster } from './project.ts';

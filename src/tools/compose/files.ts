@@ -3,7 +3,7 @@ import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import type { Environment } from '../../cluster/compose/document/interpolation.ts';
 import { Reading } from '../../cluster/compose/document/reading.ts';
 import { projectVariables } from '../../cluster/compose/document/variables.ts';
-import type { ProjectOptions } from '../../cluster/compose/file.ts';
+import type { ProjectOptions } from '../../cluster/compose/project/file.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 
 export const STANDARD_INPUT = '/dev/stdin';

@@ -4,8 +4,8 @@
  */
 import { basename } from 'node:path';
 import { imageName } from '../../cluster/compose/container/images.ts';
-import type { ComposeFile } from '../../cluster/compose/file.ts';
-import type { ComposeService } from '../../cluster/compose/service.ts';
+import type { ComposeFile } from '../../cluster/compose/project/file.ts';
+import type { ComposeService } from '../../cluster/compose/project/service.ts';
 
 type NotedService = Pick<ComposeService, 'name' | 'image' | 'environment' | 'ports'>;
 

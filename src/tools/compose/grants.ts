@@ -1,12 +1,12 @@
 /** The users, ACLs and quotas that a compose file creates. */
 import { execFile } from 'node:child_process';
 import type { Cluster } from '../../cluster/cluster.ts';
-import type { ComposeFile } from '../../cluster/compose/file.ts';
-import type { ComposePlan } from '../../cluster/compose/plan.ts';
-import type { WantedGrant } from '../../cluster/compose/topics.ts';
-import { ottlaCommand } from '../../cluster/ottla-command.ts';
-import { launcherServers } from '../../cluster/security.ts';
-import { storeUsers } from '../../cluster/users.ts';
+import type { ComposePlan } from '../../cluster/compose/planning/plan.ts';
+import type { WantedGrant } from '../../cluster/compose/planning/topics.ts';
+import type { ComposeFile } from '../../cluster/compose/project/file.ts';
+import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import { launcherServers } from '../../cluster/security/access.ts';
+import { storeUsers } from '../../cluster/security/users.ts';
 import { clientFilesIn } from '../../security/setup/client-settings.ts';
 import type { ScramUser } from '../../security/setup/scram-users.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';

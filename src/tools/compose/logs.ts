@@ -1,7 +1,7 @@
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { delay } from '../../cluster/node-process.ts';
+import { delay } from '../../cluster/processes/node-process.ts';
 import { Interruption } from '../cluster/interruption.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { allNodes, type ComposeContext, processesOf, type ServiceNode, warn } from './context.ts';

@@ -1,5 +1,5 @@
 import { safeLine } from '../../base/text/escape.ts';
-import type { NodeState } from '../../cluster/node-process.ts';
+import type { NodeState } from '../../cluster/processes/node-process.ts';
 import { pageText } from '../cluster/print.ts';
 import { terminalTable } from '../shared/terminal/terminal.ts';
 import type { ToolIo } from '../shared/tool.ts';

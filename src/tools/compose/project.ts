@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../cluster/cluster.ts';
-import type { ComposeFile } from '../../cluster/compose/file.ts';
-import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../cluster/compose/plan.ts';
+import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../cluster/compose/planning/plan.ts';
+import type { ComposeFile } from '../../cluster/compose/project/file.ts';
 import { ClusterError, ClusterLayout, requireDefaultFolder } from '../../cluster/layout.ts';
-import { ottlaCommand } from '../../cluster/ottla-command.ts';
-import { launcherServers } from '../../cluster/security.ts';
+import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import { launcherServers } from '../../cluster/security/access.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
 

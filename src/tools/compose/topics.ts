@@ -5,7 +5,7 @@ import { createTopics } from '../../client/admin/topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { clientOfAll } from '../../cluster/cluster-client.ts';
-import type { WantedConfigs, WantedTopic } from '../../cluster/compose/topics.ts';
+import type { WantedConfigs, WantedTopic } from '../../cluster/compose/planning/topics.ts';
 import { addressHere, type ProjectCluster } from './project.ts';
 
 export interface TopicResults {

@@ -4,11 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { type ComposeFile, normalProjectName } from '../../cluster/compose/file.ts';
-import { type ComposePlan, type PlannedCluster, planCompose, quorumSettings } from '../../cluster/compose/plan.ts';
-import { selectServices } from '../../cluster/compose/selection.ts';
-import { withLauncherLock } from '../../cluster/launcher-lock.ts';
+import {
+  type ComposePlan,
+  type PlannedCluster,
+  planCompose,
+  quorumSettings,
+} from '../../cluster/compose/planning/plan.ts';
+import { type ComposeFile, normalProjectName } from '../../cluster/compose/project/file.ts';
+import { selectServices } from '../../cluster/compose/project/selection.ts';
 import { ClusterError, type ClusterSpec } from '../../cluster/layout.ts';
+import { withLauncherLock } from '../../cluster/processes/launcher-lock.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';

@@ -1,7 +1,7 @@
 import { safeLine } from '../../base/text/escape.ts';
 import type { ReadRecord } from '../../client/record-json.ts';
 import type { DecodedRecord, TopicDecoder } from '../../registry/index.ts';
-import { mayHaveSchema, schemaHeader } from '../../registry/schema-marks.ts';
+import { mayHaveSchema, schemaHeader } from '../../registry/serde/schema-marks.ts';
 import { copyOf } from './newest.ts';
 import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
 

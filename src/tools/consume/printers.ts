@@ -1,7 +1,7 @@
 import type { ChalkInstance } from 'chalk';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { recordToJson } from '../../client/record-json.ts';
-import { schemaHeader } from '../../registry/schema-marks.ts';
+import { schemaHeader } from '../../registry/serde/schema-marks.ts';
 import type { OutputBuffer } from '../shared/records/output-buffer.ts';
 import { prettyJson } from './pretty-json.ts';
 import { safeBytes } from './safe-text.ts';

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { compactJson } from '../../base/text/json-members.ts';
 import { RecordFormatError, type RecordFromJson, recordFromJson } from '../../client/record-json.ts';
-import { schemaHeader } from '../../registry/schema-marks.ts';
+import { schemaHeader } from '../../registry/serde/schema-marks.ts';
 import type { InputEncoding } from './input.ts';
 
 /** Options that control how a line becomes a record. */

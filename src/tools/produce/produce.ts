@@ -4,7 +4,7 @@ import { TextError } from '../../base/text/decode.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { Producer } from '../../client/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../client/record-json.ts';
-import { mayHaveSchema } from '../../registry/schema-marks.ts';
+import { mayHaveSchema } from '../../registry/serde/schema-marks.ts';
 import { connectionNews } from '../shared/records/connection-news.ts';
 import { allowLargeBatches } from '../shared/records/large-batches.ts';
 import { LineError, maxLineBytes } from '../shared/records/line-scanner.ts';

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import { clientAddress, firstListener } from '../../broker/node-identity.ts';
-import { ownName } from '../../cluster/own-name.ts';
-import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
+import { ownName } from '../../cluster/processes/command-name.ts';
+import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import { type Access, clientFilesIn } from '../../security/setup/client-settings.ts';
 import { defaultAddress } from '../shared/admin/default-address.ts';
 import { noteRunningNode } from '../shared/admin/running-nodes.ts';

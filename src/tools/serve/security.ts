@@ -1,5 +1,5 @@
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { INTERNAL_LISTENER } from '../../cluster/server-properties.ts';
+import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { SecuredBroker } from '../../node/secure-broker.ts';
 import { prepareSecurity } from '../../node/start-security.ts';
 import { usersOf } from '../shared/options/security-options.ts';

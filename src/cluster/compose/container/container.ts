@@ -1,5 +1,5 @@
 import type { FileSystem } from '../../../base/system/files/file-system.ts';
-import type { ComposeService } from '../service.ts';
+import type { ComposeService } from '../project/service.ts';
 import { hasPlainNames, isLikeBitnami, propertiesOf, resolvedVariables } from './image-variables.ts';
 import { MountedFiles } from './mounted-files.ts';
 

@@ -2,7 +2,7 @@
 import { TextError } from '../../../base/text/decode.ts';
 import { parseProperties } from '../../../configs/properties.ts';
 import { ClusterError } from '../../layout.ts';
-import type { ComposeService } from '../service.ts';
+import type { ComposeService } from '../project/service.ts';
 import { imageName } from './images.ts';
 import { CannotHonour, type MountedFiles } from './mounted-files.ts';
 

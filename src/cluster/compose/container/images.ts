@@ -1,4 +1,4 @@
-import type { ComposeService } from '../service.ts';
+import type { ComposeService } from '../project/service.ts';
 
 /** The roles of services for ottla. */
 export type ServiceKind = 'broker' | 'zookeeper' | 'registry' | 'command' | 'other';

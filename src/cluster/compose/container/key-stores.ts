@@ -1,6 +1,6 @@
 /** The TLS settings of a listener, from the properties of a service and from the variables of the usual images. */
 import { posix } from 'node:path';
-import type { ClientListener } from '../listeners.ts';
+import type { ClientListener } from '../planning/listeners.ts';
 import type { Container } from './container.ts';
 import { entriesOf, withoutLineEnds } from './image-variables.ts';
 import { CannotHonour } from './mounted-files.ts';

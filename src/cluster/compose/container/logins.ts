@@ -4,7 +4,7 @@ import { jaasConfigText, type LoginModule, parseJaasFile } from '../../../securi
 import { jaasConfig, type User } from '../../../security/setup/choice.ts';
 import { listOf, SCRAM_MECHANISMS } from '../../../security/setup/node-properties.ts';
 import type { ScramUser } from '../../../security/setup/scram-users.ts';
-import type { ClientListener } from '../listeners.ts';
+import type { ClientListener } from '../planning/listeners.ts';
 import type { Container } from './container.ts';
 import { hasPlainNames } from './image-variables.ts';
 import { placesOf } from './key-stores.ts';

@@ -6,7 +6,7 @@ import { decodeProperties, type Properties } from '../../../configs/properties.t
 import { ClusterError } from '../../layout.ts';
 import { pathHere } from '../document/mounts.ts';
 import { MAX_FILE_BYTES } from '../document/reading.ts';
-import type { ComposeService } from '../service.ts';
+import type { ComposeService } from '../project/service.ts';
 
 /** A part of a file's security that ottla cannot provide. The message is the reason. */
 export class CannotHonour extends Error {}

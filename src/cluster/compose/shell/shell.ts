@@ -3,9 +3,9 @@
  * simple commands such as `echo`, `seq` and `cut` are evaluated. Conditions are ignored: the commands of all branches count.
  * Everything else is UNKNOWN.
  */
-import { PRINTERS } from './shell-printers.ts';
-import { type Command, type Commands, type Input, parseScript, wordsOf } from './shell-syntax.ts';
-import { expandText, expandWord, type Scope, separatorOf, splitFields, UNKNOWN, withoutQuotes } from './shell-words.ts';
+import { PRINTERS } from './printers.ts';
+import { type Command, type Commands, type Input, parseScript, wordsOf } from './syntax.ts';
+import { expandText, expandWord, type Scope, separatorOf, splitFields, UNKNOWN, withoutQuotes } from './words.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 /** Returns the content of a file in the container; undefined when it cannot be read. */

@@ -1,5 +1,5 @@
 import { printString } from '../json-text.ts';
-import { strictText } from '../misfit.ts';
+import { strictText } from '../mismatch.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { printLogical } from './logical-values.ts';
 import type { AvroType } from './types.ts';

@@ -1,6 +1,6 @@
 import { pairItems } from '../item-pairs.ts';
 import { AS_WRITTEN, type Json, JsonNumber, parseRecordJson, printJson, tryParseJson } from '../json-text.ts';
-import { isWellFormed, misfit, type Place, WHOLE_CHARACTERS } from '../misfit.ts';
+import { isWellFormed, misfit, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { decodeWithBranches } from './decoder.ts';
 import { ByteOutput } from './output.ts';
 import { EXACT, type Form, NONE, ROUGH, type ScalarType, writeScalar } from './scalars.ts';

@@ -1,6 +1,6 @@
 import { canonicalNumber, scaledInteger } from '../decimal.ts';
 import { type Json, JsonNumber } from '../json-text.ts';
-import { isWellFormed, WHOLE_CHARACTERS } from '../misfit.ts';
+import { isWellFormed, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { printFloat } from './decoder.ts';
 import { type LogicalType, logicalTypeOf } from './logical-types.ts';
 import {

@@ -2,7 +2,7 @@
 
 import type { ValueShape } from '../../types.ts';
 import type { Json, JsonObject } from '../json-text.ts';
-import { misfit, type Place } from '../misfit.ts';
+import { misfit, type Place } from '../mismatch.ts';
 import type { Documents } from './documents.ts';
 import { Patterns } from './patterns.ts';
 import { canonicalText, type Rule, Rules } from './value-rules.ts';

@@ -3,8 +3,8 @@
  * Enums and services are not compared.
  */
 
-import { join, type LinkedFile } from './linker.ts';
-import { type Field, isMapEntry, type Message, type Oneof, SCALAR_TYPES } from './model.ts';
+import { join, type LinkedFile } from './schema/linker.ts';
+import { type Field, isMapEntry, type Message, type Oneof, SCALAR_TYPES } from './schema/model.ts';
 
 interface DifferencePlace {
   readonly path: string;

@@ -9,20 +9,20 @@ import {
   type SchemaFormat,
   type ValueShape,
 } from '../../types.ts';
-import { checkRules, checkTypes } from './checks.ts';
 import { findIncompatibilities, type SchemaAge } from './compatibility.ts';
-import type { FileDescriptor, OptionsObject } from './descriptor.ts';
-import { readFileDescriptor } from './descriptor-reader.ts';
-import { createFileDescriptor } from './descriptor-writer.ts';
-import { allFields, LinkedFile } from './linker.ts';
-import { decodeMessage, type MessageValue } from './message-decoder.ts';
-import { encodeMessage } from './message-encoder.ts';
-import { type FieldType, findValueName, MessageTypes } from './message-types.ts';
-import type { ProtoFile } from './model.ts';
-import { normalizeFile } from './normalizer.ts';
-import { parseProtoFile } from './parser.ts';
-import { decodePayload, encodePayload, messageOf } from './payload.ts';
-import { printProtoFile } from './printer.ts';
+import type { FileDescriptor, OptionsObject } from './descriptors/descriptor.ts';
+import { readFileDescriptor } from './descriptors/descriptor-reader.ts';
+import { createFileDescriptor } from './descriptors/descriptor-writer.ts';
+import { checkRules, checkTypes } from './schema/checks.ts';
+import { allFields, LinkedFile } from './schema/linker.ts';
+import type { ProtoFile } from './schema/model.ts';
+import { normalizeFile } from './schema/normalizer.ts';
+import { parseProtoFile } from './schema/parser.ts';
+import { printProtoFile } from './schema/printer.ts';
+import { decodeMessage, type MessageValue } from './values/message-decoder.ts';
+import { encodeMessage } from './values/message-encoder.ts';
+import { type FieldType, findValueName, MessageTypes } from './values/message-types.ts';
+import { decodePayload, encodePayload, messageOf } from './values/payload.ts';
 
 const FILE_DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
 const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'plain' } as const;

@@ -1,0 +1,83 @@
+import { kindOf } from '../container/images.ts';
+import type { ComposeService } from '../project/service.ts';
+
+/** Returns the properties that tell the cluster of a broker. */
+export type QuorumSettings = (broker: ComposeService) => ReadonlyMap<string, string>;
+
+/** Disjoint sets. A key that belongs to two sets joins them. */
+class Union {
+  readonly #parents = new Map<string, string>();
+
+  find(key: string): string {
+    let root = key;
+    while (this.#parents.has(root)) root = this.#parents.get(root) ?? root;
+    if (root !== key) this.#parents.set(key, root);
+    return root;
+  }
+
+  join(one: string, other: string): void {
+    const [from, to] = [this.find(one), this.find(other)];
+    if (from !== to) this.#parents.set(from, to);
+  }
+}
+
+const hostOf = (address: string): string =>
+  address
+    .trim()
+    .replace(/^.*@/, '')
+    .replace(/:\d+.*$/, '');
+
+/**
+ * Groups brokers into clusters. Brokers of one cluster have the same quorum of controllers, or the same ZooKeeper and the same
+ * folder in it. A broker that names neither is a cluster of its own, unless its roles show that it needs other nodes.
+ */
+export function clustersOf(
+  brokers: readonly ComposeService[],
+  services: readonly ComposeService[],
+  settingsOf: QuorumSettings,
+): ComposeService[][] {
+  const union = new Union();
+  // The servers of a ZooKeeper ensemble belong together; brokers may name any of them.
+  for (const zookeeper of services.filter((service) => kindOf(service) === 'zookeeper')) {
+    const { ZOO_SERVERS = '', ZOOKEEPER_SERVERS = '' } = zookeeper.environment;
+    for (const server of `${ZOO_SERVERS} ${ZOOKEEPER_SERVERS}`.split(/[\s;,]+/)) {
+      const host = server.replace(/^server\.\d+=/, '').replace(/:.*$/, '');
+      if (host !== '' && host !== '0.0.0.0') union.join(`zk ${host}`, `zk ${zookeeper.name}`);
+    }
+  }
+  for (const broker of brokers)
+    for (const key of keysOf(broker, settingsOf(broker))) union.join(`broker ${broker.name}`, key);
+  for (const { name, hostNames } of brokers)
+    for (const host of hostNames) union.join(`broker ${host}`, `broker ${name}`);
+  const clusters = new Map<string, ComposeService[]>();
+  for (const broker of brokers) {
+    const key = union.find(`broker ${broker.name}`);
+    clusters.set(key, [...(clusters.get(key) ?? []), broker]);
+  }
+  return [...clusters.values()];
+}
+
+/** Returns keys that identify a cluster's quorum. Brokers of another file with one of these keys belong to it too. */
+export function quorumOf(brokers: readonly ComposeService[], settingsOf: QuorumSettings): string[] {
+  return [...new Set(brokers.flatMap((broker) => [`broker ${broker.name}`, ...keysOf(broker, settingsOf(broker))]))];
+}
+
+function keysOf(broker: ComposeService, properties: ReadonlyMap<string, string>): string[] {
+  const zookeeper = properties.get('zookeeper.connect') ?? broker.environment['ZOOKEEPER_CONNECT'];
+  const [, hosts = '', folder = ''] = /^([^/]*)(\/.*)?$/.exec(zookeeper ?? '') ?? [];
+  if (hosts !== '') {
+    // Brokers with different folders in one ZooKeeper belong to different clusters.
+    return folder === '' || folder === '/' ? hosts.split(',').map((host) => `zk ${hostOf(host)}`) : [`zk ${zookeeper}`];
+  }
+  const voters = properties.get('controller.quorum.voters') ?? properties.get('controller.quorum.bootstrap.servers');
+  const controllers = (voters ?? '')
+    .split(',')
+    .map(hostOf)
+    .filter((host) => host !== '');
+  // On the host network all brokers have the same host name, so the ports make the difference.
+  if (controllers.length > 1 && new Set(controllers).size === 1) return [`voters ${voters}`];
+  const others = controllers.filter((host) => host !== 'localhost' && host !== '127.0.0.1');
+  if (others.length > 0) return others.map((host) => `broker ${host}`);
+  const roles = properties.get('process.roles') ?? 'broker,controller';
+  return roles.includes('broker') && roles.includes('controller') ? [] : ['the quorum that is not named'];
+}

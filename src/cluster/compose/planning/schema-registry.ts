@@ -1,0 +1,104 @@
+import type { NodeSpec } from '../../layout.ts';
+import type { PublishedPort } from '../document/ports.ts';
+import type { ComposeService } from '../project/service.ts';
+import type { FormerCluster, PlannedCluster } from './plan.ts';
+import type { PortChoice } from './port-choice.ts';
+
+const USUAL_PORT = 8081;
+
+/** The variables for the level of compatibility. Confluent's first one is the newer name. */
+const LEVEL_VARIABLES = [
+  'SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL',
+  'SCHEMA_REGISTRY_AVRO_COMPATIBILITY_LEVEL',
+  'KARAPACE_COMPATIBILITY',
+];
+const TOPIC_VARIABLES = ['SCHEMA_REGISTRY_KAFKASTORE_TOPIC', 'KARAPACE_TOPIC_NAME'];
+const TOPIC = '_schemas';
+/** The variables with which a registry asks its own clients for a login or for TLS. */
+const PROTECTING_VARIABLE =
+  /^(?:SCHEMA_REGISTRY_(?:AUTHENTICATION_|SSL_|OAUTH|.*EXTENSION_CLASS|REST_SERVLET_INIT)|KARAPACE_(?:REGISTRY_AUTHFILE|SERVER_TLS_|SASL_OAUTHBEARER_))/;
+
+/** True when a registry is open in the file, and everybody can change its topic through an open listener of the broker anyway. */
+function staysOpen({ environment }: ComposeService, { listeners = [], overrides = {} }: NodeSpec): boolean {
+  const isProtected =
+    /https:/i.test(environment['SCHEMA_REGISTRY_LISTENERS'] ?? '') ||
+    Object.entries(environment).some(
+      ([name, value]) => PROTECTING_VARIABLE.test(name) && !/^(?:none|false|)$/i.test(value),
+    );
+  const hasOpenListener = listeners.some(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+  return !isProtected && hasOpenListener && !overrides['authorizer.class.name'];
+}
+
+/** The level of compatibility that a registry's variables ask for. */
+export function wantedLevel({ environment }: ComposeService): string | undefined {
+  return LEVEL_VARIABLES.map((name) => environment[name]).find((level) => level !== undefined && level !== '');
+}
+
+/** The port on which a registry listens in its container, and the port for it on this machine. */
+export function registryPort({ environment, ports }: ComposeService): PublishedPort {
+  const listener = /:(\d+)/.exec(environment['SCHEMA_REGISTRY_LISTENERS'] ?? '')?.[1];
+  const container = Number(listener ?? environment['KARAPACE_PORT'] ?? USUAL_PORT);
+  return ports.find((port) => port.container === container) ?? ports[0] ?? { host: 0, container };
+}
+
+/** Finds the cluster whose services the variables of a registry name, or else the first cluster. */
+export function clusterOfRegistry<C>(
+  { environment }: ComposeService,
+  clusters: readonly C[],
+  hostNamesOf: (cluster: C) => readonly string[],
+): C | undefined {
+  const named = new Set(Object.values(environment).flatMap((value) => value.match(/[\w.-]+(?=:\d)/g) ?? []));
+  return clusters.find((cluster) => hostNamesOf(cluster).some((name) => named.has(name))) ?? clusters[0];
+}
+
+/**
+ * Lets brokers serve the schema registries of a file, each on the port that its service publishes. Several registries of one
+ * cluster go to different brokers if possible, so that one of them answers while another broker is down.
+ */
+export async function placeRegistries<F extends FormerCluster>(
+  registries: readonly ComposeService[],
+  clusters: readonly PlannedCluster<F>[],
+  ports: PortChoice,
+): Promise<readonly PlannedCluster<F>[]> {
+  const placed = [...clusters];
+  for (const registry of registries) {
+    const cluster = clusterOfRegistry(registry, placed, ({ addresses }) =>
+      Object.values(addresses).flatMap(({ hostNames }) => hostNames),
+    );
+    if (cluster === undefined) continue;
+    // Brokers of other files stay unchanged.
+    const ids = Object.values(cluster.addresses).map(({ nodeId }) => nodeId);
+    const brokers = cluster.spec.nodes.filter(({ id, port }) => port !== undefined && ids.includes(id));
+    const [node] = brokers.sort((one, other) => registryCount(one) - registryCount(other));
+    if (node === undefined) continue;
+    const { host, container } = registryPort(registry);
+    const former = cluster.former?.spec.nodes.map(({ registryPorts }) => registryPorts?.[registry.name]) ?? [];
+    if (host !== 0) await ports.claim(host, registry.name);
+    const port = host === 0 ? await ports.free([...former, container]) : host;
+    const others = (node.openRegistries ?? []).filter((name) => name !== registry.name);
+    const openRegistries = staysOpen(registry, node) ? [...others, registry.name] : others;
+    const changed = { ...node, registryPorts: { ...node.registryPorts, [registry.name]: port }, openRegistries };
+    const nodes = cluster.spec.nodes.map((other) => (other === node ? changed : other));
+    placed[placed.indexOf(cluster)] = { ...cluster, spec: { ...cluster.spec, nodes } };
+  }
+  return placed;
+}
+
+function registryCount({ registryPorts = {} }: NodeSpec): number {
+  return Object.keys(registryPorts).length;
+}
+
+/** Names registries that no broker serves, and those whose schemas are in another topic than the file says. */
+export function remarksOnRegistries(
+  registries: readonly ComposeService[],
+  clusters: readonly PlannedCluster[],
+): string[] {
+  const served = clusters.flatMap(({ spec }) => spec.nodes.flatMap((node) => Object.keys(node.registryPorts ?? {})));
+  return registries.flatMap(({ name, environment }) => {
+    if (!served.includes(name)) return [`not run, because the file has no Kafka broker that could serve it: ${name}`];
+    const variable = TOPIC_VARIABLES.find((candidate) => (environment[candidate] || TOPIC) !== TOPIC);
+    return variable === undefined
+      ? []
+      : [`${name}: the schemas are in the topic ${TOPIC}; ${variable}=${environment[variable]} has no effect`];
+  });
+}

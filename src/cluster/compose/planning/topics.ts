@@ -1,0 +1,241 @@
+import type { ScramUser } from '../../../security/setup/scram-users.ts';
+import { ClusterError } from '../../layout.ts';
+import type { ComposeService } from '../project/service.ts';
+import { commandsOf, type ReadScript } from '../shell/shell.ts';
+import { UNKNOWN } from '../shell/words.ts';
+
+/** A topic that the compose file creates. */
+export interface WantedTopic {
+  readonly name: string;
+  /** The default is the brokers' `num.partitions`. */
+  readonly partitions: number | undefined;
+  /** The default is the brokers' `default.replication.factor`. */
+  readonly replicationFactor: number | undefined;
+  readonly configs: Readonly<Record<string, string>>;
+  /** The address of a broker inside the compose network: `kafka:29092`. */
+  readonly bootstrapServer: string;
+}
+
+/** Reads `KAFKA_CREATE_TOPICS`: `name:partitions:replicas[:cleanup.policy],...`. Debezium's images call it `CREATE_TOPICS`. */
+export function topicsOfVariable({ name: service, environment }: ComposeService): WantedTopic[] {
+  const separator = environment['KAFKA_CREATE_TOPICS_SEPARATOR'] || ',';
+  const text = environment['KAFKA_CREATE_TOPICS'] ?? environment['CREATE_TOPICS'] ?? '';
+  return text.split(separator).flatMap((topic) => {
+    const [name = '', partitions = '', replicas = '', policy = ''] = topic.split(':').map((part) => part.trim());
+    if (topic.trim() === '') return [];
+    if (name === '' || !/^\d*$/.test(partitions) || !/^\d*$/.test(replicas)) {
+      throw new ClusterError(`KAFKA_CREATE_TOPICS has name:partitions:replicas, received ${JSON.stringify(topic)}`);
+    }
+    const configs: Record<string, string> = policy === '' ? {} : { 'cleanup.policy': policy };
+    return [
+      { name, partitions: count(partitions), replicationFactor: count(replicas), configs, bootstrapServer: service },
+    ];
+  });
+}
+
+/** Configs that the compose file sets for a topic with `kafka-configs --alter`. */
+export interface WantedConfigs {
+  readonly topic: string;
+  readonly configs: Readonly<Record<string, string>>;
+  readonly bootstrapServer: string;
+}
+
+/** Users, ACLs or quotas that a service of the compose file creates. */
+export interface WantedGrant {
+  readonly service: string;
+  readonly users: readonly ScramUser[];
+  /** A command of `kafka-acls` or `kafka-configs`, without the options for the connection; empty for users. */
+  readonly command: readonly string[];
+  readonly bootstrapServer: string;
+}
+
+/** The topics, configs, users, ACLs and quotas that the command of a service makes. */
+export interface CommandResults {
+  readonly topics: readonly WantedTopic[];
+  readonly configs: readonly WantedConfigs[];
+  readonly grants: readonly WantedGrant[];
+  /** The other commands of Kafka's tools, such as `kafka-topics --delete`. */
+  readonly skipped: readonly string[];
+  /** True when other topics depend on things that are known only when the command runs. */
+  readonly isUnclear: boolean;
+}
+
+/**
+ * Finds `kafka-topics --create`, `kafka-configs --alter`, `kafka-acls --add` and `kafka-storage --add-scram` in a service's
+ * command and its scripts. `readScript` takes the path inside the container.
+ */
+export function resultsOfCommand(
+  { name, command, environment }: ComposeService,
+  readScript: ReadScript,
+): CommandResults {
+  const commands = commandsOf(command, environment, readScript).map((words) => ({
+    words,
+    topics: topicOf(words),
+    configs: configsOf(words),
+    grants: [...usersOf(words, name), ...aclsOf(words, name), ...quotasOf(words, name)],
+  }));
+  const isClear = (wanted: object): boolean => !JSON.stringify({ ...wanted, bootstrapServer: '' }).includes(UNKNOWN);
+  const skipped = commands.flatMap(({ words, topics, configs, grants }) => {
+    const found = [...topics, ...configs, ...grants];
+    const isDone = found.length > 0 ? found.every(isClear) : words.some((word) => STARTS_BROKER.test(toolOf(word)));
+    return isDone && !words.some((word) => word.startsWith('--delete-config')) ? [] : commandName(words);
+  });
+  return {
+    topics: commands.flatMap(({ topics }) => topics).filter(isClear),
+    configs: commands.flatMap(({ configs }) => configs).filter(isClear),
+    grants: commands.flatMap(({ grants }) => grants).filter(isClear),
+    skipped: [...new Set(skipped)],
+    isUnclear: !commands.every(({ topics, configs }) => [...topics, ...configs].every(isClear)),
+  };
+}
+
+const STARTS_BROKER = /^kafka-(?:server-start|storage)$/;
+
+const toolOf = (word: string): string => word.replace(/^.*\/|\.sh$/g, '');
+
+const PRINTING_TOOL = /^kafka-(?:broker-api-versions|get-offsets|log-dirs|dump-log|groups|jmx)$/;
+const PRINTING_WORD =
+  /^(?:--(?:list|describe|help|version|verify|generate|dry-run)|list|describe(?:-producers)?|cluster-id|list-endpoints|find-hanging)$/;
+
+/** True for a command that changes nothing. Scripts use such commands to wait for the broker, or to show their result. */
+function onlyPrints(tool: string, words: readonly string[]): boolean {
+  if (tool.endsWith('console-consumer')) return !words.some((word) => /^--group\b|group\.id=/.test(word));
+  // `--topic list` names a topic.
+  const isAction = (word: string, i: number): boolean => word.startsWith('--') || !words[i - 1]?.startsWith('--');
+  return PRINTING_TOOL.test(tool) || words.some((word, i) => PRINTING_WORD.test(word) && isAction(word, i));
+}
+
+/** Names a command of a Kafka tool that changes something, without its values, which may be passwords. Others get no name. */
+function commandName(words: readonly string[]): string[] {
+  // A tool may follow `exec` or `timeout 10`. A host may have such a name, too, and `cub kafka-ready` only waits.
+  const tool = words
+    .map(toolOf)
+    .find((name, i) => /^kafka-(?!ready$)[a-z0-9-]+$/.test(name) && (i === 0 || words[i + 1]?.startsWith('--')));
+  if (tool === undefined || onlyPrints(tool, words)) return [];
+  const options = [...(optionsOf(words, tool) ?? [])].flatMap(([name, values]) => {
+    if (name === 'entity-type') return `--${name} ${values[0]}`;
+    return values.length === 0 || /^(?:add|delete)-/.test(name) ? `--${name}` : [];
+  });
+  return [[tool, ...options].join(' ').replaceAll(UNKNOWN, '?')];
+}
+
+function count(text = ''): number | undefined {
+  return /^\d+$/.test(text) ? Number(text) : undefined;
+}
+
+/** Returns the options of a Kafka tool with their values; undefined when the command is another one. */
+function optionsOf(words: readonly string[], tool: string): Map<string, string[]> | undefined {
+  const start = words.findIndex((word) => toolOf(word) === tool);
+  if (start < 0) return undefined;
+  const options = new Map<string, string[]>();
+  let last: string[] = [];
+  for (const word of words.slice(start + 1)) {
+    const [, name, value] = /^--?([a-z][\w-]*)(?:=(.*))?$/s.exec(word) ?? [];
+    if (name === undefined) {
+      last.push(word);
+    } else {
+      last = options.get(name) ?? [];
+      if (value !== undefined) last.push(value);
+      options.set(name, last);
+    }
+  }
+  return options;
+}
+
+function firstOf(options: ReadonlyMap<string, readonly string[]>, ...names: string[]): string | undefined {
+  return names.map((name) => options.get(name)?.[0]).find((value) => value !== undefined);
+}
+
+function bootstrapServerOf(options: ReadonlyMap<string, readonly string[]>): string {
+  return firstOf(options, 'bootstrap-server', 'broker-list')?.split(',')[0] ?? '';
+}
+
+function pairsOf(texts: readonly string[]): Record<string, string> {
+  return Object.fromEntries(texts.map((text) => [text.replace(/=.*$/s, ''), text.replace(/^[^=]*=?/, '')]));
+}
+
+function topicOf(words: readonly string[]): WantedTopic[] {
+  const options = optionsOf(words, 'kafka-topics');
+  const name = options && firstOf(options, 'topic');
+  if (options === undefined || !options.has('create') || name === undefined || name === '') return [];
+  const [partitions, replicationFactor] = ['partitions', 'replication-factor'].map((option) =>
+    firstOf(options, option),
+  );
+  // The value is only used to see that the command is unclear.
+  const unclear = [partitions, replicationFactor].some((value) => value?.includes(UNKNOWN)) ? UNKNOWN : '';
+  return [
+    {
+      name: name + unclear,
+      partitions: count(partitions),
+      replicationFactor: count(replicationFactor),
+      configs: pairsOf(options.get('config') ?? []),
+      bootstrapServer: bootstrapServerOf(options),
+    },
+  ];
+}
+
+function configsOf(words: readonly string[]): WantedConfigs[] {
+  const options = optionsOf(words, 'kafka-configs');
+  const topic = options && (firstOf(options, 'topic') ?? firstOf(options, 'entity-name'));
+  const isOfTopic = options?.has('topic') === true || (options && firstOf(options, 'entity-type')) === 'topics';
+  const added = options && firstOf(options, 'add-config');
+  if (options === undefined || !isOfTopic || !topic || !added || !options.has('alter')) return [];
+  return [{ topic, configs: Object.fromEntries(addedConfigs(added)), bootstrapServer: bootstrapServerOf(options) }];
+}
+
+/** Reads the value of `--add-config`. Values with commas are in brackets: `a=[b,c],d=e`. */
+function addedConfigs(text: string): [string, string][] {
+  const pairs = [...text.matchAll(/([^=,]+)=(?:\[([^\]]*)\]|([^,]*))/g)];
+  return pairs.map(([, name = '', list, value = '']) => [name.trim(), list ?? value]);
+}
+
+/** The users of `kafka-configs --alter --entity-type users` and of `kafka-storage format --add-scram`. */
+function usersOf(words: readonly string[], service: string): WantedGrant[] {
+  const configs = optionsOf(words, 'kafka-configs');
+  const texts = configs?.get('add-config') ?? optionsOf(words, 'kafka-storage')?.get('add-scram') ?? [];
+  const users = [...texts.join(',').matchAll(/(SCRAM-SHA-(?:256|512))=\[([^\]]*)\]/g)].map(
+    ([, mechanism = '', list = '']) => {
+      const fields = pairsOf(list.split(',').map((field) => field.trim().replace(/="(.*)"$/s, '=$1')));
+      const name = fields['name'] ?? (configs && firstOf(configs, 'user', 'entity-name'));
+      return { name: name ?? UNKNOWN, password: fields['password'] ?? UNKNOWN, mechanism };
+    },
+  );
+  const bootstrapServer = configs === undefined ? service : bootstrapServerOf(configs);
+  return users.length === 0 ? [] : [{ service, users, command: [], bootstrapServer }];
+}
+
+const CONNECTION_OPTION = /^(?:bootstrap-|command-config$|authorizer|zk-tls-config-file$)/;
+
+function aclsOf(words: readonly string[], service: string): WantedGrant[] {
+  const options = optionsOf(words, 'kafka-acls');
+  if (options === undefined || !options.has('add')) return [];
+  const args = [...options]
+    .filter(([name]) => !CONNECTION_OPTION.test(name))
+    .flatMap(([name, values]) =>
+      values.length === 0 ? [`--${name}`] : values.flatMap((value) => [`--${name}`, value]),
+    );
+  return [{ service, users: [], command: ['kafka-acls', ...args], bootstrapServer: bootstrapServerOf(options) }];
+}
+
+const ENTITY_OPTION = /^--(?:entity-(?:type|name|default)|(?:user|client|ip)(?:-defaults)?)(?:=|$)/;
+
+/** The quotas of `kafka-configs --alter` for users, clients and addresses. */
+function quotasOf(words: readonly string[], service: string): WantedGrant[] {
+  const options = optionsOf(words, 'kafka-configs');
+  if (options === undefined || !options.has('alter')) return [];
+  // The order of these options tells which name belongs to which type.
+  const entity = words.filter((word, i) => ENTITY_OPTION.test(word.startsWith('--') ? word : (words[i - 1] ?? '')));
+  const hasQuotas =
+    entity.length > 0 && (options.get('entity-type') ?? []).every((type) => /^(?:user|client|ip)s$/.test(type));
+  // With ZooKeeper, one command could set passwords and quotas.
+  const quotas = addedConfigs(firstOf(options, 'add-config') ?? '').filter(([name]) => !name.startsWith('SCRAM-'));
+  if (!hasQuotas || quotas.length === 0) return [];
+  const command = [
+    'kafka-configs',
+    '--alter',
+    ...entity,
+    '--add-config',
+    quotas.map((pair) => pair.join('=')).join(','),
+  ];
+  return [{ service, users: [], command, bootstrapServer: bootstrapServerOf(options) }];
+}

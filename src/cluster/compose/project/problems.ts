@@ -1,0 +1,116 @@
+/** Finds the problems between the parts of a project, and decides which problems stop it. */
+import { similarName } from '../../../base/text/closest.ts';
+import { ClusterError } from '../../layout.ts';
+import { kindOf } from '../container/images.ts';
+import { isVolumeName } from '../document/mounts.ts';
+import type { Reading } from '../document/reading.ts';
+import { isMap, isOn, mapOf, namesOf, textOf, type YamlMap } from '../document/yaml-values.ts';
+import type { ComposeFile } from './file.ts';
+import type { ComposeService } from './service.ts';
+
+const MAX_SHOWN = 30;
+/** The search for a misspelt name takes time with the square of the number of services. */
+const MAX_COMPARED_SERVICES = 200;
+
+export function isActive({ profiles }: ComposeService, activeProfiles: readonly string[]): boolean {
+  return profiles.length === 0 || activeProfiles.some((profile) => profile === '*' || profiles.includes(profile));
+}
+
+/** Notes references to things that are not there, and keys that exclude each other. */
+export function checkReferences(
+  { services, document, activeProfiles }: Pick<ComposeFile, 'services' | 'document' | 'activeProfiles'>,
+  reading: Reading,
+): void {
+  const byName = new Map(services.map((service) => [service.name, service]));
+  const contentOf = (name: string): YamlMap => mapOf(mapOf(document['services'])[name]);
+  const hasImage = (name: string): boolean => ['image', 'build', 'provider'].some((key) => contentOf(name)[key]);
+  const withImage = services.length > MAX_COMPARED_SERVICES ? [] : [...byName.keys()].filter(hasImage);
+  const containers = new Map<string, string>();
+  for (const service of services) {
+    const { name, mounts, dependsOn, scale } = service;
+    const content = contentOf(name);
+    const note = (text: string): void =>
+      reading.note({ text: `${name}: ${text}`, service: name, needsActiveService: true });
+    if (!hasImage(name)) {
+      // An override file with a misspelt name would leave the real service without its settings.
+      const meant = similarName(name, withImage);
+      const real = byName.get(meant ?? '');
+      const hasSettings = Object.keys(service.environment).some((variable) => /^KAFKA_(?!CLUSTERS)/.test(variable));
+      const isLost =
+        hasSettings && real !== undefined && kindOf(real) === 'broker' && isActive(service, activeProfiles);
+      if (isLost) reading.note({ text: `${name} has no image; did you mean the service ${meant}?`, isGrave: true });
+      else note('it has neither an image nor a build');
+    }
+    for (const { source } of mounts)
+      if (isVolumeName(source) && !(source in mapOf(document['volumes'])))
+        note(`the volume ${source} is not defined under volumes; a folder is written ./${source}`);
+    for (const network of namesOf(content['networks']))
+      if (network !== 'default' && !(network in mapOf(document['networks'])))
+        note(`the network ${network} is not defined under networks`);
+    if (content['network_mode'] && namesOf(content['networks']).length > 0)
+      note('it has both network_mode and networks');
+    for (const other of dependsOn) {
+      const needed = byName.get(other);
+      const isRequired = isOn(mapOf(mapOf(content['depends_on'])[other])['required'], true);
+      if (needed === undefined) note(`it depends on ${other}, which is not a service`);
+      else if (isRequired && !isActive(needed, activeProfiles) && isActive(service, activeProfiles))
+        note(`it depends on ${other}, whose profile is not active`);
+    }
+    const container = isActive(service, activeProfiles) ? textOf(content['container_name']) : '';
+    if (containers.has(container)) note(`${containers.get(container)} has the same container_name`);
+    if (container !== '') containers.set(container, name);
+    if (!Number.isInteger(scale) || scale < 0) note('its scale is not a number of containers');
+    else if (scale > 1 && container !== '') note('it has a container_name, but more than one container');
+    else if (scale > 1 && kindOf(service) === 'broker') note(`ottla runs one broker for it, not ${scale}`);
+  }
+  const circle = serviceInCircle(services.filter((service) => isActive(service, activeProfiles)));
+  if (circle !== undefined) reading.note({ text: `depends_on leads in a circle, from ${circle} on` });
+  for (const section of ['volumes', 'networks', 'secrets', 'configs'])
+    for (const [name, value] of Object.entries(mapOf(document[section])))
+      if (isMap(mapOf(value)['external']))
+        reading.note({ text: `${section}.${name}: external.name is deprecated; use name and "external: true"` });
+}
+
+/** Starts the services in thought, each after those that it depends on. Returns one that never starts. */
+function serviceInCircle(services: readonly ComposeService[]): string | undefined {
+  const waiting = new Map(services.map(({ name }): [string, string[]] => [name, []]));
+  const missing = new Map<string, number>();
+  for (const { name, dependsOn } of services)
+    missing.set(name, dependsOn.filter((other) => waiting.get(other)?.push(name) !== undefined).length);
+  const started = [...missing].flatMap(([name, count]) => (count === 0 ? [name] : []));
+  for (const name of started) {
+    for (const next of waiting.get(name) ?? []) {
+      missing.set(next, (missing.get(next) ?? 0) - 1);
+      if (missing.get(next) === 0) started.push(next);
+    }
+  }
+  return [...missing].find(([, count]) => count > 0)?.[0];
+}
+
+function shortened(texts: readonly string[]): string[] {
+  const unique = [...new Set(texts)];
+  return unique.length > MAX_SHOWN ? [...unique.slice(0, MAX_SHOWN), `and ${unique.length - MAX_SHOWN} more`] : unique;
+}
+
+/** Problems of a file that stop it. Each has a line of the message. */
+export class ComposeError extends ClusterError {
+  readonly lines: readonly string[];
+
+  constructor(lines: readonly string[]) {
+    super(lines.join('\n'));
+    this.lines = lines;
+  }
+}
+
+/** Returns the warnings about a file. Throws ComposeError when a problem would change a service that ottla runs. */
+export function warningsOf({ services, problems, activeProfiles }: ComposeFile): string[] {
+  const active = services.filter((service) => isActive(service, activeProfiles));
+  const run = active.filter((service) => service.scale !== 0 && !['other', 'zookeeper'].includes(kindOf(service)));
+  const [activeNames, runNames] = [active, run].map((list) => new Set(list.map(({ name }) => name)));
+  const grave = problems.filter(({ service, isGrave }) => isGrave && (service === undefined || runNames?.has(service)));
+  if (grave.length > 0) throw new ComposeError(shortened(grave.map(({ text }) => text)));
+  const shown = problems.filter(
+    ({ service, needsActiveService }) => service === undefined || !needsActiveService || activeNames?.has(service),
+  );
+  return shortened(shown.map(({ text }) => text));
+}

@@ -1,0 +1,81 @@
+import type { Clock } from '../../base/clock.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { ClusterError, type ClusterLayout } from '../layout.ts';
+import { delay, type NodeProcess } from '../processes/node-process.ts';
+
+const POLL_MS = 15;
+const CONFIRM_TIMEOUT_MS = 5000;
+
+/** The cuts in the network between a cluster's nodes. Each node reads from a file which nodes it is cut off from. */
+export class Cuts {
+  readonly #layout: ClusterLayout;
+  readonly #fileSystem: FileSystem;
+  readonly #clock: Clock;
+  readonly #process: (id: number) => NodeProcess;
+
+  constructor(layout: ClusterLayout, fileSystem: FileSystem, clock: Clock, process: (id: number) => NodeProcess) {
+    this.#layout = layout;
+    this.#fileSystem = fileSystem;
+    this.#clock = clock;
+    this.#process = process;
+  }
+
+  /**
+   * Cuts the traffic between the groups of nodes in both directions. Earlier cuts of the named nodes are replaced. Resolves
+   * when every running node has confirmed its cuts.
+   */
+  async cut(groups: readonly (readonly number[])[]): Promise<void> {
+    const named = groups.flat();
+    for (const group of groups) {
+      const others = named.filter((id) => !group.includes(id));
+      for (const id of group) this.#write(id, others);
+    }
+    await this.#waitForConfirmation(named);
+  }
+
+  /** Removes all cuts. Resolves when every running node has confirmed it. */
+  async heal(ids: readonly number[]): Promise<void> {
+    for (const id of ids) if (this.#fileSystem.exists(this.#layout.faultsPath(id))) this.#write(id, []);
+    await this.#waitForConfirmation(ids);
+  }
+
+  /** Removes the cuts of stopped nodes. */
+  forget(ids: readonly number[]): void {
+    for (const id of ids) {
+      const path = this.#layout.faultsPath(id);
+      for (const file of [path, `${path}.applied`]) if (this.#fileSystem.exists(file)) this.#fileSystem.remove(file);
+    }
+  }
+
+  #write(id: number, cutOffFrom: readonly number[]): void {
+    this.#fileSystem.writeFileAtomically(this.#layout.faultsPath(id), JSON.stringify({ cutOffFrom }));
+  }
+
+  /** Returns the nodes that a node is cut off from. */
+  of(id: number): readonly number[] {
+    const path = this.#layout.faultsPath(id);
+    if (!this.#fileSystem.exists(path)) return [];
+    const value = JSON.parse(this.#fileSystem.readFile(path).toString()) as { cutOffFrom?: unknown };
+    return Array.isArray(value.cutOffFrom) ? value.cutOffFrom.filter((other) => typeof other === 'number') : [];
+  }
+
+  // A node confirms its cuts: it copies the file to `.applied`. A stopped or paused node does so when it runs again.
+  async #waitForConfirmation(ids: readonly number[]): Promise<void> {
+    const deadline = this.#clock.monotonicMs() + CONFIRM_TIMEOUT_MS;
+    const isConfirmed = (id: number): boolean => {
+      const path = this.#layout.faultsPath(id);
+      if (this.#process(id).state() !== 'running' || !this.#fileSystem.exists(path)) return true;
+      const applied = `${path}.applied`;
+      return (
+        this.#fileSystem.exists(applied) && this.#fileSystem.readFile(applied).equals(this.#fileSystem.readFile(path))
+      );
+    };
+    while (!ids.every(isConfirmed)) {
+      if (this.#clock.monotonicMs() > deadline) {
+        const missing = ids.filter((id) => !isConfirmed(id)).join(', ');
+        throw new ClusterError(`node ${missing} did not confirm within ${CONFIRM_TIMEOUT_MS} ms`);
+      }
+      await delay(this.#clock, POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,45 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { delimiter, dirname, join, relative, sep } from 'node:path';
+import { shellWord } from '../../base/system/shell-word.ts';
+import { ottlaCommand } from './ottla-command.ts';
+
+function isSameFile(path: string, other: string): boolean {
+  try {
+    return realpathSync(path) === realpathSync(other);
+  } catch {
+    return false;
+  }
+}
+
+/** True when the `node_modules` in `folder` has this launcher's package. */
+function hasPackage(folder: string, launcher: string): boolean {
+  return isSameFile(join(folder, 'node_modules', 'ottla', 'bin', 'ottla'), launcher);
+}
+
+/**
+ * Returns the command that runs this package's `ottla` in another terminal in the folder `cwd`: `ottla` when it is on the PATH,
+ * else a path. It never uses npx: in the wrong folder, npx would run whatever a registry has under this name.
+ */
+export function ownName(
+  env: Readonly<Record<string, string | undefined>>,
+  cwd: string,
+  launcher = ottlaCommand().args[0] ?? '',
+): string {
+  // npm adds node_modules folders to PATH that other terminals do not have.
+  const folders = (env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.includes('node_modules'));
+  // A global command is a link to the launcher; on Windows it is a script beside npm's node_modules.
+  const isGlobal = (folder: string): boolean =>
+    isSameFile(join(folder, 'ottla'), launcher) ||
+    (existsSync(join(folder, 'ottla.cmd')) && hasPackage(folder, launcher));
+  if (folders.some(isGlobal)) return 'ottla';
+  // Only Yarn can run a file in its archives.
+  if (launcher.includes(`.zip${sep}node_modules${sep}`)) return 'yarn ottla';
+  for (let folder = cwd, last = ''; folder !== last; last = folder, folder = dirname(folder)) {
+    const command = join(folder, 'node_modules', '.bin', 'ottla');
+    if (hasPackage(folder, launcher) && existsSync(command)) return relative(cwd, command);
+  }
+  const isInClone = isSameFile(join(cwd, 'bin', 'ottla'), launcher);
+  // Windows cannot run a script by its first line.
+  if (sep === '\\') return isInClone ? 'node bin/ottla' : `node "${launcher}"`;
+  return isInClone ? 'bin/ottla' : shellWord(launcher);
+}

@@ -1,0 +1,137 @@
+/** The protection of a cluster: its users, its certificates, and the launcher's own way in. */
+import { join } from 'node:path';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Random } from '../../base/random.ts';
+import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import { type KeptCertificates, keepCertificates } from '../../security/certificates/kept-certificates.ts';
+import {
+  checkChoice,
+  isSecured,
+  makeNodePassword,
+  NO_SECURITY,
+  NODE_USER,
+  type SecurityChoice,
+  type User,
+} from '../../security/setup/choice.ts';
+import { type Access, clientProperties, OPEN_ACCESS, writeClientFiles } from '../../security/setup/client-settings.ts';
+import {
+  hostsOf,
+  NODE_MECHANISMS,
+  plainJaasConfig,
+  securedProperties,
+  storeProperties,
+} from '../../security/setup/node-properties.ts';
+import type { Cluster, ClusterEnvironment } from '../cluster.ts';
+import { ClusterError, type ClusterSecurity, type ClusterSpec, launcherAddress } from '../layout.ts';
+import { CONTROLLER_LISTENER, INTERNAL_LISTENER } from '../spec/server-properties.ts';
+
+/** Runs a function whose KafkaError is a mistake of the user. */
+function asClusterError<T>(run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    throw error instanceof KafkaError ? new ClusterError(error.message, { cause: error }) : error;
+  }
+}
+
+/**
+ * The protection after a change, with a text for each difference. Parts that `wanted` does not name stay as they are. Throws
+ * ClusterError.
+ */
+export function changedSecurity(
+  before: ClusterSecurity | undefined,
+  wanted: Partial<SecurityChoice>,
+  random: Random,
+): { security: ClusterSecurity | undefined; changes: string[] } {
+  if (Object.keys(wanted).length === 0) return { security: before, changes: [] };
+  if (before?.isInternal)
+    throw new ClusterError('the users and certificates of this cluster come from its compose file');
+  const old = before ?? NO_SECURITY;
+  const { users = old.users, tls = old.tls, acls = old.acls && users.length > 0 } = wanted;
+  asClusterError(() => checkChoice({ users, tls, acls }));
+  const names = users.map(({ name }) => name);
+  const oldNames = old.users.map(({ name }) => name);
+  const isKept = ({ name, password }: User): boolean =>
+    users.some((user) => user.name === name && user.password === password);
+  const outdated = old.users.filter((user) => !isKept(user)).map(({ name }) => name);
+  const changes = outdated.filter((name) => names.includes(name)).map((name) => `${name} has a new password`);
+  if (names.join() !== oldNames.join()) {
+    const now = names.length > 0 ? `the users are ${names.join(', ')}` : 'everybody is let in without a login';
+    changes.push(`${now} (before: ${oldNames.join(', ') || 'no login'})`);
+  }
+  if (tls !== old.tls) changes.push(tls ? 'all traffic uses TLS' : 'the traffic is not encrypted any more');
+  if (acls !== old.acls) changes.push(acls ? 'ACLs are checked' : 'ACLs are not checked any more');
+  if (before === undefined && !isSecured({ users, tls, acls })) return { security: undefined, changes };
+  const droppedNames = [...new Set([...(before?.droppedNames ?? []), ...outdated])];
+  const nodePassword = before?.nodePassword ?? makeNodePassword(random);
+  const storedNames = (before?.storedNames ?? []).filter((name) => !outdated.includes(name));
+  return { security: { users, tls, acls, nodePassword, droppedNames, storedNames }, changes };
+}
+
+/** The way in for the users of `--user`. */
+export function userAccess({ spec: { security }, layout }: Cluster): Access {
+  if (security === undefined || security.isInternal) return OPEN_ACCESS;
+  const { users, tls } = security;
+  return { users, tls, caFile: tls ? join(layout.directory, SECURITY_FILE_NAMES.ca) : undefined };
+}
+
+function launcherAccess(cluster: Cluster): Access {
+  const { security } = cluster.spec;
+  if (security === undefined) return OPEN_ACCESS;
+  const { isInternal, users, tls, nodePassword } = security;
+  return {
+    users: isInternal || users.length > 0 ? [{ name: NODE_USER, password: nodePassword }] : [],
+    tls,
+    caFile: tls ? join(cluster.layout.directory, SECURITY_FILE_NAMES.ca) : undefined,
+  };
+}
+
+/** The client properties with which the launcher reaches {@link launcherAddress} as a super user. */
+export function launcherProperties(cluster: Cluster): [string, string][] {
+  return Object.entries(clientProperties(launcherAccess(cluster), 'PLAIN'));
+}
+
+/** `host:port,...` of the brokers, for the launcher. */
+export function launcherServers({ nodes }: ClusterSpec): string {
+  return nodes.flatMap((node) => (node.port === undefined ? [] : launcherAddress(node))).join(',');
+}
+
+/** Writes the certificates and the files for clients. Throws ClusterError. */
+export function prepareFolder(cluster: Cluster, environment: ClusterEnvironment): KeptCertificates | undefined {
+  const { spec, layout } = cluster;
+  const { security } = spec;
+  if (security === undefined) return undefined;
+  const { fileSystem, clock, random } = environment;
+  const { directory } = layout;
+  return asClusterError(() => {
+    const forClients = security.isInternal
+      ? { ...launcherAccess(cluster), mechanism: 'PLAIN' as const }
+      : userAccess(cluster);
+    writeClientFiles(fileSystem, directory, { ...forClients, bootstrapServers: launcherServers(spec) });
+    if (!security.tls) return undefined;
+    const hosts = hostsOf(new Map(Object.entries(spec.overrides)));
+    return keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
+  });
+}
+
+/** Adds the protection of the cluster to the properties of a node. Throws ClusterError. */
+export function withSecurity(
+  properties: Readonly<Record<string, string>>,
+  security: ClusterSecurity | undefined,
+  certificates: KeptCertificates | undefined,
+): Readonly<Record<string, string>> {
+  if (security === undefined || !isSecured(security)) return properties;
+  if (!security.isInternal) {
+    const given = new Map(Object.entries(properties));
+    return Object.fromEntries(asClusterError(() => securedProperties(given, { ...security, certificates })));
+  }
+  const own = [
+    ...(certificates === undefined ? [] : storeProperties(certificates)),
+    ['sasl.enabled.mechanisms', 'PLAIN'],
+    ['plain.sasl.jaas.config', plainJaasConfig([], security.nodePassword)],
+  ];
+  const scoped = [INTERNAL_LISTENER, CONTROLLER_LISTENER].flatMap((listener) =>
+    own.map(([name, value]) => [`listener.name.${listener.toLowerCase()}.${name}`, value]),
+  );
+  return { ...properties, ...Object.fromEntries([...scoped, ...NODE_MECHANISMS]) };
+}

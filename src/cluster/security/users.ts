@@ -1,0 +1,127 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { requestOfController } from '../../client/admin/controller-call.ts';
+import { ScramMechanism } from '../../client/admin/scram.ts';
+import { listTopics } from '../../client/admin/topics.ts';
+import { KafkaClient } from '../../client/index.ts';
+import {
+  describeUserScramCredentialsRequest,
+  describeUserScramCredentialsResponse,
+} from '../../protocol/messages/50-describe-user-scram-credentials.ts';
+import {
+  alterUserScramCredentialsRequest,
+  alterUserScramCredentialsResponse,
+} from '../../protocol/messages/51-alter-user-scram-credentials.ts';
+import type { User } from '../../security/setup/choice.ts';
+import { clientProperties } from '../../security/setup/client-settings.ts';
+import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
+import type { Cluster } from '../cluster.ts';
+import { clientOf } from '../cluster-client.ts';
+import { absentNodes } from '../faults/unavailable-nodes.ts';
+import { ClusterError, launcherAddress, type NodeSpec } from '../layout.ts';
+import { userAccess } from './access.ts';
+
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 10;
+
+function reachableBrokers(cluster: Cluster): NodeSpec[] {
+  const absent = absentNodes(cluster);
+  return cluster.nodes.filter(
+    ({ id, port }) => port !== undefined && !absent.has(id) && cluster.process(id).state() === 'running',
+  );
+}
+
+/** The names of the users whose SCRAM credentials were changed or removed: PLAIN refuses exactly these. Throws ClusterError. */
+export async function usersWithOtherPassword(cluster: Cluster, users: readonly User[]): Promise<string[]> {
+  const [broker] = reachableBrokers(cluster);
+  if (broker === undefined) return [];
+  const names: string[] = [];
+  for (const user of users) {
+    const login = Object.entries(clientProperties({ ...userAccess(cluster), users: [user] }, 'PLAIN'));
+    const client = await KafkaClient.create(
+      'admin',
+      new Map([...login, ['bootstrap.servers', launcherAddress(broker)]]),
+    );
+    try {
+      await listTopics(client);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      if (error.errorName !== 'SASL_AUTHENTICATION_FAILED')
+        throw new ClusterError(`the user ${user.name} cannot be checked: ${error.message}`, { cause: error });
+      names.push(user.name);
+    } finally {
+      client.close();
+    }
+  }
+  return names;
+}
+
+/**
+ * Removes the SCRAM credentials of `droppedNames`, and then stores those of `users`. Resolves when the brokers know it, because a
+ * client gives up at its first failed login. Returns false when no broker can be reached. Throws ClusterError.
+ */
+export async function storeUsers(
+  cluster: Cluster,
+  users: readonly ScramUser[],
+  droppedNames: readonly string[],
+): Promise<boolean> {
+  const brokers = reachableBrokers(cluster);
+  const [first] = brokers;
+  if (first === undefined) return false;
+  const client = await clientOf(cluster, first, TIMEOUT_MS);
+  try {
+    await alter(client, [], droppedNames);
+    await waitForBrokers(client, brokers, (known) => droppedNames.every((name) => !known.has(name)));
+    await alter(client, users, []);
+    await waitForBrokers(client, brokers, (known) =>
+      users.every(({ name, mechanism }) => {
+        const wanted = Object.entries(ScramMechanism).filter(([other]) => (mechanism ?? other) === other);
+        return wanted.every(([, id]) => known.get(name)?.includes(id));
+      }),
+    );
+    return true;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    throw new ClusterError(`the users cannot be stored: ${error.message}`, { cause: error });
+  } finally {
+    client.close();
+  }
+}
+
+function alter(client: KafkaClient, users: readonly ScramUser[], droppedNames: readonly string[]): Promise<void> {
+  return storeScramUsers(users, droppedNames, client.environment.random, (body) =>
+    requestOfController(client, {
+      name: 'alterUserScramCredentials',
+      request: alterUserScramCredentialsRequest,
+      response: alterUserScramCredentialsResponse,
+      body: () => body,
+      errorCodes: ({ results }) => results.map(({ errorCode }) => errorCode),
+    }),
+  );
+}
+
+/** Waits until the mechanisms by user name are right on each broker. */
+async function waitForBrokers(
+  client: KafkaClient,
+  brokers: readonly NodeSpec[],
+  isRight: (known: ReadonlyMap<string, readonly number[]>) => boolean,
+): Promise<void> {
+  const { clock } = client.environment;
+  const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+  for (const { id } of brokers) {
+    for (;;) {
+      const { results } = await client.request({
+        name: 'describeUserScramCredentials',
+        node: id,
+        request: describeUserScramCredentialsRequest,
+        response: describeUserScramCredentialsResponse,
+        body: () => ({ users: null }),
+      });
+      const known = results.map(
+        ({ user, credentialInfos }) => [user, credentialInfos.map(({ mechanism }) => mechanism)] as const,
+      );
+      if (isRight(new Map(known))) break;
+      if (clock.monotonicMs() > deadlineMs) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
+      await client.sleep(POLL_MS);
+    }
+  }
+}

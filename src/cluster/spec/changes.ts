@@ -1,0 +1,92 @@
+import type { Random } from '../../base/random.ts';
+import { isSecretProperty } from '../../configs/properties.ts';
+import type { ClusterSpec, NodeSpec } from '../layout.ts';
+import { ClusterError } from '../layout.ts';
+import { changedSecurity } from '../security/access.ts';
+import { type ClusterPlan, checkOverrides, choosePorts } from './plan.ts';
+
+/** A cluster's new description, with a text for each change. */
+export interface ChangedSpec {
+  readonly spec: ClusterSpec;
+  readonly changes: readonly string[];
+}
+
+/**
+ * Changes an existing cluster: its ports, the replication factor of new topics, its properties (an empty value removes a
+ * property). Throws ClusterError for a different number of nodes, or for values that no new cluster could have.
+ */
+export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: Random): Promise<ChangedSpec> {
+  checkNodeCounts(spec, plan);
+  const { security, changes } = changedSecurity(spec.security, plan.security ?? {}, random);
+  const { replicationFactor = spec.replicationFactor, overrides = {} } = plan;
+  const brokerCount = spec.nodes.filter(isBroker).length;
+  if (replicationFactor > brokerCount) {
+    throw new ClusterError(`--rf must be at most ${brokerCount}, the number of brokers, received ${replicationFactor}`);
+  }
+  if (replicationFactor !== spec.replicationFactor) {
+    changes.push(`new topics have ${replicationFactor} replicas (before: ${spec.replicationFactor})`);
+  }
+  checkOverrides(overrides);
+  const properties = new Map(Object.entries(spec.overrides));
+  for (const [name, value] of Object.entries(overrides)) {
+    const before = properties.get(name);
+    if (value === before || (value === '' && before === undefined)) continue;
+    if (value === '') properties.delete(name);
+    else properties.set(name, value);
+    if (isSecretProperty(name)) changes.push(`${name} ${value === '' ? 'is not set' : 'has a new value'}`);
+    else changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
+  }
+  const { hasPage: hadPage = true } = spec;
+  const { hasPage = hadPage } = plan;
+  if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the page again' : 'no page any more'}`);
+  const nodes = await movedNodes(spec, plan.port);
+  if (nodes !== spec.nodes) changes.push(`the brokers are on ${portsOf(nodes)} (before: ${portsOf(spec.nodes)})`);
+  return {
+    spec: { ...spec, nodes, replicationFactor, overrides: Object.fromEntries(properties), hasPage, security },
+    changes,
+  };
+}
+
+function isBroker(node: NodeSpec): boolean {
+  return node.port !== undefined;
+}
+
+function portsOf(nodes: readonly NodeSpec[]): string {
+  return nodes.flatMap(({ port }) => port ?? []).join(', ');
+}
+
+function checkNodeCounts({ nodes }: ClusterSpec, { brokers, controllers }: ClusterPlan): void {
+  const has = nodes.filter(isBroker).length;
+  if (brokers !== undefined && brokers !== has) {
+    const way = `${brokers > has ? 'add others' : 'take one out'} with: ottla cluster ${brokers > has ? 'add' : 'remove'}-broker`;
+    throw new ClusterError(`the cluster has --brokers ${has}; ${way}. For another cluster take another --data-dir`);
+  }
+  const only = nodes.length - has;
+  if (controllers === undefined || controllers === only) return;
+  throw new ClusterError(
+    `the cluster has --controllers ${only}, and that cannot change. For another cluster take another --data-dir`,
+  );
+}
+
+/** The new port of the first broker; undefined when it keeps its port. Port 0 also keeps it, because any port is fine. */
+export function movedPort({ nodes }: ClusterSpec, port: number | undefined): number | undefined {
+  return port === 0 || port === nodes.find(isBroker)?.port ? undefined : port;
+}
+
+async function movedNodes(spec: ClusterSpec, wantedPort: number | undefined): Promise<readonly NodeSpec[]> {
+  const { nodes } = spec;
+  const brokers = nodes.filter(isBroker);
+  const port = movedPort(spec, wantedPort);
+  if (port === undefined) return nodes;
+  const controllers = nodes.filter((node) => node.controllerPort !== undefined);
+  const ports = await choosePorts(port, brokers.length, controllers.length);
+  return nodes.map((node) => {
+    const brokerPort = ports.brokers[brokers.indexOf(node)];
+    const controllerPort = ports.controllers[controllers.indexOf(node)];
+    return {
+      ...node,
+      ...(brokerPort === undefined ? {} : { port: brokerPort }),
+      ...(controllerPort === undefined ? {} : { controllerPort }),
+    };
+  });
+}

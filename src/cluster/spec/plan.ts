@@ -1,0 +1,125 @@
+import type { Random } from '../../base/random.ts';
+import { randomUuid } from '../../base/random.ts';
+import type { SecurityChoice } from '../../security/setup/choice.ts';
+import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from '../layout.ts';
+import { changedSecurity } from '../security/access.ts';
+import { claimPorts } from './ports.ts';
+
+/** The user's settings for a new cluster. */
+export interface ClusterPlan {
+  /** The default is 3. */
+  readonly brokers?: number;
+  /** Nodes that are only controllers. By default the first three brokers are controllers; of fewer, only the first. */
+  readonly controllers?: number;
+  /** The port of the first broker; the other brokers get the next ports. 0 takes free ports. The default is 9092. */
+  readonly port?: number;
+  /** The default is 3, or the number of brokers when there are fewer. */
+  readonly replicationFactor?: number;
+  readonly overrides?: Readonly<Record<string, string>>;
+  /** False when the brokers serve no page; default true. */
+  readonly hasPage?: boolean;
+  /** Parts that are not named stay as they are; a new cluster is open. */
+  readonly security?: Partial<SecurityChoice>;
+}
+
+const DEFAULT_BROKERS = 3;
+export const DEFAULT_PORT = 9092;
+/** A quorum of three survives the loss of one controller; more voters only make each commit slower. */
+const MAX_COMBINED_CONTROLLERS = 3;
+/** The distance between a broker's port and its controller's port, when the user chose the first port. */
+const CONTROLLER_PORT_DISTANCE = 10_000;
+const MAX_NODES = 100;
+
+function checkCount(name: string, value: number, min: number, max: number): void {
+  if (!Number.isInteger(value) || value < min || value > max) {
+    throw new ClusterError(`${name} must be a whole number from ${min} to ${max}, received ${value}`);
+  }
+}
+
+/** Properties that differ between the nodes or follow from the plan. One value for all nodes would break the cluster. */
+const DECIDED_HERE: ReadonlySet<string> = new Set([
+  ...['node.id', 'broker.id', 'process.roles', 'listeners', 'log.dir', 'log.dirs', 'metadata.log.dir'],
+  ...['controller.quorum.voters', 'controller.quorum.bootstrap.servers'],
+]);
+
+/** Throws ClusterError for a property that cannot be the same on all nodes. */
+export function checkOverrides(
+  overrides: Readonly<Record<string, string>>,
+  advice = 'see --port and --data-dir',
+): void {
+  const decided = Object.keys(overrides).find((name) => DECIDED_HERE.has(name));
+  if (decided === undefined) return;
+  throw new ClusterError(`${decided} differs from node to node and cannot be overridden; ${advice}`);
+}
+
+/**
+ * Chooses ids, roles, ports and racks. Node ids count from 1, brokers first. Each broker has its own rack, so that consumers
+ * with a `client.rack` find a nearby replica. Throws ClusterError for impossible numbers, a port in use, or a property in
+ * DECIDED_HERE.
+ */
+export async function planCluster(plan: ClusterPlan, random: Random): Promise<ClusterSpec> {
+  const brokers = plan.brokers ?? DEFAULT_BROKERS;
+  checkCount('--brokers', brokers, 1, MAX_NODES);
+  if (plan.controllers !== undefined) checkCount('--controllers', plan.controllers, 1, MAX_NODES);
+  const replicationFactor = plan.replicationFactor ?? Math.min(3, brokers);
+  checkCount('--rf', replicationFactor, 1, brokers);
+  checkOverrides(plan.overrides ?? {});
+  const { security } = changedSecurity(undefined, plan.security ?? {}, random);
+  const dedicated = plan.controllers ?? 0;
+  const combined = dedicated > 0 ? 0 : brokers >= MAX_COMBINED_CONTROLLERS ? MAX_COMBINED_CONTROLLERS : 1;
+  const ports = await choosePorts(plan.port ?? DEFAULT_PORT, brokers, combined + dedicated);
+
+  const nodes: NodeSpec[] = [];
+  for (let i = 0; i < brokers + dedicated; i++) {
+    const isBroker = i < brokers;
+    const controllerIndex = isBroker ? (i < combined ? i : -1) : i - brokers;
+    nodes.push(
+      makeNode(i + 1, isBroker ? ports.brokers[i] : undefined, ports.controllers[controllerIndex], random, true),
+    );
+  }
+  const { overrides = {}, hasPage = true } = plan;
+  return { version: 1, clusterId: randomUuid(random), nodes, replicationFactor, overrides, hasPage, security };
+}
+
+/** Describes a node; its roles follow from its ports. */
+export function makeNode(
+  id: number,
+  port: number | undefined,
+  controllerPort: number | undefined,
+  random: Random,
+  isInitialVoter: boolean,
+): NodeSpec {
+  const roles: NodeRole[] = [];
+  if (port !== undefined) roles.push('broker');
+  if (controllerPort !== undefined) roles.push('controller');
+  return {
+    id,
+    roles,
+    host: 'localhost',
+    ...(port === undefined ? {} : { port, rack: `rack-${id}` }),
+    ...(controllerPort === undefined ? {} : { controllerPort }),
+    directoryId: randomUuid(random),
+    isInitialVoter: isInitialVoter && controllerPort !== undefined,
+  };
+}
+
+/**
+ * Finds free ports: `first` and the following ones for brokers, and others for controllers. A `first` of 0 takes any free
+ * ports. Throws ClusterError when a port is in use.
+ */
+export async function choosePorts(first: number, brokers: number, controllers: number) {
+  checkCount('--port', first, 0, 65_535);
+  if (first === 0) {
+    const free = await claimPorts(Array<number>(brokers + controllers).fill(0));
+    return { brokers: free.slice(0, brokers), controllers: free.slice(brokers) };
+  }
+  checkCount('--port', first, 1, 65_535 - brokers + 1);
+  const above = first + CONTROLLER_PORT_DISTANCE + controllers <= 65_536;
+  const firstController = above ? first + CONTROLLER_PORT_DISTANCE : first - CONTROLLER_PORT_DISTANCE;
+  const wanted = [
+    ...Array.from({ length: brokers }, (_, i) => first + i),
+    ...Array.from({ length: controllers }, (_, i) => firstController + i),
+  ];
+  const claimed = await claimPorts(wanted);
+  return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };
+}

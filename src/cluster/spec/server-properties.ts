@@ -1,0 +1,77 @@
+import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
+
+/** The names of the listeners, the same on every node. */
+const BROKER_LISTENER = 'PLAINTEXT';
+export const CONTROLLER_LISTENER = 'CONTROLLER';
+/** The listener on a node's `internalPort`. */
+export const INTERNAL_LISTENER = 'OTTLA';
+
+/** The listeners of a node. One without a port is only known by its protocol. */
+function listenersOf({ security }: ClusterSpec, node: NodeSpec): (NamedListener & { port: number | undefined })[] {
+  const ofClients = [node.port, ...(node.extraPorts ?? [])].map((port, i) => {
+    const open = { name: i === 0 ? BROKER_LISTENER : `PLAINTEXT_${i + 1}`, securityProtocol: 'PLAINTEXT' };
+    return { ...(node.listeners?.[i] ?? open), port };
+  });
+  const securityProtocol = security?.isInternal ? 'SASL_SSL' : 'PLAINTEXT';
+  const internal = security?.isInternal ? [{ name: INTERNAL_LISTENER, securityProtocol, port: node.internalPort }] : [];
+  return [...ofClients, ...internal, { name: CONTROLLER_LISTENER, securityProtocol, port: node.controllerPort }];
+}
+
+function voterAddresses(spec: ClusterSpec): string[] {
+  return spec.nodes
+    .filter((node) => node.controllerPort !== undefined)
+    .map((node) => `${node.host}:${node.controllerPort}`);
+}
+
+/** The first voters, in the format of `kafka-storage format --initial-controllers`: `id@host:port:directoryId,...`. */
+export function initialControllers(spec: ClusterSpec): string {
+  return spec.nodes
+    .filter((node) => node.isInitialVoter)
+    .map((node) => `${node.id}@${node.host}:${node.controllerPort}:${node.directoryId}`)
+    .join(',');
+}
+
+/**
+ * Shorter times than Kafka's defaults. Messages on one machine take no time, and a user who tries a failover does not want to
+ * wait nine seconds. docs/cluster.md lists these properties.
+ */
+const QUICK: Readonly<Record<string, string>> = {
+  'controller.quorum.election.timeout.ms': '200',
+  'controller.quorum.election.backoff.max.ms': '200',
+  'broker.session.timeout.ms': '3000',
+  'broker.heartbeat.interval.ms': '500',
+};
+
+/** Builds a node's properties; the user's own settings win. Apache Kafka can be started with the same file. */
+export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: string): Record<string, string> {
+  const listeners = listenersOf(spec, node);
+  const bound = listeners.filter(({ port }) => port !== undefined);
+  const factor = String(spec.replicationFactor);
+  const minIsr = String(Math.max(1, spec.replicationFactor - 1));
+  return {
+    'process.roles': node.roles.join(','),
+    'node.id': String(node.id),
+    listeners: bound.map(({ name, port }) => `${name}://${node.host}:${port}`).join(','),
+    'advertised.listeners': bound
+      .map(({ name, advertisedHost = node.host, port }) => `${name}://${advertisedHost}:${port}`)
+      .join(','),
+    'controller.listener.names': CONTROLLER_LISTENER,
+    'inter.broker.listener.name': spec.security?.isInternal ? INTERNAL_LISTENER : BROKER_LISTENER,
+    'listener.security.protocol.map': listeners
+      .map(({ name, securityProtocol }) => `${name}:${securityProtocol}`)
+      .join(','),
+    'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
+    ...QUICK,
+    'log.dirs': dataDir,
+    ...(node.rack === undefined ? {} : { 'broker.rack': node.rack }),
+    'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
+    'default.replication.factor': factor,
+    'offsets.topic.replication.factor': factor,
+    'transaction.state.log.replication.factor': factor,
+    'transaction.state.log.min.isr': minIsr,
+    'share.coordinator.state.topic.replication.factor': factor,
+    'share.coordinator.state.topic.min.isr': minIsr,
+    ...spec.overrides,
+    ...node.overrides,
+  };
+}

@@ -1,0 +1,109 @@
+/** Rules of the language that a schema must keep. */
+
+import { InvalidSchemaError } from '../../../types.ts';
+import { allFields, join, type LinkedFile } from './linker.ts';
+import {
+  type Enum,
+  type Extend,
+  type Field,
+  findOption,
+  isOptionTrue,
+  type Message,
+  type ProtoFile,
+  SCALAR_TYPES,
+} from './model.ts';
+
+const MAP_KEY_TYPES: ReadonlySet<string> = new Set(
+  [...SCALAR_TYPES].filter((type) => !['double', 'float', 'bytes'].includes(type)),
+);
+const FIRST_RESERVED_NUMBER = 19_000;
+const LAST_RESERVED_NUMBER = 19_999;
+
+/** Gets each declaration of a file with the full name of what is around it. */
+interface Visitor {
+  field(field: Field, scope: string): void;
+  extend?(extend: Extend, scope: string): void;
+  message?(message: Message, fullName: string): void;
+  enum?(declaration: Enum, scope: string): void;
+}
+
+function visit(parent: Message | ProtoFile, scope: string, visitor: Visitor): void {
+  const fields = [
+    ...('fields' in parent ? allFields(parent) : []),
+    ...parent.extends.flatMap((extend) => extend.fields),
+  ];
+  for (const extend of parent.extends) visitor.extend?.(extend, scope);
+  for (const field of fields) visitor.field(field, scope);
+  for (const message of [...parent.messages, ...fields.flatMap(({ group }) => group ?? [])]) {
+    visitor.message?.(message, join(scope, message.name));
+    visit(message, join(scope, message.name), visitor);
+  }
+  for (const declaration of parent.enums) visitor.enum?.(declaration, scope);
+}
+
+/** Every name of a type must be declared. Throws {@link InvalidSchemaError}. */
+export function checkTypes(linked: LinkedFile): void {
+  const { file } = linked;
+  visit(file, file.package, {
+    field: ({ group, type }, scope) => group ?? linked.findNamedType(type, scope),
+    extend({ type }, scope) {
+      if (!linked.getType(type, scope).message)
+        throw new InvalidSchemaError(`"${type}" is not a message and cannot be extended`);
+    },
+  });
+  for (const { name, methods } of file.services) {
+    for (const { request, response } of methods) {
+      for (const type of [request, response]) linked.getType(type, join(file.package, name));
+    }
+  }
+}
+
+/** The rules for new schemas: the clients' libraries refuse descriptors that break them. Throws {@link InvalidSchemaError}. */
+export function checkRules(file: ProtoFile): void {
+  visit(file, file.package, {
+    field({ name, number, mapKey, options }, scope) {
+      const refusal = (problem: string) => new InvalidSchemaError(`${problem} (${join(scope, name)})`);
+      if (mapKey !== undefined && !MAP_KEY_TYPES.has(mapKey)) throw refusal(`The keys of a map cannot be "${mapKey}"`);
+      if (file.syntax === 'proto3' && findOption(options, 'default')) throw refusal('proto3 has no default values');
+      if (number >= FIRST_RESERVED_NUMBER && number <= LAST_RESERVED_NUMBER) {
+        throw refusal(
+          `Protobuf keeps the field numbers ${FIRST_RESERVED_NUMBER} to ${LAST_RESERVED_NUMBER} for itself`,
+        );
+      }
+    },
+    message: checkNumbers,
+    enum: checkEnum,
+  });
+}
+
+function checkNumbers(message: Message, fullName: string): void {
+  const names = new Set<string>();
+  const numbers = new Map<number, string>();
+  for (const { name, number } of allFields(message)) {
+    if (names.has(name)) throw new InvalidSchemaError(`${fullName} has two fields "${name}"`);
+    const other = numbers.get(number);
+    if (other !== undefined)
+      throw new InvalidSchemaError(`${fullName} uses the number ${number} for "${other}" and "${name}"`);
+    names.add(name);
+    numbers.set(number, name);
+  }
+}
+
+function checkEnum(declaration: Enum, scope: string): void {
+  const fullName = join(scope, declaration.name);
+  if (declaration.values.length === 0) throw new InvalidSchemaError(`The enum ${fullName} has no values`);
+  const names = new Set<string>();
+  const numbers = new Map<number, string>();
+  const hasAliases = isOptionTrue(declaration.options, 'allow_alias');
+  for (const { name, number } of declaration.values) {
+    if (names.has(name)) throw new InvalidSchemaError(`The enum ${fullName} has two values "${name}"`);
+    names.add(name);
+    const other = numbers.get(number);
+    if (other !== undefined && !hasAliases) {
+      throw new InvalidSchemaError(
+        `The enum ${fullName} uses the number ${number} for "${other}" and "${name}" without allow_alias`,
+      );
+    }
+    numbers.set(number, name);
+  }
+}

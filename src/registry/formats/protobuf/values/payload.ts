@@ -1,0 +1,138 @@
+/** Decodes records to JSON, and encodes them again. */
+
+import { ByteOutput } from '../../avro/output.ts';
+import { parseRecordJson } from '../../json-text.ts';
+import { join } from '../schema/linker.ts';
+import { isMapEntry, type Message, type ProtoFile } from '../schema/model.ts';
+import { JsonPrinter } from './json-printer.ts';
+import { JsonReader } from './json-reader.ts';
+import { decodeMessage } from './message-decoder.ts';
+import { encodeMessage } from './message-encoder.ts';
+import type { MessageTypes } from './message-types.ts';
+import { withUnknownFields } from './unknown-fields.ts';
+
+/** Messages are nested in fewer levels. */
+const MAX_INDEX_COUNT = 32;
+/** No indexes stand for the first message. */
+const FIRST_MESSAGE = Buffer.from([0]);
+const MAX_LISTED = 20;
+
+/** The payload begins with the place of the message's type in the schema; Confluent calls it the message indexes. */
+export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes): string {
+  const { name, length } = messageOf(payload, file);
+  const type = types.get(name);
+  return new JsonPrinter(types).printMessage(type.fullName, decodeMessage(types, type, payload.subarray(length)));
+}
+
+/** The full name of a payload's message type, and the length of its message indexes. */
+export function messageOf(payload: Buffer, file: ProtoFile): { name: string; length: number } {
+  const { indexes, length } = readMessageIndexes(payload);
+  return { name: findMessageName(file, indexes), length };
+}
+
+/** The message has the named type, or else that of the example, or else the first type of the schema. */
+export function encodePayload(
+  text: string,
+  file: ProtoFile,
+  types: MessageTypes,
+  example?: Buffer,
+  named?: string,
+): Buffer {
+  // A person may replace a payload that does not fit the schema.
+  const earlier = example && attempt(() => messageOf(example, file));
+  const chosen = named === undefined || named === earlier?.name ? undefined : findMessage(file, named);
+  const name = chosen?.name ?? earlier?.name ?? findMessageName(file, [0]);
+  const type = types.get(name);
+  const value = parseRecordJson(text);
+  let bytes: Buffer;
+  try {
+    bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, value));
+  } catch (error) {
+    const others = chosen || earlier ? [] : messagesIn(file.messages, file.package, []).slice(1);
+    const fitting = others.find((other) =>
+      attempt(() => new JsonReader(types).readMessage(types.get(other.name), value)),
+    );
+    if (fitting && error instanceof Error) error.message += `; the message ${fitting.name} would fit, if it is named`;
+    throw error;
+  }
+  if (example === undefined || earlier?.name !== name)
+    return Buffer.concat([writeMessageIndexes(chosen?.indexes ?? [0]), bytes]);
+  const isReadable = attempt(() => decodePayload(example, file, types)) !== undefined;
+  const whole = isReadable ? withUnknownFields(types, type, bytes, example.subarray(earlier.length)) : bytes;
+  return Buffer.concat([example.subarray(0, earlier.length), whole]);
+}
+
+function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}
+
+interface PlacedMessage {
+  readonly name: string;
+  readonly indexes: readonly number[];
+}
+
+function messagesIn(messages: readonly Message[], scope: string, outer: readonly number[]): PlacedMessage[] {
+  return messages.flatMap((message, index) => {
+    const placed = { name: join(scope, message.name), indexes: [...outer, index] };
+    return isMapEntry(message) ? [] : [placed, ...messagesIn(message.messages, placed.name, placed.indexes)];
+  });
+}
+
+/** Finds a message by its full name, or by an end of it that no other message has. */
+function findMessage(file: ProtoFile, named: string): PlacedMessage {
+  const all = messagesIn(file.messages, file.package, []);
+  const alike = all.filter(({ name }) => name.endsWith(`.${named}`));
+  const found =
+    all.find(({ name }) => name === named.replace(/^\./, '') || name === join(file.package, named)) ??
+    (alike.length === 1 ? alike[0] : undefined);
+  if (found) return found;
+  const names = (alike.length > 1 ? alike : all).slice(0, MAX_LISTED).map(({ name }) => name);
+  throw new Error(
+    `The schema has ${alike.length > 1 ? 'more than one' : 'no'} message ${JSON.stringify(named)}; it has ${names.join(', ')}`,
+  );
+}
+
+/** The indexes have Avro's form of numbers, not Protobuf's. */
+function writeMessageIndexes(indexes: readonly number[]): Buffer {
+  if (indexes.length === 1 && indexes[0] === 0) return FIRST_MESSAGE;
+  const output = new ByteOutput();
+  for (const number of [indexes.length, ...indexes]) output.long(BigInt(number));
+  return output.finish();
+}
+
+/** A count and then that many indexes; a count of 0 stands for the first message of the schema. */
+function readMessageIndexes(payload: Buffer): { indexes: number[]; length: number } {
+  let position = 0;
+  const readNumber = (): number => {
+    let value = 0;
+    for (let shift = 1; shift <= 2 ** 28; shift *= 128) {
+      const byte = payload[position++];
+      if (byte === undefined) throw new Error('The payload ends within its message indexes');
+      value += (byte & 0x7f) * shift;
+      if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+    }
+    throw new Error('A message index has more than 32 bits');
+  };
+  const count = readNumber();
+  if (count < 0 || count > MAX_INDEX_COUNT) throw new Error(`The payload has ${count} message indexes`);
+  const indexes = Array.from({ length: count }, readNumber);
+  return { indexes: count === 0 ? [0] : indexes, length: position };
+}
+
+function findMessageName(file: ProtoFile, indexes: readonly number[]): string {
+  let messages: readonly Message[] = file.messages;
+  let name = file.package;
+  for (const index of indexes) {
+    // Clients for JavaScript do not count the entries of maps, others do. Nobody sends an entry alone.
+    const counted = messages[index];
+    const message = counted && isMapEntry(counted) ? messages.filter((one) => !isMapEntry(one))[index] : counted;
+    if (!message) throw new Error(`The schema has no message with the indexes [${indexes.join(', ')}]`);
+    name = join(name, message.name);
+    messages = message.messages;
+  }
+  return name;
+}

@@ -1,0 +1,349 @@
+import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ZERO_UUID } from '../../base/uuid.ts';
+import { createTopics } from '../../client/admin/topics.ts';
+import { Fetcher, type RecordCursor } from '../../client/fetcher.ts';
+import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
+import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';
+import type { Connection } from '../../network/connection.ts';
+import { errorOf, isRetriable, isStaleMetadata, namedError } from '../../network/errors.ts';
+import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts';
+import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
+import { BatchBuilder } from '../../records/batch-builder.ts';
+import { conditionalBaseOffset } from '../../records/conditional-batch.ts';
+import type { SchemasRecord } from './records.ts';
+import { SchemaState } from './state.ts';
+
+export interface SchemasTopicOptions {
+  /** The settings of the client, by Kafka's names: `bootstrap.servers`, and others when the cluster needs them. */
+  readonly properties: ReadonlyMap<string, string>;
+  readonly environment: Partial<ClientEnvironment>;
+}
+
+/** The outcome of a write. It was `refused` when the log had other records than the writer knew, or there was no leader for it. */
+export type Outcome = 'written' | 'refused';
+
+/** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
+const MAX_PLAIN_BYTES = 500_000;
+/** Others are served after this many bytes of records. One compressed response can hold hundreds of large schemas. */
+const MAX_TURN_BYTES = 1_000_000;
+const TIMEOUT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 500;
+const POLL_MS = 1000;
+const LATEST = -1;
+const EARLIEST = -2;
+const ALL_REPLICAS = -1;
+const LAST_VERSION_WITH_NAMES = 12;
+
+const SETTINGS: readonly [string, string][] = [
+  ['client.id', 'ottla-schema-registry'],
+  ['request.timeout.ms', String(TIMEOUT_MS)],
+  ['default.api.timeout.ms', String(TIMEOUT_MS)],
+];
+const FETCHER_SETTINGS: readonly [string, string][] = [
+  ['auto.offset.reset', 'earliest'],
+  ['allow.auto.create.topics', 'false'],
+  ['fetch.max.wait.ms', '5000'],
+];
+
+/** The connections to the cluster. A fetch waits for new records, and requests on the same connection would wait behind it. */
+interface Clients {
+  readonly client: KafkaClient;
+  readonly fetcher: Fetcher;
+}
+
+/**
+ * Follows the topic `_schemas` of any Kafka, and writes to it. It knows nothing about requests: tools use it to decode records,
+ * also those of Confluent's registry. The first call connects.
+ */
+export class SchemasTopic {
+  readonly #options: SchemasTopicOptions;
+  #state = new SchemaState();
+  /** The offset after the last record in the state. */
+  #nextOffset = 0;
+  /** False when the topic must be read from its start. */
+  #canReadOn = false;
+  /** The id of the topic that the state comes from; zero when it is not known. */
+  #topicId = ZERO_UUID;
+  #connecting: Promise<Clients> | undefined;
+  #clients: Clients | undefined;
+  /** The reading that runs, and the one that starts after it for everybody who asks meanwhile. */
+  #reading: Promise<boolean> = Promise.resolve(false);
+  #nextReading: Promise<boolean> | undefined;
+  #isClosed = false;
+
+  constructor(options: SchemasTopicOptions) {
+    this.#options = options;
+  }
+
+  /** The state as far as the topic was read. */
+  get state(): SchemaState {
+    return this.#state;
+  }
+
+  /** The offset that the next record gets, if the state is complete. */
+  get nextOffset(): number {
+    return this.#nextOffset;
+  }
+
+  /** The id of the broker that leads the topic; undefined when it is not known. */
+  get leaderId(): number | undefined {
+    return this.#clients?.client.metadata.leader(TOPIC, 0)?.id;
+  }
+
+  get clusterId(): string {
+    return this.#clients?.client.metadata.clusterId ?? '';
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#clients?.client.close();
+    this.#clients?.fetcher.close();
+  }
+
+  /** Reads all records that were acknowledged before this call. False when the topic does not exist; then the state is empty. */
+  catchUp(): Promise<boolean> {
+    this.#nextReading ??= this.#reading
+      .catch(() => {})
+      .then(() => {
+        this.#nextReading = undefined;
+        this.#reading = this.#readToEnd();
+        return this.#reading;
+      });
+    return this.#nextReading;
+  }
+
+  async #readToEnd(): Promise<boolean> {
+    const clients = await this.#connect();
+    for (;;) {
+      const end = await this.#offsetAt(LATEST, clients.client);
+      if (end === undefined) {
+        this.#state = new SchemaState();
+        this.#nextOffset = 0;
+        this.#canReadOn = false;
+        return false;
+      }
+      if (await this.#readOn(clients, end)) return true;
+      this.#canReadOn = false;
+      if (await this.#readAll(clients, end)) return true;
+    }
+  }
+
+  /**
+   * Adds the new records to the state. Returns false when the topic was replaced, or when offsets are missing: compaction has then
+   * removed records that this reader never saw, and one of them may have been a deletion.
+   */
+  async #readOn(clients: Clients, end: number): Promise<boolean> {
+    if (!this.#canReadOn || this.#nextOffset > end || topicIdOf(clients.client) !== this.#topicId) return false;
+    const isWhole = await this.#read(clients, end, (cursor) => {
+      if (cursor.offset !== this.#nextOffset) return false;
+      this.#state.apply(textsOf(cursor));
+      this.#nextOffset = cursor.offset + 1;
+      return true;
+    });
+    return isWhole && clients.fetcher.position(TOPIC, 0) === this.#nextOffset;
+  }
+
+  /** Reads the topic from its start. Others see the new state only when it is complete. False when the topic was replaced meanwhile. */
+  async #readAll(clients: Clients, end: number): Promise<boolean> {
+    const start = await this.#offsetAt(EARLIEST, clients.client);
+    if (start === undefined) return false;
+    const state = new SchemaState(start);
+    this.#topicId = topicIdOf(clients.client);
+    clients.fetcher.assign([{ topic: TOPIC, partition: 0, offset: start }]);
+    const isWhole = await this.#read(clients, end, (cursor) => {
+      state.apply(textsOf(cursor));
+      return true;
+    });
+    if (!isWhole) return false;
+    this.#state = state;
+    this.#nextOffset = clients.fetcher.position(TOPIC, 0) ?? start;
+    this.#canReadOn = true;
+    return true;
+  }
+
+  /** Visits the records up to `end`, and maybe more. Returns false when `visit` does, or when the topic was replaced. */
+  async #read({ client, fetcher }: Clients, end: number, visit: (cursor: RecordCursor) => boolean): Promise<boolean> {
+    let isWhole = true;
+    let turnBytes = 0;
+    for (let idleMs = 0; isWhole && (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
+      const count = await fetcher.poll(POLL_MS, (cursor) => {
+        isWhole = visit(cursor);
+        turnBytes += cursor.valueLength;
+        return isWhole && turnBytes < MAX_TURN_BYTES;
+      });
+      if (turnBytes >= MAX_TURN_BYTES) {
+        await client.sleep(1);
+        turnBytes = 0;
+      }
+      if (await this.#isReplaced(client, fetcher)) return false;
+      idleMs = count > 0 ? 0 : idleMs + POLL_MS;
+      if (idleMs < TIMEOUT_MS) continue;
+      throw new KafkaError('REQUEST_TIMED_OUT', `${TOPIC} has records up to offset ${end}, and no more arrive`);
+    }
+    return isWhole && !(await this.#isReplaced(client, fetcher));
+  }
+
+  /** True when the topic was deleted and created again. The fetcher notices it first, because it asks for the topic by its id. */
+  async #isReplaced(client: KafkaClient, fetcher: Fetcher): Promise<boolean> {
+    const isOther = (topicId: string): boolean => topicId !== ZERO_UUID && topicId !== this.#topicId;
+    if (isOther(topicIdOf(fetcher.client))) await this.refreshLeader();
+    return isOther(topicIdOf(client));
+  }
+
+  /** The first offset, or the one after the last acknowledged record. Undefined when the topic does not exist. */
+  async #offsetAt(timestamp: number, client: KafkaClient): Promise<number | undefined> {
+    if (!(await this.#exists(client))) return undefined;
+    try {
+      return await this.#atLeader(client, async (connection) => {
+        // The offset belongs to the topic with the id that the leader knows now.
+        const [offset] = await Promise.all([listOffset(connection, timestamp), describeTopic(connection, client)]);
+        return offset;
+      });
+    } catch (error) {
+      if (isMissingTopic(error)) return undefined;
+      throw error;
+    }
+  }
+
+  #connect(): Promise<Clients> {
+    this.#connecting ??= this.#open().catch((error) => {
+      this.#connecting = undefined;
+      throw error;
+    });
+    return this.#connecting;
+  }
+
+  async #open(): Promise<Clients> {
+    const { properties, environment } = this.#options;
+    const settings = new Map([...properties, ...SETTINGS]);
+    const client = await KafkaClient.create('admin', settings, environment);
+    const fetcher = await Fetcher.create(new Map([...settings, ...FETCHER_SETTINGS]), { environment });
+    this.#clients = { client, fetcher };
+    if (this.#isClosed) this.close();
+    return this.#clients;
+  }
+
+  async #exists(client: KafkaClient): Promise<boolean> {
+    if (client.metadata.leader(TOPIC, 0) === undefined) await this.refreshLeader();
+    const error = errorOf(client.metadata.topics.get(TOPIC)?.errorCode ?? 0);
+    if (isMissingTopic(error)) return false;
+    if (error !== undefined && !isRetriable(error)) throw error;
+    return true;
+  }
+
+  /** Asks a broker again who leads the topic. */
+  async refreshLeader(): Promise<void> {
+    const { client } = await this.#connect();
+    await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + TIMEOUT_MS);
+  }
+
+  /** Creates the topic. The controller chooses the replicas. The rest is stated, because the controller may be Apache Kafka's. */
+  async create(): Promise<void> {
+    const { client } = await this.#connect();
+    const configs = new Map([['cleanup.policy', 'compact']]);
+    const result = (await createTopics(client, [{ name: TOPIC, numPartitions: 1, configs }])).get(TOPIC);
+    if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
+    await this.refreshLeader();
+  }
+
+  /**
+   * Writes records in one batch, all or none, and only if the log ends at `offset`. So they never follow a record that their writer
+   * did not know, such as one whose write timed out and commits later. After a refusal that came from a change of the leader, and after
+   * an error, the records may be in the log nevertheless.
+   */
+  async append(records: readonly SchemasRecord[], offset: number): Promise<Outcome> {
+    const { client } = await this.#connect();
+    const batch = new BatchBuilder();
+    for (const { key, value } of records) {
+      batch.append(client.environment.clock.nowMs(), Buffer.from(key), value === null ? null : Buffer.from(value));
+    }
+    const codec = batch.sizeBytes > MAX_PLAIN_BYTES ? 'gzip' : 'none';
+    const bytes = batch.finish({ baseOffset: conditionalBaseOffset(offset), codec });
+    if (this.leaderId === undefined) return 'refused';
+    try {
+      await produce(await this.#connectTo(this.leaderId, client), bytes);
+      return 'written';
+    } catch (error) {
+      if (isStaleMetadata(error) || (error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE'))
+        return 'refused';
+      throw error;
+    }
+  }
+
+  // The time is short, because a leader that does not answer will soon be replaced.
+  #connectTo(brokerId: number, client: KafkaClient): Promise<Connection> {
+    return client.assign(brokerId, client.environment.clock.nowMs() + CONNECT_TIMEOUT_MS, 'schema registry');
+  }
+
+  /** Runs `attempt` at the leader, again while there is no leader or another one. */
+  async #atLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
+    const { clock } = client.environment;
+    const deadlineMs = clock.nowMs() + TIMEOUT_MS;
+    for (let tries = 0; ; tries++) {
+      try {
+        if (this.leaderId === undefined) throw namedError('LEADER_NOT_AVAILABLE');
+        return await attempt(await this.#connectTo(this.leaderId, client));
+      } catch (error) {
+        if (!isRetriable(error) || client.isClosed || clock.nowMs() >= deadlineMs) throw error;
+        await client.sleep(client.retryBackoffMs(tries));
+        await this.refreshLeader();
+        if (!(await this.#exists(client))) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
+      }
+    }
+  }
+}
+
+function isMissingTopic(error: unknown): boolean {
+  return error instanceof KafkaError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
+}
+
+function textsOf({ buffer, keyStart, keyLength, valueStart, valueLength }: RecordCursor): SchemasRecord {
+  return {
+    key: buffer.toString('utf8', keyStart, keyStart + Math.max(0, keyLength)),
+    // Karapace removes keys with empty values.
+    value: valueLength <= 0 ? null : buffer.toString('utf8', valueStart, valueStart + valueLength),
+  };
+}
+
+function topicIdOf({ metadata }: KafkaClient): string {
+  return metadata.topics.get(TOPIC)?.topicId ?? ZERO_UUID;
+}
+
+async function describeTopic(connection: Connection, client: KafkaClient): Promise<void> {
+  const body = (version: number) => ({
+    topics: [{ name: TOPIC }],
+    ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
+  });
+  const response = await connection.send(metadataRequest, metadataResponse, body, { timeoutMs: TIMEOUT_MS });
+  if (response.brokers.length > 0) client.takeMetadata(response);
+}
+
+async function listOffset(connection: Connection, timestamp: number): Promise<number> {
+  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp }] }];
+  const response = await connection.send(
+    listOffsetsRequest,
+    listOffsetsResponse,
+    { replicaId: -1, topics },
+    { timeoutMs: TIMEOUT_MS },
+  );
+  const partition = response.topics[0]?.partitions[0];
+  const error = partition === undefined ? namedError('UNKNOWN_SERVER_ERROR') : errorOf(partition.errorCode);
+  if (partition === undefined || error !== undefined) throw error;
+  return partition.offset;
+}
+
+async function produce(connection: Connection, records: Buffer): Promise<void> {
+  const partitionData = [{ index: 0, records }];
+  const response = await connection.send(
+    produceRequest,
+    produceResponse,
+    { acks: ALL_REPLICAS, timeoutMs: TIMEOUT_MS, topicData: [{ name: TOPIC, partitionData }] },
+    { timeoutMs: TIMEOUT_MS + POLL_MS, maxVersion: LAST_VERSION_WITH_NAMES },
+  );
+  const partition = response.responses[0]?.partitionResponses[0];
+  const error =
+    partition === undefined ? namedError('UNKNOWN_SERVER_ERROR') : errorOf(partition.errorCode, partition.errorMessage);
+  if (error !== undefined) throw error;
+}
