@@ -17,7 +17,7 @@ export { ClusterError, type NodeRole } from './cluster/layout.ts';
 export type { NodeState } from './cluster/processes/node-process.ts';
 export type { ClusterNode, ClusterTopic } from './cluster/running-cluster.ts';
 export type { FaultOptions } from './testing/faults.ts';
-export type { GroupExpectation } from './testing/group-standing.ts';
+export type { GroupExpectation } from './testing/group-expectation.ts';
 export type { ClearOptions } from './testing/options.ts';
 export type { Content, RecordToWrite, StoredRecord } from './testing/records.ts';
 export type { AclRule, ClientOptions, SecurityOptions } from './testing/security.ts';

@@ -10,7 +10,7 @@ import { allowedTo } from '../client/refusals/allowed.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
 import * as batch from '../records/record-batch.ts';
-import { transactionalProducers } from './producers.ts';
+import { transactionalProducers } from './transactions.ts';
 
 /** The offsets of a partition from `offset` up to `endOffset`, which is not included. */
 export interface Backlog extends TopicPartition {

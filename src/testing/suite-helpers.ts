@@ -4,7 +4,7 @@ import { KafkaClient } from '../client/index.ts';
 import { Producer } from '../client/producer.ts';
 import { type Access, clientProperties } from '../security/setup/client-settings.ts';
 import { clearRecords } from './clear.ts';
-import { type GroupExpectation, groupStanding, isExpected, standingText } from './group-standing.ts';
+import { type GroupExpectation, groupStanding, isExpected, standingText } from './group-expectation.ts';
 import { type ClearOptions, checkClear, checkOptions } from './options.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from './records.ts';
 import { encodeRecords } from './schemas.ts';

@@ -1,7 +1,7 @@
 /** Goal: a button that takes away the majority of the controllers warns first, and only then. */
 import { expect, test } from 'vitest';
 import type { ClusterNode } from '../../src/page/api.ts';
-import { majorityWarning } from '../../src/page/app/screens/cluster-majority.ts';
+import { majorityWarning } from '../../src/page/app/screens/cluster/majority.ts';
 
 type State = 'running' | 'paused' | 'stopped';
 

@@ -3,7 +3,7 @@ import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { afterEach, expect, test } from 'vitest';
 import type { Broker } from '../../src/index.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
-import { CommitRates, partitionsOf, summaryOf } from '../../src/page/groups/group-facts.ts';
+import { CommitRates, partitionsOf, summaryOf } from '../../src/page/groups/group-summary.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
 import { brokers } from '../broker/harness.ts';

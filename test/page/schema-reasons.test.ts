@@ -1,6 +1,6 @@
 /** Goal: a person who changes a schema reads sentences, not the texts that the registry makes for programs. */
 import { expect, test } from 'vitest';
-import { reasonsIn } from '../../src/page/app/screens/schema-text.ts';
+import { reasonsIn } from '../../src/page/app/screens/schemas/schema-text.ts';
 import { brokers } from '../broker/harness.ts';
 import { ask, registryAt } from '../registry/harness.ts';
 

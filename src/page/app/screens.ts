@@ -1,12 +1,12 @@
 import type { ComponentType } from 'preact';
 import type { Hello } from '../api.ts';
-import { Clients } from './screens/clients.tsx';
-import { Cluster } from './screens/cluster.tsx';
+import { Clients } from './screens/clients/clients.tsx';
+import { Cluster } from './screens/cluster/cluster.tsx';
 import { Doctor } from './screens/doctor.tsx';
-import { Groups } from './screens/groups.tsx';
-import { Records } from './screens/records.tsx';
-import { Schemas } from './screens/schemas.tsx';
-import { Topics } from './screens/topics.tsx';
+import { Groups } from './screens/groups/groups.tsx';
+import { Records } from './screens/records/records.tsx';
+import { Schemas } from './screens/schemas/schemas.tsx';
+import { Topics } from './screens/topics/topics.tsx';
 
 export interface Screen {
   /** The first part of the address. */

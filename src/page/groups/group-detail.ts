@@ -18,7 +18,7 @@ import {
   readGroups,
   summaryOf,
   withLags,
-} from './group-facts.ts';
+} from './group-summary.ts';
 import { askForDeliveries, explainDeliveries } from './share-deliveries.ts';
 import { notReadyReason } from './streams-groups.ts';
 

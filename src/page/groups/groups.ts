@@ -7,7 +7,7 @@ import { LiveLoop } from '../live-loop.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { registryDecoding } from '../records/schema-decoding.ts';
 import { readGroup } from './group-detail.ts';
-import { CommitRates, type EndOffsets, readGroups, summaryOf, withLags } from './group-facts.ts';
+import { CommitRates, type EndOffsets, readGroups, summaryOf, withLags } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
 
 /** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */

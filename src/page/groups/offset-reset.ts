@@ -7,7 +7,7 @@ import { HttpError } from '../http/answer.ts';
 import { firstRecordFrom } from '../records/detail.ts';
 import type { ClusterLogs, ReadableLog } from '../records/logs.ts';
 import type { Decoding } from '../records/schema-decoding.ts';
-import { byPartition } from './group-facts.ts';
+import { byPartition } from './group-summary.ts';
 
 /** The preview reads one record in each partition. */
 const MAX_PREVIEWS = 100;

@@ -11,7 +11,7 @@ import {
 } from '../../client/admin/streams-groups.ts';
 import type { CallOptions, KafkaClient } from '../../client/index.ts';
 import type { StreamsGroup } from '../../groups/streams/streams-group.ts';
-import type { DescribedGroup, GroupFacts } from './group-facts.ts';
+import type { DescribedGroup, GroupFacts } from './group-summary.ts';
 
 type StreamsFacts = Pick<GroupFacts, 'description' | 'topology'>;
 /** The numbers of partitions by topic: 0 for a missing topic, undefined when no broker has told it. */

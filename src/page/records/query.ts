@@ -1,5 +1,5 @@
-import { parseMoment } from '../../base/moments.ts';
 import { compareNumbers, jsonAt } from '../../base/text/json-members.ts';
+import { parseMoment } from '../../base/text/moments.ts';
 import type { Condition, QueriedRecord } from './query-conditions.ts';
 import { allOf, anyOf, anyText, none, not, onPlace, onRecord, wildcard } from './query-conditions.ts';
 

@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { PageContext } from '../context.ts';
-import { readGroups, topicsOf } from '../groups/group-facts.ts';
+import { readGroups, topicsOf } from '../groups/group-summary.ts';
 
 /** The names of the groups that read a topic, by topic. */
 export type Readers = ReadonlyMap<string, readonly string[]>;

@@ -3,7 +3,7 @@ import { Fetcher } from '../../client/fetcher.ts';
 import { GroupConsumer } from '../../client/group-consumer.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Properties } from '../../configs/properties.ts';
-import { transactionalProducers } from '../../inspect/producers.ts';
+import { transactionalProducers } from '../../inspect/transactions.ts';
 import { CLOSE_MS } from '../shared/end-request.ts';
 import { connectionNews } from '../shared/records/connection-news.ts';
 import { openTransactionsText, watchOpenTransactions } from '../shared/records/open-transactions.ts';

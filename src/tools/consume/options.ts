@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import { MOMENT_FORMS, parseMoment } from '../../base/moments.ts';
+import { MOMENT_FORMS, parseMoment } from '../../base/text/moments.ts';
 import type { ClusterOptions } from '../shared/records/topic-client.ts';
 import type { ToolIo } from '../shared/tool.ts';
 import type { Start } from './ranges.ts';

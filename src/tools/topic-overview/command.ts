@@ -26,7 +26,7 @@ interface Options {
 async function show(names: readonly string[], options: Options, io: ToolIo): Promise<void> {
   const [{ withOwnAdmin }, { topicOverviews }, { overviewTable, transactionsNote }] = await Promise.all([
     import('../shared/admin/own-admin.ts'),
-    import('./overview.ts'),
+    import('../../inspect/topic-overview.ts'),
     import('./print.ts'),
   ]);
   const { topics, none } = await withOwnAdmin('ottla topics', options, io, async (admin) => {

@@ -1,5 +1,5 @@
+import type { TopicOverview, TopicReader } from '../../inspect/topic-overview.ts';
 import { terminalTable } from '../shared/terminal/terminal.ts';
-import type { TopicOverview, TopicReader } from './overview.ts';
 
 const UNITS = [
   [1e12, 'TB'],

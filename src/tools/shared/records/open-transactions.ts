@@ -3,7 +3,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { isOpen, type PartitionProducer, transactionalProducers } from '../../../inspect/producers.ts';
+import { isOpen, type PartitionProducer, transactionalProducers } from '../../../inspect/transactions.ts';
 import { siblingTool } from '../admin/group-tools.ts';
 import type { ToolIo } from '../tool.ts';
 

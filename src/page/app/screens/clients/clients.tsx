@@ -1,12 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { ClientSummary, ClientsEvent, Hello } from '../../api.ts';
-import { count } from '../format.ts';
-import { Ago, Command, Lost, OtherPages, Search } from '../parts/basics.tsx';
-import { List } from '../parts/list.tsx';
-import { parts, query, setQuery, to } from '../route.ts';
-import { useLive } from '../server.ts';
-import { Client } from './clients-client.tsx';
+import type { ClientSummary, ClientsEvent, Hello } from '../../../api.ts';
+import { count } from '../../format.ts';
+import { Ago, Command, Lost, OtherPages, Search } from '../../parts/basics.tsx';
+import { List } from '../../parts/list.tsx';
+import { parts, query, setQuery, to } from '../../route.ts';
+import { useLive } from '../../server.ts';
+import { Client } from './client.tsx';
 
 /** All clients of this broker, or the requests of one of them. */
 export function Clients({ hello }: { readonly hello: Hello }): JSX.Element {

@@ -1,8 +1,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { Dialog, Failed } from '../parts/basics.tsx';
-import { go, query, to } from '../route.ts';
-import { request, useAnswer } from '../server.ts';
+import { Dialog, Failed } from '../../parts/basics.tsx';
+import { go, query, to } from '../../route.ts';
+import { request, useAnswer } from '../../server.ts';
 import { differenceOf, indented, reasonsIn } from './schema-text.ts';
 import { formatName, type SchemaVersion } from './schemas.tsx';
 

@@ -1,11 +1,11 @@
 import { type Signal, signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import type { Content, NewContent, NewRecord, RecordDetail, RecordPlace } from '../../api.ts';
-import { bytes } from '../format.ts';
-import { Dialog } from '../parts/basics.tsx';
-import { go, to } from '../route.ts';
-import { request, useAnswer } from '../server.ts';
+import type { Content, NewContent, NewRecord, RecordDetail, RecordPlace } from '../../../api.ts';
+import { bytes } from '../../format.ts';
+import { Dialog } from '../../parts/basics.tsx';
+import { go, to } from '../../route.ts';
+import { request, useAnswer } from '../../server.ts';
 
 /** The time after the last key before the schemas of a topic are looked up. */
 const TYPING_MS = 150;

@@ -1,4 +1,4 @@
-import type { ClusterNode, NodeCommand } from '../../api.ts';
+import type { ClusterNode, NodeCommand } from '../../../api.ts';
 
 /** The actions after which a controller does not take part, each with the button that ends that. */
 const WAYS_BACK: Partial<Record<NodeCommand['action'], string>> = {

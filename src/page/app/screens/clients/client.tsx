@@ -1,10 +1,10 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../api.ts';
-import { bytes, count, counted, exactTime } from '../format.ts';
-import { Copy, Lost, Search } from '../parts/basics.tsx';
-import { query, setQuery, to } from '../route.ts';
-import { useLive } from '../server.ts';
+import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../../api.ts';
+import { bytes, count, counted, exactTime } from '../../format.ts';
+import { Copy, Lost, Search } from '../../parts/basics.tsx';
+import { query, setQuery, to } from '../../route.ts';
+import { useLive } from '../../server.ts';
 import { clientName, libraryText } from './clients.tsx';
 
 const MAX_KEPT = 1000;

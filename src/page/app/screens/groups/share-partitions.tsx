@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import type { ExplainedDeliveries, GroupDetail } from '../../api.ts';
-import { count } from '../format.ts';
-import { TableHead, useFirst } from '../parts/table.tsx';
-import { to } from '../route.ts';
+import type { ExplainedDeliveries, GroupDetail } from '../../../api.ts';
+import { count } from '../../format.ts';
+import { TableHead, useFirst } from '../../parts/table.tsx';
+import { to } from '../../route.ts';
 
 const FIRST_ROWS = 50;
 

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import type { Hello } from '../../api.ts';
-import { counted } from '../format.ts';
-import { Command, Failed, Search } from '../parts/basics.tsx';
-import { List } from '../parts/list.tsx';
-import { parts, query, setQuery, to } from '../route.ts';
-import { useAnswer } from '../server.ts';
-import { Subject, topicOf, useTopics } from './schema-subject.tsx';
+import type { Hello } from '../../../api.ts';
+import { counted } from '../../format.ts';
+import { Command, Failed, Search } from '../../parts/basics.tsx';
+import { List } from '../../parts/list.tsx';
+import { parts, query, setQuery, to } from '../../route.ts';
+import { useAnswer } from '../../server.ts';
+import { Subject, topicOf, useTopics } from './subject.tsx';
 
 /** A version of a subject, as the registry returns it. */
 export interface SchemaVersion {

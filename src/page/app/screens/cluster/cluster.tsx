@@ -1,12 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, Hello } from '../../api.ts';
-import { counted, exactTime, time } from '../format.ts';
-import { Command } from '../parts/basics.tsx';
-import { ReplicaCells, TableHead } from '../parts/table.tsx';
-import { query, setQuery } from '../route.ts';
-import { useAnswer, useLive } from '../server.ts';
-import { Nodes, OtherPages } from './cluster-nodes.tsx';
+import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, Hello } from '../../../api.ts';
+import { counted, exactTime, time } from '../../format.ts';
+import { Command } from '../../parts/basics.tsx';
+import { ReplicaCells, TableHead } from '../../parts/table.tsx';
+import { query, setQuery } from '../../route.ts';
+import { useAnswer, useLive } from '../../server.ts';
+import { Nodes, OtherPages } from './nodes.tsx';
 
 const MAX_EVENTS = 500;
 

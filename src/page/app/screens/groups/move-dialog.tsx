@@ -1,12 +1,12 @@
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { GroupDetail, OffsetChange, OffsetReset } from '../../api.ts';
-import { count, counted } from '../format.ts';
-import { FormDialog } from '../parts/form-dialog.tsx';
-import { TableHead } from '../parts/table.tsx';
-import { to } from '../route.ts';
-import { request } from '../server.ts';
+import type { GroupDetail, OffsetChange, OffsetReset } from '../../../api.ts';
+import { count, counted } from '../../format.ts';
+import { FormDialog } from '../../parts/form-dialog.tsx';
+import { TableHead } from '../../parts/table.tsx';
+import { to } from '../../route.ts';
+import { request } from '../../server.ts';
 
 /** The time after the last key before the preview is asked for. */
 const TYPING_MS = 250;

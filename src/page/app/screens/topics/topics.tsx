@@ -1,14 +1,14 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../api.ts';
-import { bytes, count } from '../format.ts';
-import { useKeys } from '../keys.ts';
-import { Command, Loading, Lost, NoneVisible, Search } from '../parts/basics.tsx';
-import { FormDialog } from '../parts/form-dialog.tsx';
-import { List } from '../parts/list.tsx';
-import { go, parts, query, setQuery, to } from '../route.ts';
-import { request, useLive } from '../server.ts';
-import { Topic } from './topics-topic.tsx';
+import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../../api.ts';
+import { bytes, count } from '../../format.ts';
+import { useKeys } from '../../keys.ts';
+import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { FormDialog } from '../../parts/form-dialog.tsx';
+import { List } from '../../parts/list.tsx';
+import { go, parts, query, setQuery, to } from '../../route.ts';
+import { request, useLive } from '../../server.ts';
+import { Topic } from './topic.tsx';
 
 /** All topics, or one of them. */
 export function Topics({ hello }: { readonly hello: Hello }): JSX.Element {

@@ -1,15 +1,15 @@
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { Hello, RecordSummary } from '../../api.ts';
-import { bytes, count, counted, time } from '../format.ts';
-import { useKeys } from '../keys.ts';
-import { Command, Loading, Lost, NoneVisible, Search } from '../parts/basics.tsx';
-import { List } from '../parts/list.tsx';
-import { go, parts, query, setQuery, to } from '../route.ts';
-import { RecordDetails } from './records-detail.tsx';
-import { RecordForm } from './records-form.tsx';
-import { keyOf, type RecordList, useRecords } from './records-state.ts';
+import type { Hello, RecordSummary } from '../../../api.ts';
+import { bytes, count, counted, time } from '../../format.ts';
+import { useKeys } from '../../keys.ts';
+import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { List } from '../../parts/list.tsx';
+import { go, parts, query, setQuery, to } from '../../route.ts';
+import { RecordDetails } from './detail.tsx';
+import { RecordForm } from './form.tsx';
+import { keyOf, type RecordList, useRecords } from './state.ts';
 
 /** The time after the last key before a search starts. */
 const TYPING_MS = 250;

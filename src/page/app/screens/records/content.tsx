@@ -1,9 +1,9 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { type JsonMember, jsonMembers, unquoted } from '../../../base/text/json-members.ts';
-import type { Content } from '../../api.ts';
-import { bytes, count } from '../format.ts';
-import { query, setQuery, to } from '../route.ts';
+import { type JsonMember, jsonMembers, unquoted } from '../../../../base/text/json-members.ts';
+import type { Content } from '../../../api.ts';
+import { bytes, count } from '../../format.ts';
+import { query, setQuery, to } from '../../route.ts';
 
 /** Members that are shown at first, and with each click on "more". */
 const MEMBERS = 100;

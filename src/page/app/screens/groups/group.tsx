@@ -8,18 +8,18 @@ import type {
   GroupPartition,
   Hello,
   TimelineEvent,
-} from '../../api.ts';
-import { memberName } from '../../groups/member-name.ts';
-import { count, counted } from '../format.ts';
-import { Ago, Command, Findings, Lost, OtherPages } from '../parts/basics.tsx';
-import { FormDialog } from '../parts/form-dialog.tsx';
-import { TableHead, useFirst } from '../parts/table.tsx';
-import { go, to } from '../route.ts';
-import { request, useAnswer, useLive } from '../server.ts';
+} from '../../../api.ts';
+import { memberName } from '../../../groups/member-name.ts';
+import { count, counted } from '../../format.ts';
+import { Ago, Command, Findings, Lost, OtherPages } from '../../parts/basics.tsx';
+import { FormDialog } from '../../parts/form-dialog.tsx';
+import { TableHead, useFirst } from '../../parts/table.tsx';
+import { go, to } from '../../route.ts';
+import { request, useAnswer, useLive } from '../../server.ts';
 import { isOther, stateText } from './groups.tsx';
-import { MoveDialog } from './groups-move.tsx';
-import { SharePartitions } from './groups-share.tsx';
-import { Timeline } from './groups-timeline.tsx';
+import { MoveDialog } from './move-dialog.tsx';
+import { SharePartitions } from './share-partitions.tsx';
+import { Timeline } from './timeline.tsx';
 
 const FIRST_PARTITIONS = 50;
 const MAX_MEMBERS = 100;

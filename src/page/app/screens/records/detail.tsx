@@ -1,14 +1,14 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { RecordDetail, RecordReader, RecordTransaction, TransactionState } from '../../api.ts';
-import { ago, bytes, count, counted, exactTime } from '../format.ts';
-import { useKeys } from '../keys.ts';
-import { Copy } from '../parts/basics.tsx';
-import { go, to } from '../route.ts';
-import { useAnswer } from '../server.ts';
-import { ContentView, textOf } from './records-content.tsx';
-import { RecordForm } from './records-form.tsx';
+import type { RecordDetail, RecordReader, RecordTransaction, TransactionState } from '../../../api.ts';
+import { ago, bytes, count, counted, exactTime } from '../../format.ts';
+import { useKeys } from '../../keys.ts';
+import { Copy } from '../../parts/basics.tsx';
+import { go, to } from '../../route.ts';
+import { useAnswer } from '../../server.ts';
+import { ContentView, textOf } from './content.tsx';
+import { RecordForm } from './form.tsx';
 
 const READERS_MS = 2000;
 

@@ -1,10 +1,10 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { TopicConfig, TopicDetail } from '../../api.ts';
-import { FormDialog } from '../parts/form-dialog.tsx';
-import { TableHead, useFirst } from '../parts/table.tsx';
-import { to } from '../route.ts';
-import { request } from '../server.ts';
+import type { TopicConfig, TopicDetail } from '../../../api.ts';
+import { FormDialog } from '../../parts/form-dialog.tsx';
+import { TableHead, useFirst } from '../../parts/table.tsx';
+import { to } from '../../route.ts';
+import { request } from '../../server.ts';
 
 /** The configs that people need most; the server sends them first. */
 const FIRST_CONFIGS = 8;

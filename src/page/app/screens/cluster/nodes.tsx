@@ -1,11 +1,11 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { ClusterNode, ClusterView, Hello, NodeCommand } from '../../api.ts';
-import { count } from '../format.ts';
-import { FormDialog } from '../parts/form-dialog.tsx';
-import { TableHead } from '../parts/table.tsx';
-import { request } from '../server.ts';
-import { majorityWarning } from './cluster-majority.ts';
+import type { ClusterNode, ClusterView, Hello, NodeCommand } from '../../../api.ts';
+import { count } from '../../format.ts';
+import { FormDialog } from '../../parts/form-dialog.tsx';
+import { TableHead } from '../../parts/table.tsx';
+import { request } from '../../server.ts';
+import { majorityWarning } from './majority.ts';
 
 type Action = NodeCommand['action'];
 

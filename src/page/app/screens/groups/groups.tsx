@@ -1,12 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { GroupSummary, GroupsEvent, Hello } from '../../api.ts';
-import { count } from '../format.ts';
-import { Command, Loading, Lost, NoneVisible, Search } from '../parts/basics.tsx';
-import { List } from '../parts/list.tsx';
-import { parts, query, setQuery, to } from '../route.ts';
-import { useLive } from '../server.ts';
-import { Group } from './groups-group.tsx';
+import type { GroupSummary, GroupsEvent, Hello } from '../../../api.ts';
+import { count } from '../../format.ts';
+import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { List } from '../../parts/list.tsx';
+import { parts, query, setQuery, to } from '../../route.ts';
+import { useLive } from '../../server.ts';
+import { Group } from './group.tsx';
 
 /** All groups, or one of them. */
 export function Groups({ hello }: { readonly hello: Hello }): JSX.Element {

@@ -10,8 +10,8 @@ import type {
   SearchProgress,
   TransactionalRecord,
   TransactionState,
-} from '../../api.ts';
-import { type Connection, request, useAnswer, useLive } from '../server.ts';
+} from '../../../api.ts';
+import { type Connection, request, useAnswer, useLive } from '../../server.ts';
 
 /** The number of records in a live list. Older ones are still found by a search. */
 const MAX_LIVE = 2000;

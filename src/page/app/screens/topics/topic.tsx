@@ -1,14 +1,14 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { TopicDetail, TopicPartitionDetail } from '../../api.ts';
-import { bytes, count, counted } from '../format.ts';
-import { Lost } from '../parts/basics.tsx';
-import { FormDialog } from '../parts/form-dialog.tsx';
-import { ReplicaCells, TableHead, useFirst } from '../parts/table.tsx';
-import { go, to } from '../route.ts';
-import { request, useLive } from '../server.ts';
+import type { TopicDetail, TopicPartitionDetail } from '../../../api.ts';
+import { bytes, count, counted } from '../../format.ts';
+import { Lost } from '../../parts/basics.tsx';
+import { FormDialog } from '../../parts/form-dialog.tsx';
+import { ReplicaCells, TableHead, useFirst } from '../../parts/table.tsx';
+import { go, to } from '../../route.ts';
+import { request, useLive } from '../../server.ts';
+import { Configs } from './configs.tsx';
 import { trouble } from './topics.tsx';
-import { Configs } from './topics-configs.tsx';
 
 const FIRST_PARTITIONS = 50;
 
