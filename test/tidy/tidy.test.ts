@@ -277,7 +277,7 @@ describe('bans', () => {
     `^(?:${[
       'base/(?:system/|package-version)',
       'log/|raft/|records/zstd|page/assets|node/folder-protection|security/certificates/|testing/security',
-      'cluster/(?:launcher-lock|cuts|layout|node-process)',
+      'cluster/(?:processes/launcher-lock|faults/cuts|layout|processes/node-process)',
       'tools/(?:dump-log/|load-bundle|serve/fault-file|compose/project|shared/admin/running-nodes)',
     ].join('|')})`,
   );

@@ -11,11 +11,11 @@ export default defineConfig({
       'test/base/{file-lock,own-files}.test.ts',
       'test/behaviour/{crash,deletions,failing-disk,open-files}.test.ts',
       'test/broker/{data-folder,lifecycle,log-dirs,offline-dir,topic-folders,topics}.test.ts',
-      'test/cluster/*.test.ts',
+      'test/cluster/**/*.test.ts',
     ],
     exclude: [
-      // These test logins and HTTP. Their nodes use the disk as those of compose-project.test.ts do.
-      'test/cluster/compose-{registry,security}.test.ts',
+      // These test logins and HTTP. Their nodes use the disk as those of compose/project.test.ts do.
+      'test/cluster/compose/{registry,security}.test.ts',
     ],
     setupFiles: ['test/platforms/strict-disk/setup.ts', 'test/setup.ts'],
     pool: 'forks',
