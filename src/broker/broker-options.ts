@@ -8,7 +8,7 @@ import { type Connector, tcpConnector } from '../network/connector.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import type { BrokerServer } from './broker-server.ts';
 import { type ListenFunction, tcpListen } from './listeners/tcp-server.ts';
-import type { TopicDefinition } from './partitions/topic-creation.ts';
+import type { TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
 
 /** A first voter of a new cluster's quorum, as in `--initial-controllers ID@HOST:PORT:DIRECTORY_ID`. */

@@ -9,23 +9,23 @@ import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';
 import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
 import { type BrokerServerOptions, systemEnvironment } from './broker-options.ts';
-import { controlledShutdown } from './controller-link/controlled-shutdown.ts';
-import { findMetadataLogDir, openDataDirs } from './data-dir.ts';
+import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
+import { controlledShutdown } from './kraft/controlled-shutdown.ts';
+import { newQuorum } from './kraft/open-metadata-log.ts';
 import type { HttpDoor } from './listeners/http-stream.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { makeServices } from './make-services.ts';
-import { powerlessNodeWarning } from './node-authorizer.ts';
-import { allDataDirs, type NodeConfig, nodeConfig } from './node-config.ts';
 import { clientAddress, firstListener } from './node-identity.ts';
 import { NodeLife } from './node-life.ts';
-import { openLogins } from './node-logins.ts';
 import { type NodeContext, NodeParts } from './node-parts.ts';
-import { tlsListenersOf } from './node-routes.ts';
-import { newQuorum } from './open-metadata-log.ts';
-import { createInitialTopics } from './partitions/topic-creation.ts';
-import { ownConnection } from './requests/broker-channel.ts';
+import { ownConnection } from './peers/broker-channel.ts';
+import { createInitialTopics } from './peers/topic-creation.ts';
 import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
+import { powerlessNodeWarning } from './security/authorizer.ts';
+import { openLogins } from './security/logins.ts';
+import { tlsListenersOf } from './security/routes.ts';
+import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
 const COMMIT_CHECK_MS = 5;
@@ -60,7 +60,7 @@ export class BrokerServer {
     const listening = { ...node, ...environment, config, logger: loggers.of('listeners') };
     const tlsListeners = tlsListenersOf(node);
     const tls =
-      tlsListeners.size === 0 ? undefined : new (await import('./node-tls.ts')).NodeTls(tlsListeners, listening);
+      tlsListeners.size === 0 ? undefined : new (await import('./security/tls.ts')).NodeTls(tlsListeners, listening);
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;
     const users = (): ScramUsers => {
@@ -154,7 +154,7 @@ export class BrokerServer {
     await this.#life.startedWithin(this.config.number('server.max.startup.time.ms'), this.#context.clock);
     const isStopped = (): boolean => this.#isClosing !== undefined || this.#life.hasFailed;
     if (this.#userChanges !== undefined) {
-      const { storeUserChanges } = await import('./node-users.ts');
+      const { storeUserChanges } = await import('./security/users.ts');
       await storeUserChanges(this.#userChanges, this.#context, this.#parts, isStopped);
     }
     if (isStopped()) throw new KafkaError('SHUTDOWN_IN_PROGRESS', 'the broker was closed');

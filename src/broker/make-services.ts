@@ -1,8 +1,8 @@
 import type { NodeParts } from './node-parts.ts';
+import { Forwarder } from './peers/forwarder.ts';
 import { ClusterView } from './requests/cluster-view.ts';
 import type { DispatchTable } from './requests/dispatch.ts';
 import { FetchSessionCache } from './requests/fetch-session.ts';
-import { Forwarder } from './requests/forwarder.ts';
 import type { BrokerServices } from './requests/services.ts';
 
 /**

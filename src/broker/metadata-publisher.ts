@@ -2,9 +2,9 @@ import type { Logger } from '../base/logger.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataChanges } from '../metadata/metadata-changes.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';
-import type { Groups } from './groups.ts';
+import type { Groups } from './groups/groups.ts';
 import type { ReplicaManager } from './partitions/replica-manager.ts';
-import type { ShareState } from './share-state.ts';
+import type { ShareState } from './share/share-state.ts';
 
 export interface MetadataPublisherOptions {
   readonly nodeId: number;

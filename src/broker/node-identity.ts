@@ -3,9 +3,9 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { SUPPORTED_FEATURES } from '../configs/features.ts';
 import type { Endpoint } from '../metadata/registrations.ts';
+import type { NodeConfig } from './config/node-config.ts';
 import type { ListenerType } from './listeners/connection-info.ts';
 import { type ListenerConfig, securityProtocolId } from './listeners/listener-config.ts';
-import type { NodeConfig } from './node-config.ts';
 
 /**
  * The listeners of one type for a registration. A listener without an advertised address gets the host that it is bound

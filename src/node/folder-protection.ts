@@ -4,8 +4,8 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
-import { storageError } from '../broker/data-dir.ts';
-import { listenerSettings } from '../broker/listeners/listener-settings.ts';
+import { listenerSettings } from '../broker/config/listener-settings.ts';
+import { storageError } from '../broker/storage/data-dir.ts';
 
 export interface Protection {
   /** True when clients log in, with SASL or with a certificate: at some listener, and at all of them. */

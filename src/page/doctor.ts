@@ -1,5 +1,5 @@
 import type { BrokerServer } from '../broker/broker-server.ts';
-import type { ClientTrouble } from '../broker/listeners/client-troubles.ts';
+import type { ClientTrouble } from '../broker/listeners/client-problems.ts';
 import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';

@@ -1,9 +1,9 @@
 import { METADATA_TOPIC } from '../base/internal-topics.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
-import type { ControlState } from './control-state.ts';
 import type { RaftCore } from './raft-core.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type { RaftDestination, RaftEndpoint, RaftRequestContext } from './raft-types.ts';
+import type { ControlState } from './voters/control-state.ts';
 
 /** The information about the quorum in every raft response. */
 export interface ResponseLeader {

@@ -6,21 +6,28 @@ import { FilePool } from '../log/segments/file-pool.ts';
 import { leaderChangeMessage } from '../protocol/control-records.ts';
 import { BatchBuilder } from '../records/batch-builder.ts';
 import { buildControlBatch, type ControlRecord } from '../records/control-record.ts';
-import { ControlState } from './control-state.ts';
-import { type EpochState, type FollowerState, invalidTransition, type LeaderState } from './epoch-state.ts';
+import { type EpochState, type FollowerState, invalidTransition, type LeaderState } from './election/epoch-state.ts';
+import {
+  candidateState,
+  followerState,
+  initialState,
+  leaderState,
+  newElection,
+  resignedState,
+} from './election/new-states.ts';
+import { QuorumStateFile } from './election/quorum-state-file.ts';
 import { leaderSources } from './leader-discovery.ts';
-import type { Instant } from './leader-progress.ts';
-import { LogSyncer } from './log-syncer.ts';
-import { MetadataLog, type MetadataLoss } from './metadata-log.ts';
-import { candidateState, followerState, initialState, leaderState, newElection, resignedState } from './new-states.ts';
-import { ParkedFetches } from './parked-fetches.ts';
-import { QuorumStateFile } from './quorum-state-file.ts';
 import { RaftListeners } from './raft-listeners.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type { LeaderAndEpoch, RaftDestination, RaftEndpoint, ReplicaKey } from './raft-types.ts';
+import type { Instant } from './replication/leader-progress.ts';
+import { ParkedFetches } from './replication/parked-fetches.ts';
 import { RequestManager } from './request-manager.ts';
-import { encodeControl, MAX_BATCH_SIZE_BYTES, quorumControlRecords } from './snapshot-format.ts';
-import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voter-set.ts';
+import { LogSyncer } from './storage/log-syncer.ts';
+import { MetadataLog, type MetadataLoss } from './storage/metadata-log.ts';
+import { encodeControl, MAX_BATCH_SIZE_BYTES, quorumControlRecords } from './storage/snapshot-format.ts';
+import { ControlState } from './voters/control-state.ts';
+import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voters/voter-set.ts';
 
 /** The largest number of rounds without waiting. No valid chain of transitions is longer, so the loop ends there. */
 const MAX_ROUNDS = 100;

@@ -10,7 +10,7 @@ import {
   handleEndQuorumEpochResponse,
   handleVoteResponse,
   logUnexpectedError,
-} from './elections.ts';
+} from './election/elections.ts';
 import type {
   CandidateState,
   FollowerState,
@@ -18,7 +18,7 @@ import type {
   ProspectiveState,
   ResignedState,
   UnattachedState,
-} from './epoch-state.ts';
+} from './election/epoch-state.ts';
 import { handleCommonResponse } from './leader-discovery.ts';
 import type { RaftCore } from './raft-core.ts';
 import type { RaftApi, RaftApis, RaftDestination, RaftResult, ReplicaKey } from './raft-types.ts';
@@ -28,9 +28,9 @@ import {
   handleFetchResponse,
   handleFetchSnapshotResponse,
   noteSuccessfulFetch,
-} from './replication.ts';
+} from './replication/replication.ts';
 import type { SendResult } from './request-manager.ts';
-import { SUPPORTED_KRAFT_VERSIONS } from './voter-set.ts';
+import { SUPPORTED_KRAFT_VERSIONS } from './voters/voter-set.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

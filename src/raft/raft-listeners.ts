@@ -1,9 +1,9 @@
 import * as batch from '../records/record-batch.ts';
 import { RecordCursor } from '../records/record-cursor.ts';
-import type { EpochState } from './epoch-state.ts';
-import type { MetadataLog } from './metadata-log.ts';
+import type { EpochState } from './election/epoch-state.ts';
 import type { CommittedBatch, LeaderAndEpoch, RaftListener } from './raft-types.ts';
-import { isBootstrapSnapshot } from './snapshot-format.ts';
+import type { MetadataLog } from './storage/metadata-log.ts';
+import { isBootstrapSnapshot } from './storage/snapshot-format.ts';
 
 const READ_BYTES = 1024 * 1024;
 /** The first value of `nextOffset`, before the listener has received anything. */

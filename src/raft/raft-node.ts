@@ -19,8 +19,8 @@ import type {
   UpdateRaftVoterRequest,
   UpdateRaftVoterResponseInput,
 } from '../protocol/messages/82-update-raft-voter.ts';
-import { handleBeginQuorumEpoch, handleEndQuorumEpoch, handleVote } from './elections.ts';
-import type { StateName } from './epoch-state.ts';
+import { handleBeginQuorumEpoch, handleEndQuorumEpoch, handleVote } from './election/elections.ts';
+import type { StateName } from './election/epoch-state.ts';
 import { RaftCore } from './raft-core.ts';
 import { RaftDriver } from './raft-driver.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
@@ -33,9 +33,9 @@ import type {
   RaftRequestContext,
   ReplicaKey,
 } from './raft-types.ts';
-import { handleFetch, handleFetchSnapshot } from './replication.ts';
-import { buildSnapshot } from './snapshot-format.ts';
-import { handleDescribeQuorum, VoterChanges } from './voter-changes.ts';
+import { handleFetch, handleFetchSnapshot } from './replication/replication.ts';
+import { buildSnapshot } from './storage/snapshot-format.ts';
+import { handleDescribeQuorum, VoterChanges } from './voters/voter-changes.ts';
 
 export type { RaftNodeOptions } from './raft-options.ts';
 

@@ -1,7 +1,7 @@
 /** The clients that brokers have refused. A client often hides the refusal, and the test only sees that nothing happens. */
 import { systemClock } from '../base/clock.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
-import type { ClientTroubleKind } from '../broker/listeners/client-troubles.ts';
+import type { ClientTroubleKind } from '../broker/listeners/client-problems.ts';
 import { KafkaClient } from '../client/index.ts';
 import type { LaunchedCluster } from '../cluster/running-cluster.ts';
 import type { Diagnosis } from '../page/api.ts';

@@ -1,4 +1,4 @@
-import type { TopicDefinition as BrokerTopic } from '../broker/partitions/topic-creation.ts';
+import type { TopicDefinition as BrokerTopic } from '../broker/peers/topic-creation.ts';
 import type { RecordToWrite } from './records.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 

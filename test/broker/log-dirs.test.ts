@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
-import { findMetadataLogDir } from '../../src/broker/data-dir.ts';
+import { findMetadataLogDir } from '../../src/broker/storage/data-dir.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
 import { tool as reassignPartitions } from '../../src/tools/reassign-partitions/command.ts';

@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
-import { encodePrincipal } from '../../src/broker/requests/forwarder.ts';
+import { encodePrincipal } from '../../src/broker/peers/forwarder.ts';
 import { errorNameOf } from '../../src/protocol/error-codes.ts';
 import { encodeRequest } from '../../src/protocol/header.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';

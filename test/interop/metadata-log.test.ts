@@ -6,11 +6,11 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { MetadataLoader } from '../../src/metadata/metadata-loader.ts';
 import { decodeMetadataRecord, encodeMetadataRecord, printedRecordType } from '../../src/metadata/metadata-record.ts';
-import { ControlState } from '../../src/raft/control-state.ts';
-import { QuorumStateFile } from '../../src/raft/quorum-state-file.ts';
+import { QuorumStateFile } from '../../src/raft/election/quorum-state-file.ts';
 import { decodeCommittedBatches } from '../../src/raft/raft-listeners.ts';
-import { parseSnapshot, parseSnapshotFileName } from '../../src/raft/snapshot-format.ts';
-import { VoterSet } from '../../src/raft/voter-set.ts';
+import { parseSnapshot, parseSnapshotFileName } from '../../src/raft/storage/snapshot-format.ts';
+import { ControlState } from '../../src/raft/voters/control-state.ts';
+import { VoterSet } from '../../src/raft/voters/voter-set.ts';
 import { linesOf } from '../support/java.ts';
 import {
   apacheKafka,

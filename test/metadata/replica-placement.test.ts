@@ -1,7 +1,7 @@
 /** Goal: replicas are spread evenly over racks and brokers. */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { ReplicaPlacer, usableBrokers } from '../../src/metadata/controller/replica-placement.ts';
+import { ReplicaPlacer, usableBrokers } from '../../src/metadata/controller/topics/replica-placement.ts';
 import type { BrokerRegistration } from '../../src/metadata/registrations.ts';
 import { uuid } from './harness.ts';
 

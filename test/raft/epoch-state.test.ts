@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { EpochElection } from '../../src/raft/epoch-election.ts';
+import { EpochElection } from '../../src/raft/election/epoch-election.ts';
 import {
   canGrantVote,
   type EpochState,
   invalidTransition,
   type StateName,
   TRANSITIONS,
-} from '../../src/raft/epoch-state.ts';
-import { LeaderProgress } from '../../src/raft/leader-progress.ts';
+} from '../../src/raft/election/epoch-state.ts';
 import type { ReplicaKey } from '../../src/raft/raft-types.ts';
-import { VoterSet } from '../../src/raft/voter-set.ts';
+import { LeaderProgress } from '../../src/raft/replication/leader-progress.ts';
+import { VoterSet } from '../../src/raft/voters/voter-set.ts';
 
 const SELF: ReplicaKey = { id: 1, directoryId: 'mEYyVNs6Sc2VU2JDGAiiew' };
 const OTHER: ReplicaKey = { id: 2, directoryId: 'aEYyVNs6Sc2VU2JDGAiieA' };

@@ -2,7 +2,6 @@ import { KafkaError } from '../../src/base/kafka-error.ts';
 import type { Logger } from '../../src/base/logger.ts';
 import { type Random, randomUuid, seededRandom } from '../../src/base/random.ts';
 import type { Uuid } from '../../src/base/uuid.ts';
-import { writeBootstrapCheckpoint } from '../../src/raft/bootstrap-checkpoint.ts';
 import { DEFAULT_RAFT_CONFIG, type RaftConfig } from '../../src/raft/raft-config.ts';
 import { RaftNode } from '../../src/raft/raft-node.ts';
 import type {
@@ -17,6 +16,7 @@ import type {
   RaftTransport,
   SnapshotContent,
 } from '../../src/raft/raft-types.ts';
+import { writeBootstrapCheckpoint } from '../../src/raft/storage/bootstrap-checkpoint.ts';
 import { ProcessClock, SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { SimulatedNetwork } from '../simulation/simulated-network.ts';

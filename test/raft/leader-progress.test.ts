@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type Instant, LeaderProgress } from '../../src/raft/leader-progress.ts';
 import type { ReplicaKey } from '../../src/raft/raft-types.ts';
-import { VoterSet } from '../../src/raft/voter-set.ts';
+import { type Instant, LeaderProgress } from '../../src/raft/replication/leader-progress.ts';
+import { VoterSet } from '../../src/raft/voters/voter-set.ts';
 
 const KEYS: readonly ReplicaKey[] = [
   { id: 1, directoryId: 'mEYyVNs6Sc2VU2JDGAiiew' },

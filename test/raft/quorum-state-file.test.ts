@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import { QuorumStateFile } from '../../src/raft/quorum-state-file.ts';
+import { QuorumStateFile } from '../../src/raft/election/quorum-state-file.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { writeBootstrapCheckpoint } from '../../src/raft/bootstrap-checkpoint.ts';
-import { ControlState } from '../../src/raft/control-state.ts';
+import { writeBootstrapCheckpoint } from '../../src/raft/storage/bootstrap-checkpoint.ts';
 import {
   buildSnapshot,
   compareOffsetAndEpoch,
   parseSnapshot,
   parseSnapshotFileName,
   snapshotFileName,
-} from '../../src/raft/snapshot-format.ts';
-import { VoterSet } from '../../src/raft/voter-set.ts';
+} from '../../src/raft/storage/snapshot-format.ts';
+import { ControlState } from '../../src/raft/voters/control-state.ts';
+import { VoterSet } from '../../src/raft/voters/voter-set.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';

@@ -48,31 +48,31 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'the controller lets a leader of an old epoch change the ISR',
-    file: 'src/metadata/controller/alter-partition.ts',
+    file: 'src/metadata/controller/partitions/alter-partition.ts',
     from: "if (data.leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH';\n  if (leaderId !== partition.leader) return 'INVALID_REQUEST';\n  if (data.partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION';",
     to: '',
   },
   {
     name: 'the controller accepts an ISR with the old epoch of a restarted broker',
-    file: 'src/metadata/controller/alter-partition.ts',
+    file: 'src/metadata/controller/partitions/alter-partition.ts',
     from: 'return brokerEpoch === -1 || brokerEpoch === broker.epoch;',
     to: 'return true;',
   },
   {
     name: 'the controller elects any live replica, in sync or not',
-    file: 'src/metadata/controller/partition-change.ts',
+    file: 'src/metadata/controller/partitions/partition-change.ts',
     from: '(plan.isr.includes(id) || (plan.isr.length === 0 && plan.elr.includes(id))) && isAcceptable(id);',
     to: '(plan.isr.includes(id) || plan.replicas.includes(id)) && isAcceptable(id);',
   },
   {
     name: 'a fenced broker stays the leader',
-    file: 'src/metadata/controller/partition-change.ts',
+    file: 'src/metadata/controller/partitions/partition-change.ts',
     from: 'isAcceptable = (brokerId: number): boolean => isBrokerActive(state.image, brokerId),',
     to: 'isAcceptable = (brokerId: number): boolean => isBrokerActive(state.image, brokerId) || true,',
   },
   {
     name: 'a reassignment ends before its new replicas are in sync',
-    file: 'src/metadata/controller/partition-change.ts',
+    file: 'src/metadata/controller/partitions/partition-change.ts',
     from: 'if (!plan.adding.every((id) => isr.includes(id))) return;',
     to: '',
   },
@@ -84,7 +84,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a vote goes to a candidate that misses records',
-    file: 'src/raft/elections.ts',
+    file: 'src/raft/election/elections.ts',
     from: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) >= 0;',
     to: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) > -9;',
   },
@@ -102,7 +102,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'removed voters still count',
-    file: 'src/raft/leader-progress.ts',
+    file: 'src/raft/replication/leader-progress.ts',
     from: 'local.endOffset = Math.max(local.endOffset ?? 0, endOffset);\n    this.#updateVoters(voters);',
     to: 'local.endOffset = Math.max(local.endOffset ?? 0, endOffset);\n    if (voters.nodes.length >= this.#voters.size) this.#updateVoters(voters);',
   },
@@ -192,7 +192,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a vote goes to a candidate whose last record is older',
-    file: 'src/raft/elections.ts',
+    file: 'src/raft/election/elections.ts',
     from: 'const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, ownEnd) >= 0;',
     to: 'const isUpToDate = lastOffset >= ownEnd.offset || lastOffsetEpoch >= ownEnd.epoch;',
   },

@@ -29,7 +29,7 @@ import type { Partition } from '../partitions/partition.ts';
 import { defineHandler, type Reply, type RequestContext } from '../requests/handler.ts';
 import { type Access, checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import type { WriteToVerify } from '../requests/transaction-verifier.ts';
+import type { WriteToVerify } from '../transactions/transaction-verifier.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
 
 type TopicData = ProduceRequest['topicData'][number];

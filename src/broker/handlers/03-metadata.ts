@@ -25,7 +25,7 @@ import {
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
 import { checked, OPERATIONS_NOT_ASKED, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { noteTroubles } from './metadata-troubles.ts';
+import { noteTroubles } from './metadata-problems.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 type TopicAnswer = NonNullable<MetadataResponseInput['topics']>[number];

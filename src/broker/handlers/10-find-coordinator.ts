@@ -21,7 +21,7 @@ import {
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { noteAddress } from './metadata-troubles.ts';
+import { noteAddress } from './metadata-problems.ts';
 
 const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;

@@ -9,9 +9,9 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
 import type { MarkerReport } from '../../transactions/types.ts';
-import { BatchErrors } from '../requests/batch-queue.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
+import { BatchErrors } from '../transactions/batch-queue.ts';
 
 /** More writes would block other requests. The rest gets REQUEST_TIMED_OUT, and coordinators send it again. */
 const MAX_WRITES = 5000;

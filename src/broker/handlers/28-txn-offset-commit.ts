@@ -13,7 +13,7 @@ import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../../protocol/
 import { NO_SEQUENCE } from '../../records/record-batch.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup, onTransactionalId } from '../requests/needs.ts';
-import type { WriteToVerify } from '../requests/transaction-verifier.ts';
+import type { WriteToVerify } from '../transactions/transaction-verifier.ts';
 
 const FIRST_VERSION_WITH_ABORTABLE = 4;
 const FIRST_VERSION_WITH_IMPLICIT_ADD = 5;

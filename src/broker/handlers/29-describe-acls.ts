@@ -1,7 +1,7 @@
 /** DescribeAcls, key 29, versions 1-3: the committed ACLs that match a filter, grouped by their resource pattern. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { hasUnknownElements, matchesAclFilter } from '../../metadata/controller/acls.ts';
+import { hasUnknownElements, matchesAclFilter } from '../../metadata/controller/security/acls.ts';
 import type { Acl } from '../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../protocol/messages/29-describe-acls.ts';
 import { defineHandler } from '../requests/handler.ts';

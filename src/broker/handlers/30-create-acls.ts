@@ -1,7 +1,7 @@
 /** CreateAcls, key 30, versions 1-3: each entry is created or refused separately. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { hasUnknownElements } from '../../metadata/controller/acls.ts';
+import { hasUnknownElements } from '../../metadata/controller/security/acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../protocol/messages/30-create-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';

@@ -1,7 +1,7 @@
 /** DeleteAcls, key 31, versions 1-3: deletes the ACLs that match filters, and lists them. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
-import { hasUnknownElements } from '../../metadata/controller/acls.ts';
+import { hasUnknownElements } from '../../metadata/controller/security/acls.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../protocol/messages/31-delete-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';

@@ -1,5 +1,5 @@
 /** RenewDelegationToken, key 39, versions 1-2 (KIP-48): gives a token a new expiry time, within its maximum lifetime. */
-import type { TokenExpiry } from '../../metadata/controller/delegation-tokens.ts';
+import type { TokenExpiry } from '../../metadata/controller/security/delegation-tokens.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   renewDelegationTokenRequest,

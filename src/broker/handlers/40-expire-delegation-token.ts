@@ -1,5 +1,5 @@
 /** ExpireDelegationToken, key 40, versions 1-2 (KIP-48): ends a token now, or sets its expiry time. */
-import type { TokenExpiry } from '../../metadata/controller/delegation-tokens.ts';
+import type { TokenExpiry } from '../../metadata/controller/security/delegation-tokens.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   expireDelegationTokenRequest,

@@ -1,6 +1,6 @@
 /** DescribeDelegationToken, key 41, versions 1-3 (KIP-48): the tokens that the user may see, with their HMACs. */
 import { KafkaError } from '../../base/kafka-error.ts';
-import { tokenSecretKey } from '../../metadata/controller/delegation-tokens.ts';
+import { tokenSecretKey } from '../../metadata/controller/security/delegation-tokens.ts';
 import type { DelegationToken } from '../../metadata/security-image.ts';
 import {
   describeDelegationTokenRequest,

@@ -7,7 +7,7 @@
 import { addressText } from '../../base/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
-import { decodePrincipal } from '../requests/forwarder.ts';
+import { decodePrincipal } from '../peers/forwarder.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onCluster } from '../requests/needs.ts';
 

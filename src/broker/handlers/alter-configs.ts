@@ -13,7 +13,7 @@ import {
 import { CLUSTER_NAME, type Operation } from '../../protocol/acls.ts';
 import { errorInfo } from '../../protocol/error-codes.ts';
 import type { Fields } from '../../protocol/schema.ts';
-import type { PassedOn } from '../requests/forwarder.ts';
+import type { PassedOn } from '../peers/forwarder.ts';
 import { type HandlerError, handlerError, type RequestContext } from '../requests/handler.ts';
 import type { Access } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';

@@ -1,7 +1,7 @@
 /** The common steps of the requests about delegation tokens. */
 import type { Fields } from '../../protocol/schema.ts';
 import { mayManageTokens } from '../../security/delegation-tokens.ts';
-import type { PassedOn } from '../requests/forwarder.ts';
+import type { PassedOn } from '../peers/forwarder.ts';
 import type { RequestContext } from '../requests/handler.ts';
 import type { BrokerServices } from '../requests/services.ts';
 

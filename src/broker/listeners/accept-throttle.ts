@@ -5,9 +5,9 @@ import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import { charge, countThrottle } from '../../security/quotas/quota-table.ts';
 import { SampledRate, type Usage } from '../../security/quotas/rates.ts';
-import type { ClientTroubles } from './client-troubles.ts';
+import type { ClientTroubles } from './client-problems.ts';
 import type { AcceptedStream } from './tcp-server.ts';
-import { noteThrottle } from './throttle-troubles.ts';
+import { noteThrottle } from './throttled-clients.ts';
 
 const RATE_CONFIG = 'max.connection.creation.rate';
 const NO_LIMIT = 0x7fffffff;

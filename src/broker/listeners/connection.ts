@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { ClientTroubles } from './client-troubles.ts';
+import type { ClientTroubles } from './client-problems.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.ts';
 import { FrameReader, HttpClientError, isBorrowed, receiveBuffer, TlsClientError } from './frame-reader.ts';
 import { type HttpDoor, HttpStream } from './http-stream.ts';

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import { Login } from '../../security/sasl/login.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
-import type { ClientTroubles } from './client-troubles.ts';
+import type { ClientTroubles } from './client-problems.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import type { HttpDoor } from './http-stream.ts';
@@ -12,7 +12,7 @@ import type { ListenerLogins } from './listener-logins.ts';
 import { LoginGuard } from './login-guard.ts';
 import type { NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
-import type { TlsDoor } from './tls-door.ts';
+import type { TlsDoor } from './tls-acceptor.ts';
 import type { Turns } from './turns.ts';
 
 /** The limits that all listeners of one type share. */

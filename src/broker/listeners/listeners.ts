@@ -8,7 +8,7 @@ import { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import { type QuotaWindows, SampledRate } from '../../security/quotas/rates.ts';
 import type { Credentials } from '../../security/sasl/mechanism.ts';
 import { AcceptThrottle } from './accept-throttle.ts';
-import { ClientTroubles } from './client-troubles.ts';
+import { ClientTroubles } from './client-problems.ts';
 import type { Connection, FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-info.ts';
 import type { HttpDoor } from './http-stream.ts';
@@ -17,7 +17,7 @@ import type { ListenerConfig } from './listener-config.ts';
 import { checkCredentials, type ListenerLogins } from './listener-logins.ts';
 import { NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ListenFunction } from './tcp-server.ts';
-import type { TlsDoor } from './tls-door.ts';
+import type { TlsDoor } from './tls-acceptor.ts';
 import { Turns } from './turns.ts';
 
 // Kafka has no limit for queued.max.request.bytes by default; the size of its heap is the limit. Node.js needs one.

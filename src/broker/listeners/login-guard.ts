@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { readRequestHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { Login } from '../../security/sasl/login.ts';
-import type { ClientTroubles } from './client-troubles.ts';
+import type { ClientTroubles } from './client-problems.ts';
 import type { Connection, FrameHandler } from './connection.ts';
 import type { ResponseSink } from './connection-info.ts';
 import type { ListenerLogins } from './listener-logins.ts';

@@ -10,7 +10,7 @@ import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
-import { DiskTrouble } from './disk-trouble.ts';
+import { DiskTrouble } from './disk-errors.ts';
 import { FullDisk } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
 import { Purgatory } from './purgatory.ts';

@@ -1,7 +1,7 @@
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { RequestHeader } from '../../protocol/header.ts';
 import { principalText } from '../../security/principal.ts';
-import type { ClientTroubles } from '../listeners/client-troubles.ts';
+import type { ClientTroubles } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { RegisteredHandler, RequestContext } from './handler.ts';
 import type { BrokerServices } from './services.ts';

@@ -13,21 +13,21 @@ import type { Authorizer } from '../../security/acls/authorizer.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
-import type { ShareDelivery } from '../delivery/share-delivery.ts';
-import type { ClientTroubles } from '../listeners/client-troubles.ts';
+import type { ClientTroubles } from '../listeners/client-problems.ts';
 import type { ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 import type { NetworkMemory } from '../listeners/network-memory.ts';
 import type { Turns } from '../listeners/turns.ts';
+import type { AutoTopics } from '../partitions/auto-topics.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
-import type { AutoTopics } from './auto-topics.ts';
+import type { Forwarder } from '../peers/forwarder.ts';
+import type { ShareDelivery } from '../share/share-delivery.ts';
+import type { TransactionMarkers } from '../transactions/transaction-markers.ts';
+import type { TransactionVerifier } from '../transactions/transaction-verifier.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { AdvertisedApi } from './dispatch.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
-import type { Forwarder } from './forwarder.ts';
 import type { ForwardedClient, RequestContext } from './handler.ts';
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts';
-import type { TransactionMarkers } from './transaction-markers.ts';
-import type { TransactionVerifier } from './transaction-verifier.ts';
 
 /** The parts of a broker that request handlers may use. */
 export interface BrokerServices {

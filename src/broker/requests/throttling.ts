@@ -9,7 +9,7 @@ import { Reader } from '../../protocol/reader.ts';
 import type { MessageSchema } from '../../protocol/schema.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import { RequestMeter } from '../../security/quotas/request-meter.ts';
-import { noteThrottle } from '../listeners/throttle-troubles.ts';
+import { noteThrottle } from '../listeners/throttled-clients.ts';
 import type { RequestContext } from './handler.ts';
 import type { BrokerServices } from './services.ts';
 

@@ -27,7 +27,7 @@ import {
   startControlledShutdown,
   unfenceBroker,
   unregisterBroker,
-} from './partition-updates.ts';
+} from './partitions/partition-updates.ts';
 
 /** Throws KafkaError STALE_BROKER_EPOCH unless the broker is registered with this epoch. */
 export function checkBrokerEpoch(state: ControllerState, id: number, epoch: number): BrokerRegistration {

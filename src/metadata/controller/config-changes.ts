@@ -14,8 +14,8 @@ import { type MetadataRecord, type MetadataRecordOf, metadataRecord } from '../m
 import { supportsCordonedLogDirs } from '../record-versions.ts';
 import { checkTopicName } from '../topic-name.ts';
 import { addRecords, type ControllerState, type Decision, isElrEnabled } from './controller-state.ts';
-import { checkSchemasPolicy } from './schemas-topic.ts';
-import { apiError } from './topics.ts';
+import { checkSchemasPolicy } from './topics/schemas-topic.ts';
+import { apiError } from './topics/topics.ts';
 
 /** Operations of IncrementalAlterConfigs (KIP-339). */
 export const OP_SET = 0;

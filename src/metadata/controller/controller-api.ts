@@ -46,8 +46,6 @@ import type {
   AssignReplicasToDirsResponseInput,
 } from '../../protocol/messages/73-assign-replicas-to-dirs.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
-import { decideCreateAcls, decideDeleteAcls } from './acls.ts';
-import { decideAlterPartition, decideAssignReplicasToDirs } from './alter-partition.ts';
 import {
   decideBrokerHeartbeat,
   decideBrokerRegistration,
@@ -57,18 +55,20 @@ import {
 } from './brokers.ts';
 import { type AlterResult, decideIncrementalAlterConfigs, decideLegacyAlterConfigs } from './config-changes.ts';
 import { Controller } from './controller.ts';
-import { decideCreateToken, type TokenExpiry, TokenRenewals } from './delegation-tokens.ts';
-import { decideElectLeaders } from './elections.ts';
 import { decideUpdateFeatures } from './feature-updates.ts';
-import { decideCreatePartitions, type PartitionCreations } from './partitions.ts';
+import { decideAlterPartition, decideAssignReplicasToDirs } from './partitions/alter-partition.ts';
+import { decideElectLeaders } from './partitions/elections.ts';
+import { decideAlterPartitionReassignments, listPartitionReassignments } from './partitions/reassignments.ts';
 import { decideAllocateProducerIds } from './producer-ids.ts';
+import { decideCreateAcls, decideDeleteAcls } from './security/acls.ts';
+import { decideCreateToken, type TokenExpiry, TokenRenewals } from './security/delegation-tokens.ts';
 import {
   decideAlterClientQuotas,
   decideAlterUserScramCredentials,
   type QuotaAlterations,
-} from './quotas-and-credentials.ts';
-import { decideAlterPartitionReassignments, listPartitionReassignments } from './reassignments.ts';
-import { decideCreateTopics, decideDeleteTopics, type TopicCreations, type TopicDeletions } from './topics.ts';
+} from './security/quotas-and-credentials.ts';
+import { decideCreatePartitions, type PartitionCreations } from './topics/new-partitions.ts';
+import { decideCreateTopics, decideDeleteTopics, type TopicCreations, type TopicDeletions } from './topics/topics.ts';
 
 /** The way in which a request reached the controller. */
 export interface RequestOrigin {

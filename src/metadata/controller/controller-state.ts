@@ -10,7 +10,7 @@ import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC, type TopicImage } 
 import type { MetadataRecord } from '../metadata-record.ts';
 import { isActive } from '../registrations.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
-import type { DiskLimits } from './topic-folders.ts';
+import type { DiskLimits } from './topics/topic-folders.ts';
 
 /** Access to kraft.version (KIP-853). The raft layer stores it in control records. */
 export interface KRaftVersionAccess {

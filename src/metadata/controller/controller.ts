@@ -18,7 +18,7 @@ import {
   TooManyRecordsError,
 } from './controller-state.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
-import type { DiskLimits } from './topic-folders.ts';
+import type { DiskLimits } from './topics/topic-folders.ts';
 
 export interface ControllerOptions {
   readonly nodeId: number;

@@ -3,10 +3,10 @@ import type { BrokerConfig } from '../configs/broker-config.ts';
 import { type MetadataRecord, metadataRecord } from '../metadata-record.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
 import type { ControllerState } from './controller-state.ts';
-import { removeExpiredTokens, tokenSecretKey } from './delegation-tokens.ts';
-import { balanceLeaders, electUncleanLeaders } from './elections.ts';
-import { fenceBroker } from './partition-updates.ts';
-import { compactSchemasTopic } from './schemas-topic.ts';
+import { balanceLeaders, electUncleanLeaders } from './partitions/elections.ts';
+import { fenceBroker } from './partitions/partition-updates.ts';
+import { removeExpiredTokens, tokenSecretKey } from './security/delegation-tokens.ts';
+import { compactSchemasTopic } from './topics/schemas-topic.ts';
 
 interface TaskOptions {
   readonly clock: Clock;

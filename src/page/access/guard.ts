@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { ClientTroubleKind, TroubledClient } from '../../broker/listeners/client-troubles.ts';
+import type { ClientTroubleKind, TroubledClient } from '../../broker/listeners/client-problems.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { Terminal } from '../../doctor/words.ts';
 import type { Permissions } from '../../security/acls/authorizer.ts';

@@ -1,7 +1,7 @@
 /** The one place that says who may use which address of the broker's HTTP side when the broker has an authorizer. */
 
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
-import type { Denied } from '../../broker/listeners/client-troubles.ts';
+import type { Denied } from '../../broker/listeners/client-problems.ts';
 import { SCHEMA_LOOKUP, SERIALIZER_ADVICE } from '../../doctor/rules/permissions.ts';
 import { commandLine, type Terminal } from '../../doctor/words.ts';
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../../protocol/acls.ts';

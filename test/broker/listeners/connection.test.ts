@@ -5,7 +5,7 @@ import { Duplex } from 'node:stream';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { ClientTroubles } from '../../../src/broker/listeners/client-troubles.ts';
+import { ClientTroubles } from '../../../src/broker/listeners/client-problems.ts';
 import { Connection, type FrameHandler } from '../../../src/broker/listeners/connection.ts';
 import type { ConnectionInfo, ResponseSink } from '../../../src/broker/listeners/connection-info.ts';
 import {

@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
 import type { BrokerServer } from '../../../src/broker/broker-server.ts';
-import { HANDSHAKE_TIMEOUT_MS } from '../../../src/broker/listeners/tls-door.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../../../src/broker/listeners/tls-acceptor.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { until } from '../../support/wait.ts';

@@ -1,7 +1,7 @@
 /** Permissions over several requests: sessions, subscriptions, topics that a broker creates for a user, and envelopes. */
 
 import { test } from 'vitest';
-import { encodePrincipal } from '../../../src/broker/requests/forwarder.ts';
+import { encodePrincipal } from '../../../src/broker/peers/forwarder.ts';
 import { encodeRequest, readResponseHeader } from '../../../src/protocol/header.ts';
 import type { FetchResponse } from '../../../src/protocol/messages/01-fetch.ts';
 import type { InitProducerIdResponse } from '../../../src/protocol/messages/22-init-producer-id.ts';

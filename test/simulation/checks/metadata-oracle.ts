@@ -1,7 +1,7 @@
 import { MetadataImage } from '../../../src/metadata/metadata-image.ts';
 import { decodeMetadataRecord } from '../../../src/metadata/metadata-record.ts';
 import type { PartitionRegistration } from '../../../src/metadata/partition-registration.ts';
-import { compareOffsetAndEpoch } from '../../../src/raft/snapshot-format.ts';
+import { compareOffsetAndEpoch } from '../../../src/raft/storage/snapshot-format.ts';
 import type { SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
 
 /** The state of a node's raft at the last check. A restarted node has a new one. */

@@ -40,13 +40,13 @@ export const REGISTRY_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'the schemas of the registry are not synced to the disk',
-    file: 'src/metadata/controller/schemas-topic.ts',
+    file: 'src/metadata/controller/topics/schemas-topic.ts',
     from: "  { name: 'flush.messages', value: '1' },\n",
     to: '',
   },
   {
     name: 'retention deletes the schemas of the registry',
-    file: 'src/broker/open-logs.ts',
+    file: 'src/broker/storage/open-logs.ts',
     from: "options.set('cleanup.policy', 'compact');",
     to: "options.set('cleanup.policy', 'compact,delete');",
   },

@@ -28,7 +28,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'an acknowledgement succeeds before the share coordinator has it',
-    file: 'src/broker/delivery/share-leader.ts',
+    file: 'src/broker/share/share-leader.ts',
     from: 'write: (state, done) => this.#write(state, done),',
     to: 'write: (state, done) => { this.#write(state, () => {}); queueMicrotask(() => done(undefined)); },',
   },

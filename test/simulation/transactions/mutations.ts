@@ -10,13 +10,13 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'markers that go to other brokers always abort',
-    file: 'src/broker/requests/transaction-markers.ts',
+    file: 'src/broker/transactions/transaction-markers.ts',
     from: 'transactionResult: marker.isCommit,',
     to: 'transactionResult: false,',
   },
   {
     name: 'a marker counts before it is replicated',
-    file: 'src/broker/requests/transaction-markers.ts',
+    file: 'src/broker/transactions/transaction-markers.ts',
     from: 'return lastOffset + 1;',
     to: 'return 0;',
   },
@@ -46,13 +46,13 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a late write opens a transaction that its coordinator does not know',
-    file: 'src/broker/requests/transaction-verifier.ts',
+    file: 'src/broker/transactions/transaction-verifier.ts',
     from: 'if (errorCode === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable) return ErrorCode.INVALID_TXN_STATE;',
     to: 'if (errorCode === ErrorCode.TRANSACTION_ABORTABLE) return ErrorCode.NONE;',
   },
   {
     name: 'a fenced producer may write to a partition that has no marker of the new epoch',
-    file: 'src/broker/requests/transaction-verifier.ts',
+    file: 'src/broker/transactions/transaction-verifier.ts',
     from: 'return fencedAs(errorCode, false);',
     to: 'return errorCode === ErrorCode.PRODUCER_FENCED ? ErrorCode.NONE : errorCode;',
   },

@@ -5,7 +5,7 @@ import type { Logger } from '../../../base/logger.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { ErrorCode, type ErrorName, errorNameOf } from '../../../protocol/error-codes.ts';
 import type { AlterPartitionResponseInput } from '../../../protocol/messages/56-alter-partition.ts';
-import type { ControllerChannel } from '../../controller-link/controller-channel.ts';
+import type { ControllerChannel } from '../../peers/controller-channel.ts';
 
 /** The ISR that a leader requests for a partition (KIP-497, KIP-903). */
 export interface IsrUpdate {

@@ -5,7 +5,7 @@ import type { Logger } from '../../../base/logger.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
 import type { AssignReplicasToDirsResponseInput } from '../../../protocol/messages/73-assign-replicas-to-dirs.ts';
-import type { ControllerChannel } from '../../controller-link/controller-channel.ts';
+import type { ControllerChannel } from '../../peers/controller-channel.ts';
 
 export interface DirectoryAssignmentsOptions {
   readonly nodeId: number;

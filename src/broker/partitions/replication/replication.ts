@@ -4,7 +4,7 @@ import type { LogManager } from '../../../log/log-manager.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../../../metadata/metadata-image.ts';
 import type { NodeAddress, NodeNetwork } from '../../../network/node-network.ts';
-import type { ControllerChannel } from '../../controller-link/controller-channel.ts';
+import type { ControllerChannel } from '../../peers/controller-channel.ts';
 import { AlterPartitionSender } from './alter-partition-sender.ts';
 import { DamageRepair } from './damage-repair.ts';
 import { DirectoryAssignments } from './directory-assignments.ts';

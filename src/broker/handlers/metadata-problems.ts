@@ -1,0 +1,66 @@
+import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
+import { similarName } from '../../base/text/closest.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
+import { LOOP_COUNT } from '../listeners/client-problems.ts';
+import type { ConnectionInfo } from '../listeners/connection-info.ts';
+import type { RequestContext } from '../requests/handler.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+/** A request with more topics comes from a tool or a page, and not from a client that reads or writes them. */
+const MAX_TOPICS = 10;
+/** Kafka Streams gives these ids to its clients (ClientUtils). */
+const STREAMS_CLIENT_ID = /-(?:StreamThread|StateUpdater)-\d|-admin$/;
+
+/** Notes topics that do not exist, and addresses that the client probably cannot reach. */
+export function noteTroubles(services: BrokerServices, context: RequestContext, response: MetadataResponseInput): void {
+  const { topics } = response;
+  if (!topics || topics.length === 0 || topics.length > MAX_TOPICS || context.clientId.startsWith('ottla-')) return;
+  let isAllHere = true;
+  let isAnyHere = false;
+  for (const { errorCode = 0, name, partitions = [] } of topics) {
+    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && name) noteUnknownTopic(services, context, name);
+    isAllHere &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
+    isAnyHere ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
+  }
+  // A client that works with this broker has to come to the address that it gets now.
+  const told = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
+  if (isAnyHere && told !== undefined) noteAddress(services, context, told, isAllHere);
+}
+
+function noteUnknownTopic({ troubles, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
+  // A Streams application asks for its internal topics several times before it creates them.
+  if (isNamedLikeStreamsTopic(topic) && STREAMS_CLIENT_ID.test(context.clientId)) return;
+  const describe = () => `asks for topic ${topic}, which does not exist`;
+  const trouble = troubles.note('unknown-topic', context.connection, context.clientId, describe, { topic });
+  if (trouble.count !== LOOP_COUNT) return;
+  const similar = similarName(
+    topic,
+    Array.from(image.topics(), ({ name }) => name),
+  );
+  logger.warn(`${trouble.sentence}${similar === undefined ? '' : `; ${similar} exists`}`);
+}
+
+/** @param mustCome true when the client can do nothing without coming to this address */
+export function noteAddress(
+  { troubles }: BrokerServices,
+  { connection, clientId }: RequestContext,
+  told: { readonly host?: string | undefined; readonly port?: number | undefined },
+  mustCome: boolean,
+): void {
+  // A client behind a forwarded port seems to use the right address already. Only its endless questions give it away.
+  const isGuess = !mustCome || isSameAddress(told.host ?? '', told.port ?? 0, connection);
+  if (isGuess && (connection.hasWorked || !troubles.isLookingAround(connection))) return;
+  const describe = (): string =>
+    `asks for the addresses of the brokers and then never comes: it was told ${told.host}:${told.port} and probably cannot reach that address from there`;
+  troubles.note('unreachable-address', connection, clientId, describe, {
+    isGuess,
+    isAddressLocal: /^(?:localhost|::1|127\..*)$/.test(told.host ?? '') && told.port === connection.localPort,
+  });
+}
+
+/** True when the client already uses the address that it is told. */
+function isSameAddress(host: string, port: number, { localAddress, localPort }: ConnectionInfo): boolean {
+  const isLoopback = localAddress === '::1' || localAddress.startsWith('127.');
+  return port === localPort && (host === localAddress || (host === 'localhost' && isLoopback));
+}

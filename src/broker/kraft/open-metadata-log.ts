@@ -1,0 +1,146 @@
+import { join } from 'node:path';
+import { systemErrorOf } from '../../base/system/files/disk-error.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { MetadataImage } from '../../metadata/metadata-image.ts';
+import type { NodeNetwork } from '../../network/node-network.ts';
+import { raftConfigFrom } from '../../raft/raft-config.ts';
+import { RaftNode } from '../../raft/raft-node.ts';
+import type { RaftEndpoint } from '../../raft/raft-types.ts';
+import type { InitialController } from '../broker-options.ts';
+import type { HostAndPort, NodeConfig } from '../config/node-config.ts';
+import type { NodeContext } from '../node-parts.ts';
+import { NetworkRaftTransport } from '../peers/raft-transport.ts';
+import { type DataDirs, METADATA_DIRECTORY, type NewQuorum, storageError } from '../storage/data-dir.ts';
+
+const DEFAULT_CONTROLLER_PORT = 9093;
+
+/**
+ * The address of this node's controller. A single node needs no such listener, but its voter record has an address.
+ * @param boundPort returns the port that a listener is bound to
+ */
+function controllerEndpoint(
+  node: NodeConfig,
+  boundPort: (listenerName: string) => number,
+  name = node.controllerListenerName,
+): RaftEndpoint {
+  const listener = node.listeners.find((config) => config.name === name);
+  const host = listener?.advertised?.host || listener?.boundHost || 'localhost';
+  const port = listener?.advertised?.port || boundPort(name) || portBeside(node);
+  return { name, host, port };
+}
+
+/** The addresses of all controller listeners, first the one that nodes use. */
+function controllerEndpoints(node: NodeConfig, boundPort: (listenerName: string) => number): RaftEndpoint[] {
+  const names = node.listeners.filter(({ type }) => type === 'controller').map(({ name }) => name);
+  return [...new Set([node.controllerListenerName, ...names])].map((name) => controllerEndpoint(node, boundPort, name));
+}
+
+/** The port after the broker's port, as in Kafka's own server.properties: 9092 and 9093. */
+function portBeside({ listeners }: NodeConfig): number {
+  const port = listeners.find(({ type }) => type === 'broker')?.port ?? 0;
+  return port > 0 && port < 65_535 ? port + 1 : DEFAULT_CONTROLLER_PORT;
+}
+
+/** The start of the metadata log when the folder is new. */
+export function newQuorum(
+  node: NodeConfig,
+  initialControllers: readonly InitialController[] | undefined,
+  boundPort: (listenerName: string) => number,
+): NewQuorum {
+  if (!node.roles.has('controller')) return { kind: 'none' };
+  const { controllerListenerName: name, quorumBootstrapServers, quorumVoters } = node;
+  if (initialControllers !== undefined) {
+    const voters = initialControllers.map(({ id, directoryId, host, port }) => {
+      return { id, directoryId, endpoints: [{ name, host, port }] };
+    });
+    return { kind: 'dynamic', voters };
+  }
+  if (quorumVoters.length > 0) return { kind: 'static' };
+  const endpoint = controllerEndpoint(node, boundPort);
+  // In Kafka's own server.properties, the bootstrap server is the node itself; such a node is formatted with --standalone.
+  const isAlone = quorumBootstrapServers.every(
+    ({ host, port }) => port === endpoint.port && isSameHost(host, endpoint),
+  );
+  return isAlone ? { kind: 'standalone', endpoint } : { kind: 'dynamic', voters: undefined };
+}
+
+const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
+
+function isSameHost(host: string, endpoint: RaftEndpoint): boolean {
+  return host === endpoint.host || (LOOPBACK.has(host) && LOOPBACK.has(endpoint.host));
+}
+
+export interface MetadataLogOptions {
+  readonly dataDirs: DataDirs;
+  readonly network: NodeNetwork;
+  readonly logManager: LogManager;
+  portOf(listenerName: string): number;
+  onFatal(error: unknown): void;
+}
+
+/** Opens a node's metadata log and its replication: as a voter, or as an observer on a node without the controller role. */
+export function openMetadataLog(context: NodeContext, options: MetadataLogOptions): RaftNode {
+  const { fileSystem, clock, random, logger, config, node, controllerAddresses } = context;
+  const { dataDirs, network, logManager, portOf, onFatal } = options;
+  const isController = node.roles.has('controller');
+  restrictMetadata(context);
+  const moved = new Map<string, HostAndPort>();
+  const raft = new RaftNode({
+    nodeId: node.nodeId,
+    directoryId: dataDirs.metadataDirectoryId,
+    clusterId: dataDirs.clusterId,
+    directory: join(node.metadataLogDir, METADATA_DIRECTORY),
+    config: raftConfigFrom(config.allProperties()),
+    canBecomeVoter: isController,
+    bootstrapServers: node.quorumBootstrapServers,
+    staticVoters: node.quorumVoters,
+    localListeners: isController ? controllerEndpoints(node, portOf) : [],
+    listenerName: node.controllerListenerName,
+    transport: new NetworkRaftTransport(node.nodeId, network, (known) => ({ ...known, ...moved.get(keyOf(known)) })),
+    recoveryPoint: logManager.metadataRecoveryPoint,
+    onTruncation: () => logManager.checkpointMetadataLog(),
+    fileSystem,
+    clock,
+    random,
+    logger,
+    onFatal: (error) => {
+      const refusal = systemErrorOf(error);
+      onFatal(refusal === undefined ? error : storageError(node.metadataLogDir, refusal));
+    },
+  });
+  // The map's key is the old address. If the log gets a newer address for a voter later, that one is used.
+  for (const { id, endpoints } of raft.status.voters) {
+    const known = endpoints.find(({ name }) => name === node.controllerListenerName);
+    const now = controllerAddresses?.find((address) => address.id === id);
+    if (known !== undefined && now !== undefined) moved.set(keyOf({ id, ...known }), now);
+  }
+  logManager.noteMetadataLog(() => raft.recoveryPoint);
+  return raft;
+}
+
+/** The metadata log of a protected node has SCRAM credentials, tokens and passwords, so only its owner may read it. */
+function restrictMetadata({ node, fileSystem, logger }: NodeContext): void {
+  const isOpen = node.listeners.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
+  if (isOpen && node.authorizer === undefined) return;
+  const folder = join(node.metadataLogDir, METADATA_DIRECTORY);
+  fileSystem.makeDirectory(folder);
+  for (const path of [folder, join(node.metadataLogDir, 'bootstrap.checkpoint')]) {
+    try {
+      if (fileSystem.exists(path)) fileSystem.restrictToOwner?.(path);
+    } catch (error) {
+      logger.warn(`${path} holds credentials, and other users may be able to read it: ${String(error)}`);
+    }
+  }
+}
+
+function keyOf({ id, host, port }: { readonly id: number } & HostAndPort): string {
+  return `${id}@${host}:${port}`;
+}
+
+/** All known addresses of a node, from the quorum and from the metadata. */
+export function addressesOf(nodeId: number, raft: RaftNode, image: MetadataImage): HostAndPort[] {
+  const voter = raft.status.voters.find(({ id }) => id === nodeId);
+  const broker = image.brokers.get(nodeId);
+  const controller = image.controllers.get(nodeId);
+  return [...(voter?.endpoints ?? []), ...(broker?.listeners ?? []), ...(controller?.listeners ?? [])];
+}

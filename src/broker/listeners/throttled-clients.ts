@@ -1,0 +1,30 @@
+import type { Logger } from '../../base/logger.ts';
+import type { EntityName, QuotaEntity } from '../../security/quotas/quota-table.ts';
+import type { Throttle } from '../../security/quotas/request-meter.ts';
+import { type ClientTroubles, quoted, type TroubledClient } from './client-problems.ts';
+
+/** Notes for the doctor that a quota holds a client back. Only the first time is logged. */
+export function noteThrottle(
+  troubles: ClientTroubles,
+  logger: Logger,
+  client: TroubledClient,
+  clientId: string,
+  { quota: { key, entity, address, limit }, isHopeless }: Throttle,
+): void {
+  const describe = (): string => {
+    const quota = `the quota ${key}=${limit} of ${entityText(entity)}`;
+    if (isHopeless) return `gets no records, because its next batch is larger than ${quota} ever allows at once`;
+    return `${entity.ip === undefined ? 'is slowed down by' : 'has its connections closed by'} ${quota}`;
+  };
+  const kind = isHopeless ? 'starved' : 'throttled';
+  const trouble = troubles.note(kind, client, clientId, describe, {
+    quota: { key, entity, address, limit },
+  });
+  if (trouble.count === 1) troubles.log(logger, trouble);
+}
+
+function entityText({ user, clientId, ip }: QuotaEntity): string {
+  const part = (type: string, name: EntityName): string[] =>
+    name === undefined ? [] : [name === null ? `the default ${type}` : `${type} ${quoted(name)}`];
+  return [...part('user', user), ...part('client id', clientId), ...part('address', ip)].join(' with ');
+}

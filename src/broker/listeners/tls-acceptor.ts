@@ -1,0 +1,210 @@
+import type { X509Certificate } from 'node:crypto';
+import { type SecureContext, TLSSocket } from 'node:tls';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import { type ByteReader, readDirectly } from '../../network/direct-reading.ts';
+import { writeInSlices } from '../../network/sliced-writing.ts';
+import { UNTRUSTED } from '../../network/tls.ts';
+import { tlsReason } from '../../network/tls-context.ts';
+import type { PrincipalMapping } from '../../security/certificate-users/principal-mapping.ts';
+import { subjectName } from '../../security/certificate-users/x500-name.ts';
+import { type ClientTroubles, quoted } from './client-problems.ts';
+import type { ConnectionInfo } from './connection-info.ts';
+import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
+import type { AcceptedStream } from './tcp-server.ts';
+
+/** The time from accepting a connection to the end of its handshake. Kafka waits for connections.max.idle.ms. */
+export const HANDSHAKE_TIMEOUT_MS = 10_000;
+
+/** The first byte of a TLS connection. */
+const HANDSHAKE_RECORD = 0x16;
+/** The alert that Kafka sends to a client without TLS. librdkafka and ottla's tools recognise it. */
+const ALERT = Buffer.from('15030300020250', 'hex');
+const USE_HTTPS = 'This port speaks TLS. Use https:// instead of http:// in the address.\n';
+const HTTP_ANSWER = Buffer.from(
+  `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${USE_HTTPS.length}\r\nConnection: close\r\n\r\n${USE_HTTPS}`,
+);
+
+export interface TlsDoorOptions {
+  /** Asked for each connection, because key stores can be replaced. */
+  readonly context: () => SecureContext;
+  /** `ssl.client.auth`. */
+  readonly clientAuth: string;
+  readonly principalMapping: PrincipalMapping;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A connection whose handshake is not done. */
+interface Handshake {
+  readonly info: ConnectionInfo;
+  /** Ends the handshake: with the decrypted stream, or without one when the connection is closed. */
+  finish(secure?: AcceptedStream): void;
+  /** Tells the log and the doctor. `why` continues a sentence that begins with the client. */
+  note(why: string): void;
+}
+
+/** Makes the TLS handshakes of one listener. */
+export class TlsDoor {
+  readonly #options: TlsDoorOptions;
+  readonly #handshakes = new Set<Handshake>();
+
+  constructor(options: TlsDoorOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `done` exactly once: with the decrypted stream, or with undefined when the connection has been closed. */
+  shakeHands(
+    socket: AcceptedStream,
+    info: ConnectionInfo,
+    troubles: ClientTroubles,
+    done: (secure: AcceptedStream | undefined) => void,
+  ): void {
+    const { clock, logger } = this.#options;
+    const handshake: Handshake = {
+      info,
+      finish: (secure) => {
+        if (!this.#handshakes.delete(handshake)) return;
+        timer.cancel();
+        if (secure === undefined) socket.destroy();
+        done(secure);
+      },
+      note: (why) => {
+        const { count, sentence } = troubles.note('tls-client', info, '', () => why, { tlsFailure: why });
+        // Clients try again and again.
+        if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? sentence : `${sentence} (${count} times)`);
+      },
+    };
+    const timer = clock.schedule(HANDSHAKE_TIMEOUT_MS, () => handshake.finish());
+    this.#handshakes.add(handshake);
+    socket.on('error', () => {});
+    socket.on('close', () => handshake.finish());
+    // OpenSSL gets a connection only with its first bytes, so a silent peer costs no more than its socket.
+    readFirstBytes(socket, (bytes) => {
+      if (bytes[0] === HANDSHAKE_RECORD) this.#startTls(socket, bytes, handshake);
+      else answerWithoutTls(socket, bytes, handshake);
+    });
+    if (socket.destroyed) handshake.finish();
+  }
+
+  /** Closes the connections whose handshake is not done. */
+  dropHandshakes(): void {
+    for (const handshake of [...this.#handshakes]) handshake.finish();
+  }
+
+  #startTls(socket: AcceptedStream, firstBytes: Buffer, handshake: Handshake): void {
+    const { context, clientAuth } = this.#options;
+    socket.pause();
+    socket.unshift(firstBytes);
+    const secure: TLSSocket & AcceptedStream = new TLSSocket(socket, {
+      isServer: true,
+      secureContext: context(),
+      requestCert: clientAuth !== 'none',
+      rejectUnauthorized: clientAuth === 'required',
+    });
+    const fail = (error: NodeJS.ErrnoException): void => {
+      if (this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_')) handshake.note(explain(error));
+      secure.destroy();
+    };
+    writeInSlices(secure);
+    secure.on('error', fail);
+    // A TLSSocket that no tls.Server has made reports broken records only with this event.
+    secure.on('_tlsError', fail);
+    secure.once('secure', () => {
+      const refusal = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
+      if (refusal !== undefined) handshake.note(refusal);
+      if (refusal !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
+      else handshake.finish(withDirectReading(secure));
+    });
+  }
+
+  /** Sets the user of a connection by its certificate. Returns the reason when the client is refused. */
+  #identify(secure: TLSSocket, info: ConnectionInfo): string | undefined {
+    const { clientAuth, principalMapping } = this.#options;
+    const certificate = secure.getPeerX509Certificate();
+    if (certificate === undefined) return clientAuth === 'required' ? NO_CERTIFICATE : undefined;
+    const subject = readableSubject(certificate);
+    if (subject === undefined) return 'shows a certificate whose subject cannot be read';
+    const problem = certificateProblem(secure);
+    if (problem !== undefined) return `shows the certificate ${quoted(subject)}, ${problem}`;
+    // On a SASL_SSL listener the login names the user.
+    if (info.listener.securityProtocol !== 'SSL') return undefined;
+    const name = principalMapping(subject);
+    if (name === undefined)
+      return `shows the certificate ${quoted(subject)}, which no rule of ssl.principal.mapping.rules fits`;
+    info.principal = { type: 'User', name };
+    return undefined;
+  }
+}
+
+function readFirstBytes(socket: AcceptedStream, done: (bytes: Buffer) => void): void {
+  let isFirst = true;
+  const received = (count: number): void => {
+    if (!isFirst) return;
+    isFirst = false;
+    done(Buffer.from(receiveBuffer.subarray(0, count)));
+  };
+  if (socket.readInto === undefined) socket.once('data', done);
+  else socket.readInto({ target: () => receiveBuffer, received });
+  socket.resume();
+}
+
+function answerWithoutTls(socket: AcceptedStream, bytes: Buffer, handshake: Handshake): void {
+  const isHttp = HTTP_METHODS.has(bytes.toString('latin1', 0, 4));
+  const { securityProtocol } = handshake.info.listener;
+  // The size of a first Kafka request begins with a zero. Other bytes come from scanners, which nobody needs to hear of.
+  if (bytes[0] === 0) {
+    handshake.note(
+      `does not speak TLS, and this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: true) in the client`,
+    );
+  }
+  socket.write(isHttp ? HTTP_ANSWER : ALERT);
+  socket.destroySoon();
+}
+
+const NO_CERTIFICATE =
+  "shows no certificate, and this listener requires one; give the client a key store whose certificate the broker's trust store knows";
+
+function explain(error: Error): string {
+  const reason = tlsReason(error);
+  if (reason.includes('did not return a certificate')) return NO_CERTIFICATE;
+  if (/alert (?:unknown ca|certificate unknown|bad certificate)/.test(reason)) {
+    return `refuses the certificate of this listener (${reason}); check the client's trust store, and the host name that it connects to`;
+  }
+  if (reason === 'unsupported protocol') return 'offers no version of TLS that ssl.enabled.protocols allows';
+  if (reason === 'no shared cipher') return 'offers no cipher suite that this listener has (ssl.cipher.suites)';
+  return `fails the TLS handshake: ${reason}`;
+}
+
+function readableSubject(certificate: X509Certificate): string | undefined {
+  try {
+    return subjectName(certificate);
+  } catch {
+    return undefined;
+  }
+}
+
+/** OpenSSL's verdict on the client's certificate. Node.js leaves it to the server to ask, as its own tls.Server does. */
+function certificateProblem(secure: TLSSocket): string | undefined {
+  const handle: { verifyError?: () => NodeJS.ErrnoException | null } | undefined = Reflect.get(secure, '_handle');
+  if (handle?.verifyError === undefined)
+    return 'which this runtime cannot check; client certificates need Node.js or Deno';
+  const error = handle.verifyError();
+  if (!error) return undefined;
+  return UNTRUSTED.has(error.code ?? '')
+    ? 'which no authority in the trust store has signed'
+    : `which is refused: ${error.message ?? error}`;
+}
+
+function withDirectReading(secure: TLSSocket & AcceptedStream): AcceptedStream {
+  let reader: ByteReader | undefined;
+  const isDirect = readDirectly(secure, {
+    target: () => reader?.target() ?? receiveBuffer,
+    received: (count) => reader?.received(count),
+  });
+  if (!isDirect) return secure;
+  secure.readInto = (newReader) => {
+    reader = newReader;
+  };
+  return secure;
+}

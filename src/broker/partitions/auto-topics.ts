@@ -1,0 +1,190 @@
+import type { Callback } from '../../base/callback.ts';
+import type { Clock } from '../../base/clock.ts';
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import { isRefusalOfDisk } from '../../metadata/controller/topics/topic-folders.ts';
+import type { MetadataImage } from '../../metadata/metadata-image.ts';
+import { errorNameOf } from '../../protocol/error-codes.ts';
+import type { CreateTopicsResponseInput } from '../../protocol/messages/19-create-topics.ts';
+import type { PeerLink } from '../listeners/connection-info.ts';
+import type { CreatableTopic } from '../peers/topic-creation.ts';
+import type { Purgatory } from './purgatory.ts';
+
+/** Creating a topic takes a few milliseconds. It takes longer without a quorum; the client then asks again. */
+const MAX_WAIT_MS = 500;
+/** Clients choose the topics, and a reason can contain their configs. */
+const MAX_REFUSALS = 1000;
+const MAX_REASON_LENGTH = 1000;
+
+/** The topic configs with the same value in every cluster, and those whose value comes from a config of the broker. */
+interface InternalTopic {
+  /** The start of the broker configs for the number of partitions and the replication factor. */
+  readonly prefix: string;
+  readonly fixed: Readonly<Record<string, string>>;
+  readonly fromBroker: Readonly<Record<string, string>>;
+}
+
+const INTERNAL_TOPIC_CONFIGS: Readonly<Record<string, InternalTopic>> = {
+  [OFFSETS_TOPIC]: {
+    prefix: 'offsets.topic',
+    fixed: { 'compression.type': 'producer', 'cleanup.policy': 'compact' },
+    fromBroker: { 'segment.bytes': 'offsets.topic.segment.bytes' },
+  },
+  [TRANSACTIONS_TOPIC]: {
+    prefix: 'transaction.state.log',
+    fixed: {
+      'compression.type': 'uncompressed',
+      'cleanup.policy': 'compact',
+      'unclean.leader.election.enable': 'false',
+    },
+    fromBroker: {
+      'segment.bytes': 'transaction.state.log.segment.bytes',
+      'min.insync.replicas': 'transaction.state.log.min.isr',
+    },
+  },
+  [SHARE_STATE_TOPIC]: {
+    prefix: 'share.coordinator.state.topic',
+    fixed: { 'compression.type': 'producer', 'cleanup.policy': 'delete', 'retention.ms': '-1' },
+    fromBroker: {
+      'segment.bytes': 'share.coordinator.state.topic.segment.bytes',
+      'min.insync.replicas': 'share.coordinator.state.topic.min.isr',
+    },
+  },
+};
+
+/** A topic that the controller did not create. */
+export interface TopicRefusal {
+  readonly name: string;
+  readonly reason: string;
+  readonly retryAtMs: number;
+}
+
+export interface AutoTopicsOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly config: BrokerConfig;
+  readonly image: MetadataImage;
+  /** Called with the image when topics were created. */
+  readonly purgatory: Purgatory;
+  readonly create: (topics: readonly CreatableTopic[], reply: Callback<CreateTopicsResponseInput>) => void;
+}
+
+/** Creates topics on first use: topics that clients request, and the broker's internal topics. */
+export class AutoTopics {
+  readonly #options: AutoTopicsOptions;
+  readonly #inFlight = new Set<string>();
+  /** The newest refusals by topic. */
+  readonly #refusals = new Map<string, TopicRefusal>();
+  /** The topics whose last creation failed because the disk cannot have their folders. */
+  readonly #unstorable = new Set<string>();
+
+  constructor(options: AutoTopicsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Creates the missing topics. Calls `done` when each topic exists or cannot be created, but at the latest after half
+   * a second. `done` is not called if the connection closes before that.
+   */
+  create(names: readonly string[], link: PeerLink, done: () => void): void {
+    this.createMissing(names);
+    const { image, purgatory } = this.#options;
+    const isSettled = (name: string): boolean => image.topic(name) !== undefined || !this.#inFlight.has(name);
+    const isReady = (): boolean => names.every(isSettled);
+    purgatory.waitOrComplete({ isReady, complete: done }, [image], MAX_WAIT_MS, link);
+  }
+
+  /** Starts to create the missing topics. */
+  createMissing(names: readonly string[]): void {
+    this.#create(names.filter((name) => this.#isMissing(name)).map((name) => this.#definition(name)));
+  }
+
+  /** Starts to create topics that an application has defined. Returns those that were refused in the last `retryMs`. */
+  createDefined(topics: readonly CreatableTopic[], retryMs: number): TopicRefusal[] {
+    const { clock } = this.#options;
+    const refusals = topics
+      .flatMap(({ name = '' }) => this.#refusals.get(name) ?? [])
+      .filter(({ retryAtMs }) => retryAtMs > clock.nowMs());
+    const refused = new Set(refusals.map(({ name }) => name));
+    const due = topics.filter(({ name = '' }) => this.#isMissing(name) && !refused.has(name));
+    this.#create(due, (name, reason) => {
+      const [oldest = ''] = this.#refusals.keys();
+      if (!this.#refusals.delete(name) && this.#refusals.size >= MAX_REFUSALS) this.#refusals.delete(oldest);
+      this.#refusals.set(name, {
+        name,
+        reason: reason.slice(0, MAX_REASON_LENGTH),
+        retryAtMs: clock.nowMs() + retryMs,
+      });
+    });
+    return refusals;
+  }
+
+  isUnstorable(name: string): boolean {
+    return this.#unstorable.has(name);
+  }
+
+  #isMissing(name: string): boolean {
+    return this.#options.image.topic(name) === undefined && !this.#inFlight.has(name);
+  }
+
+  #create(topics: readonly CreatableTopic[], onRefused?: (name: string, reason: string) => void): void {
+    const { image, logger, purgatory } = this.#options;
+    const missing = topics.map(({ name = '' }) => name);
+    if (missing.length === 0) return;
+    for (const name of missing) {
+      this.#inFlight.add(name);
+      this.#unstorable.delete(name);
+    }
+    const settle = (): void => {
+      for (const name of missing) this.#inFlight.delete(name);
+      purgatory.touch(image);
+    };
+    this.#options.create(topics, (response) => {
+      if (response instanceof KafkaError) {
+        settle();
+        for (const name of missing) onRefused?.(name, response.message);
+        logger.warn(`topics ${missing.join(', ')} were not created automatically: ${response.message}`);
+        return;
+      }
+      const failed = new Set(
+        (response.topics ?? []).filter(({ errorCode = 0 }) => errorCode !== 0).map(({ name }) => name),
+      );
+      // This broker may learn about the new topics a little later than the controller.
+      const isReady = (): boolean => missing.every((name) => failed.has(name) || image.topic(name) !== undefined);
+      for (const { name = '', errorCode, errorMessage } of response.topics ?? []) {
+        if (errorCode === undefined || errorCode === 0) continue;
+        const reason = errorMessage ?? errorNameOf(errorCode);
+        logger.warn(`topic ${name} was not created automatically: ${reason}`);
+        onRefused?.(name, reason);
+        if (this.#unstorable.size >= MAX_REFUSALS) this.#unstorable.clear();
+        if (isRefusalOfDisk(reason)) this.#unstorable.add(name);
+      }
+      purgatory.waitOrComplete({ isReady, complete: settle }, [image], MAX_WAIT_MS);
+    });
+  }
+
+  #definition(name: string): CreatableTopic {
+    const { config } = this.#options;
+    // The controller has its own defaults for this topic.
+    if (name === SCHEMAS_TOPIC) return { name };
+    const internal = INTERNAL_TOPIC_CONFIGS[name];
+    if (internal === undefined) {
+      // -1 takes the default of the controller (KIP-1211).
+      const own = (key: string): number => (config.staticProperties.has(key) ? config.number(key) : -1);
+      return { name, numPartitions: own('num.partitions'), replicationFactor: own('default.replication.factor') };
+    }
+    const { prefix, fixed, fromBroker } = internal;
+    const configs = Object.entries(fixed).map(([key, value]) => ({ name: key, value }));
+    for (const [key, source] of Object.entries(fromBroker)) {
+      configs.push({ name: key, value: String(config.number(source)) });
+    }
+    return {
+      name,
+      numPartitions: config.number(`${prefix}.num.partitions`),
+      replicationFactor: config.number(`${prefix}.replication.factor`),
+      configs,
+    };
+  }
+}

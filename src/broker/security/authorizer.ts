@@ -1,0 +1,68 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
+import type { Settings } from '../../network/settings.ts';
+import { Authorizer, type AuthorizerOptions } from '../../security/acls/authorizer.ts';
+import { parseJaasConfig } from '../../security/sasl/jaas.ts';
+
+const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+
+/** The configs of the authorizer. */
+export type AuthorizerConfig = Pick<AuthorizerOptions, 'superUsers' | 'allowsWithoutAcl'>;
+
+/** Reads the configs of the authorizer; undefined when the node has none. Throws KafkaError INVALID_CONFIG. */
+export function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undefined {
+  const className = config.stringOrNull('authorizer.class.name') ?? '';
+  if (className === '') return undefined;
+  if (className !== STANDARD_AUTHORIZER) {
+    const why = `must be ${STANDARD_AUTHORIZER} or empty, because Java classes cannot be loaded`;
+    throw new KafkaError('INVALID_CONFIG', `authorizer.class.name ${why}; received "${className}"`);
+  }
+  const properties = config.staticProperties;
+  const listed = (properties.get('super.users') ?? '').split(';').map((user) => user.trim());
+  const superUsers = listed.filter((user) => user !== '');
+  const wrong = superUsers.find((user) => !user.includes(':'));
+  if (wrong !== undefined) {
+    throw new KafkaError('INVALID_CONFIG', `super.users must look like User:alice;User:bob, received "${wrong}"`);
+  }
+  const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
+  return { superUsers: new Set(superUsers), allowsWithoutAcl };
+}
+
+/**
+ * The warning for a node whose user at the controllers is no super user. A node does not check its own requests, but Apache
+ * Kafka does. Undefined when all is well, or when only a certificate or a token names the user.
+ */
+export function powerlessNodeWarning(
+  { superUsers, allowsWithoutAcl }: AuthorizerConfig,
+  controllerProtocol: string,
+  login: Settings | undefined,
+): string | undefined {
+  const jaasConfig = login?.string('sasl.jaas.config');
+  const loginName = jaasConfig ? parseJaasConfig(jaasConfig).options.get('username') : undefined;
+  const name = controllerProtocol === 'PLAINTEXT' ? 'ANONYMOUS' : loginName;
+  if (name === undefined || allowsWithoutAcl || superUsers.has(`User:${name}`)) return undefined;
+  const remedy =
+    name === 'ANONYMOUS' ? 'give that listener a login, and add its user to super.users' : 'add it to super.users';
+  return `Apache Kafka would not start with these properties: on the controller listener this node is User:${name}, who is no super user; ${remedy}`;
+}
+
+/**
+ * Creates the authorizer of a node, which follows the committed ACLs.
+ * @param hasCaughtUp tells whether the node has applied all committed metadata that it knows of
+ */
+export function nodeAuthorizer(config: AuthorizerConfig, loader: MetadataLoader, hasCaughtUp: () => boolean) {
+  let isLoaded = false;
+  const authorizer = new Authorizer({
+    ...config,
+    acls: () => loader.image.security.acls.values(),
+    isLoaded: () => {
+      isLoaded ||= hasCaughtUp();
+      return isLoaded;
+    },
+  });
+  loader.addPublisher((_, changes) => {
+    if (changes.parts.has('acls')) authorizer.aclsChanged();
+  });
+  return authorizer;
+}

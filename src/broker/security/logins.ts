@@ -1,0 +1,250 @@
+/** Reads the SASL configs of a node: the logins that its listeners accept, and its own logins at other nodes. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { readConfig } from '../../configs/config-definition.ts';
+import { BROKER_TABLE } from '../../configs/config-tables.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import { readJaasFile } from '../../network/jaas-file.ts';
+import type { Settings } from '../../network/settings.ts';
+import {
+  clientModule,
+  jaasConfigText,
+  type LoginModule,
+  missingSectionText,
+  OAUTH_BEARER_MODULE,
+  PLAIN_MODULE,
+  parseJaasConfig,
+  SCRAM_MODULE,
+} from '../../security/sasl/jaas.ts';
+import type { EnabledMechanism } from '../../security/sasl/login.ts';
+import { MECHANISMS, type Mechanism, type MechanismName } from '../../security/sasl/mechanism.ts';
+import { oauthBearerMechanism } from '../../security/sasl/oauth-bearer.ts';
+import { outdatedCheck, plainMechanism, plainUsers } from '../../security/sasl/plain.ts';
+import { ScramMechanism, type ScramUsers } from '../../security/sasl/scram.ts';
+import { unsecuredToken, unsecuredValidator } from '../../security/sasl/unsecured-tokens.ts';
+import type { BrokerEnvironment } from '../broker-options.ts';
+import { listenerSettings } from '../config/listener-settings.ts';
+import type { NodeConfig } from '../config/node-config.ts';
+import type { ListenerLogins } from '../listeners/listener-logins.ts';
+
+export interface LoginContext extends Pick<BrokerEnvironment, 'clock' | 'random' | 'logger'> {
+  readonly node: NodeConfig;
+  readonly config: BrokerConfig;
+  readonly javaOptions: string | undefined;
+  readonly users: () => ScramUsers;
+}
+
+export interface NodeLogins {
+  /** The rules of each SASL listener, by its name. */
+  readonly ofListeners: ReadonlyMap<string, ListenerLogins>;
+  /** The settings of this node's login at other brokers; undefined when it needs none. */
+  readonly atBrokers: Settings | undefined;
+  readonly atControllers: Settings | undefined;
+}
+
+const SECURITY = 'org.apache.kafka.common.security';
+const SIGNED_TOKEN_HANDLER = `${SECURITY}.oauthbearer.OAuthBearerValidatorCallbackHandler`;
+const SERVER_HANDLER = 'sasl.server.callback.handler.class';
+const SERVER_SECTION = 'KafkaServer';
+
+/** Kafka's own classes, whose work ottla does, by the configs that can name a class. */
+const KNOWN_CLASSES: Readonly<Record<string, RegExp>> = {
+  [SERVER_HANDLER]: /\.(?:PlainServer|ScramServer|OAuthBearer(?:Unsecured)?Validator)CallbackHandler$/,
+  'sasl.login.callback.handler.class': /\.OAuthBearer(?:Unsecured)?LoginCallbackHandler$/,
+  'sasl.client.callback.handler.class': /SaslClientCallbackHandler$/,
+  'sasl.login.class': /\.(?:Default|OAuthBearerRefreshing)Login$/,
+  'sasl.oauthbearer.jwt.retriever.class': /\.(?:Default|File|ClientCredentials)JwtRetriever$/,
+  'sasl.oauthbearer.jwt.validator.class': /\.(?:Default|Broker)JwtValidator$/,
+};
+
+/** Kafka lists the mechanisms in the order of a Java HashSet. These are their buckets. */
+const BUCKETS: Readonly<Record<MechanismName, number>> = {
+  PLAIN: 0,
+  'SCRAM-SHA-512': 0,
+  'SCRAM-SHA-256': 6,
+  OAUTHBEARER: 8,
+};
+
+/**
+ * Reads all SASL configs, and the keys of identity providers. Like in Kafka, later changes of the configs do not reach an open
+ * listener. Rejects with KafkaError INVALID_CONFIG.
+ */
+export async function openLogins(context: LoginContext): Promise<NodeLogins> {
+  const { node } = context;
+  checkJaasFile(context);
+  const ofListeners = new Map<string, ListenerLogins>();
+  for (const { name, securityProtocol } of node.listeners) {
+    if (securityProtocol.startsWith('SASL')) ofListeners.set(name, await listenerLogins(context, name));
+  }
+  const ownLogin = (listenerName: string, option: string): Settings => {
+    const mechanism = mechanismIn(context.config.string(option), option, listenerName);
+    if (ofListeners.get(listenerName)?.mechanisms.has(mechanism) === false) {
+      throw invalid(
+        `${option} must be included in sasl.enabled.mechanisms of listener ${listenerName}, received ${mechanism}`,
+      );
+    }
+    return loginSettings(context, listenerName, mechanism);
+  };
+  return {
+    ofListeners,
+    atBrokers: ofListeners.has(node.interBrokerListenerName)
+      ? ownLogin(node.interBrokerListenerName, 'sasl.mechanism.inter.broker.protocol')
+      : undefined,
+    atControllers: node.controllerProtocol.startsWith('SASL')
+      ? ownLogin(node.controllerListenerName, 'sasl.mechanism.controller.protocol')
+      : undefined,
+  };
+}
+
+/** Warns of a JAAS file that Kafka would misread, or that cannot be read. With a SASL listener, the latter stops the start. */
+function checkJaasFile({ javaOptions, logger, node }: LoginContext): void {
+  try {
+    readJaasFile(javaOptions, (message) => logger.warn(message));
+  } catch (error) {
+    if (node.listeners.some(({ securityProtocol }) => securityProtocol.startsWith('SASL'))) throw error;
+    logger.warn(`${(error as Error).message}. No listener asks for a login`);
+  }
+}
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_CONFIG', message);
+}
+
+function mechanismIn(text: string, option: string, listenerName: string): MechanismName {
+  const mechanism = MECHANISMS.find((name) => name === text);
+  if (mechanism !== undefined) return mechanism;
+  const what = text === 'GSSAPI' ? "GSSAPI (Kerberos), which is Kafka's default" : `"${text}"`;
+  throw invalid(
+    `${option} for listener ${listenerName} names ${what}; ottla does not support it. Choose from ${MECHANISMS.join(', ')}`,
+  );
+}
+
+async function listenerLogins(context: LoginContext, listenerName: string): Promise<ListenerLogins> {
+  const settings = listenerSettings(context.config, listenerName);
+  const option = 'sasl.enabled.mechanisms';
+  const names = settings.list(option).map((text) => mechanismIn(text, option, listenerName));
+  if (names.length === 0) throw invalid(`${option} must name a mechanism for listener ${listenerName}`);
+  const stop = new AbortController();
+  const mechanisms = new Map<string, EnabledMechanism>();
+  for (const name of names.sort((one, other) => BUCKETS[one] - BUCKETS[other])) {
+    const configs = new MechanismConfigs(context, listenerName, name);
+    const maxSessionMs = Number(configs.string('connections.max.reauth.ms'));
+    mechanisms.set(name, { mechanism: await openMechanism(context, configs, stop.signal), maxSessionMs });
+  }
+  return {
+    mechanisms,
+    maxRequestBytes: Number(settings.string('sasl.server.max.receive.size')),
+    failureDelayMs: context.config.number('connection.failed.authentication.delay.ms'),
+    close: () => stop.abort(),
+  };
+}
+
+async function openMechanism(
+  context: LoginContext,
+  configs: MechanismConfigs,
+  signal: AbortSignal,
+): Promise<Mechanism> {
+  const { mechanism, modules, prefix } = configs;
+  if (mechanism === 'PLAIN') return plainMechanism(plainUsers(modules), outdatedCheck(modules, context.users));
+  if (mechanism !== 'OAUTHBEARER') {
+    const tokenSecretKey = context.config.stringOrNull('delegation.token.secret.key') ?? '';
+    return new ScramMechanism(mechanism, { ...context, tokenSecretKey });
+  }
+  if (configs.own(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
+    const { openSignedTokens } = await import('./signed-logins.ts');
+    return oauthBearerMechanism(await openSignedTokens(configs, context, signal));
+  }
+  const { options } = modules.find(({ className }) => className === OAUTH_BEARER_MODULE) ?? {};
+  if (options === undefined) throw invalid(`${prefix}sasl.jaas.config must name ${OAUTH_BEARER_MODULE}`);
+  // Kafka, too, ignores these settings, and lets everybody in without a word.
+  if (
+    configs.string('sasl.oauthbearer.jwks.endpoint.url') !== '' ||
+    configs.string(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER
+  ) {
+    context.logger.warn(
+      `OAUTHBEARER accepts tokens without a signature, which anybody can make, until ${prefix}${SERVER_HANDLER} is ${SIGNED_TOKEN_HANDLER}`,
+    );
+  }
+  // Kafka makes the node's own token at the start when the module has any option, and does not start if that fails.
+  if (options.size > 0 && !configs.asksProvider) unsecuredToken(options, context.clock.nowMs());
+  return oauthBearerMechanism(unsecuredValidator(options, context.clock));
+}
+
+function loginSettings(context: LoginContext, listenerName: string, mechanism: MechanismName): Settings {
+  const configs = new MechanismConfigs(context, listenerName, mechanism);
+  const module = clientModule(configs.modules, mechanism);
+  const fixed = new Map([
+    ['sasl.mechanism', mechanism],
+    ['sasl.jaas.config', module === undefined ? '' : jaasConfigText(module)],
+  ]);
+  if (!configs.asksProvider) fixed.set('sasl.oauthbearer.token.endpoint.url', '');
+  return { string: (name) => fixed.get(name) ?? configs.string(name), list: (name) => configs.list(name) };
+}
+
+/** The configs of one mechanism on one listener: `listener.name.<listener>.<mechanism>.<config>` has priority. */
+class MechanismConfigs implements Settings {
+  readonly mechanism: MechanismName;
+  readonly prefix: string;
+  readonly modules: readonly LoginModule[];
+  readonly #properties: ReadonlyMap<string, string>;
+  readonly #ofListener: Settings;
+
+  /** Throws KafkaError INVALID_CONFIG when the JAAS configuration is missing, or when a config names an unknown class. */
+  constructor({ config, javaOptions }: LoginContext, listenerName: string, mechanism: MechanismName) {
+    this.mechanism = mechanism;
+    this.prefix = `listener.name.${listenerName}.${mechanism}.`.toLowerCase();
+    this.#properties = config.staticProperties;
+    this.#ofListener = listenerSettings(config, listenerName);
+    this.modules = this.#readModules(listenerName.toLowerCase(), javaOptions);
+    for (const { className } of this.modules) checkModule(className, listenerName);
+    for (const [name, known] of Object.entries(KNOWN_CLASSES)) {
+      const className = this.string(name);
+      if (className === '' || (className.startsWith(SECURITY) && known.test(className))) continue;
+      throw invalid(
+        `${name} for listener ${listenerName} names the Java class ${className}, and ottla cannot load Java classes`,
+      );
+    }
+  }
+
+  /** True when the node's own token comes from `sasl.oauthbearer.token.endpoint.url`. */
+  get asksProvider(): boolean {
+    return this.own('sasl.login.callback.handler.class')?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
+  }
+
+  /** The text of a config with the prefix of the mechanism. */
+  own(name: string): string | undefined {
+    return this.#properties.get(this.prefix + name)?.trim();
+  }
+
+  string(name: string): string {
+    const definition = BROKER_TABLE.get(name);
+    const text = this.own(name);
+    if (definition === undefined) return text ?? this.#properties.get(name) ?? '';
+    if (text === undefined) return this.#ofListener.string(name);
+    return definition.type === 'CLASS' ? text : String(readConfig(definition, text) ?? '');
+  }
+
+  list(name: string): readonly string[] {
+    return this.string(name).match(/[^,]+/g) ?? [];
+  }
+
+  #readModules(listenerName: string, javaOptions: string | undefined): readonly LoginModule[] {
+    const name = 'sasl.jaas.config';
+    const text = this.own(name);
+    if (text !== undefined) return [parseJaasConfig(text, this.prefix + name)];
+    const file = readJaasFile(javaOptions);
+    const ownSection = `${listenerName}.${SERVER_SECTION}`;
+    const modules = file?.sections.get(ownSection) ?? file?.sections.get(SERVER_SECTION);
+    if (modules !== undefined) return modules;
+    throw invalid(`${missingSectionText([SERVER_SECTION, ownSection], file)}. Set ${this.prefix}${name}`);
+  }
+}
+
+function checkModule(className: string, listenerName: string): void {
+  if ([PLAIN_MODULE, SCRAM_MODULE, OAUTH_BEARER_MODULE].includes(className)) return;
+  // Any other word may be a part of a password.
+  const named = /^[\w.]+LoginModule$/.test(className) ? className : 'an unknown login module';
+  const why = className.endsWith('.Krb5LoginModule')
+    ? 'ottla does not support GSSAPI (Kerberos)'
+    : `ottla has ${PLAIN_MODULE}, ${SCRAM_MODULE} and ${OAUTH_BEARER_MODULE}`;
+  throw invalid(`the JAAS configuration of listener ${listenerName} names ${named}; ${why}`);
+}

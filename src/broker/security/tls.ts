@@ -1,0 +1,231 @@
+import type { SecureContext } from 'node:tls';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { KEY_STORE_CONFIGS } from '../../configs/config-tables.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import type { NodeRoute } from '../../network/node-network.ts';
+import type { Settings } from '../../network/settings.ts';
+import { clientOptions } from '../../network/tls.ts';
+import { TlsConnector } from '../../network/tls-connector.ts';
+import { tlsContext } from '../../network/tls-context.ts';
+import { principalMapping } from '../../security/certificate-users/principal-mapping.ts';
+import { alternativeNames, whyDistrusted } from '../../security/certificate-users/trust.ts';
+import { subjectName } from '../../security/certificate-users/x500-name.ts';
+import { StoreReader, type Stores, storeWarnings } from '../../security/key-stores/stores.ts';
+import { listenerSettings } from '../config/listener-settings.ts';
+import type { NodeConfig } from '../config/node-config.ts';
+import { TlsDoor } from '../listeners/tls-acceptor.ts';
+
+export interface NodeTlsOptions extends Pick<NodeConfig, 'listeners' | 'interBrokerListenerName'> {
+  readonly config: BrokerConfig;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
+export class NodeTls {
+  /** The handshakes of this node's listeners, by their names. */
+  readonly doors = new Map<string, TlsDoor>();
+  readonly #listeners = new Map<string, ListenerTls>();
+  readonly #options: NodeTlsOptions;
+  #hasCaughtUp = false;
+
+  /** Reads all stores. Throws KafkaError INVALID_CONFIG. */
+  constructor(listenerNames: Iterable<string>, options: NodeTlsOptions) {
+    this.#options = options;
+    const reader = new StoreReader();
+    for (const name of listenerNames) {
+      try {
+        const listener = new ListenerTls(name, reader, options);
+        this.#listeners.set(name, listener);
+        if (listener.isServed) this.doors.set(name, listener.makeDoor());
+      } catch (error) {
+        throw new KafkaError('INVALID_CONFIG', `listener ${name}: ${reasonOf(error)}`);
+      }
+    }
+  }
+
+  /** The TLS of connections to this listener of other nodes; empty when the listener has none. */
+  routeTo(listenerName: string): NodeRoute {
+    const listener = this.#listeners.get(listenerName);
+    if (listener === undefined) return {};
+    const connector = new TlsConnector(
+      () => listener.clientOptions(),
+      (address, why) => this.#options.logger.warn(`TLS to the listener ${listenerName} at ${address} fails: ${why}`),
+    );
+    return { withTls: connector.over };
+  }
+
+  /** Throws KafkaError INVALID_REQUEST when a listener could not take over the stores of these configs. */
+  checkChange(changed: BrokerConfig, alteredNames: readonly string[]): void {
+    for (const [name, listener] of this.#listeners) {
+      if (!listener.isTouchedBy(changed, alteredNames)) continue;
+      try {
+        listener.checkSuccessor(listener.load(changed));
+      } catch (error) {
+        throw new KafkaError('INVALID_REQUEST', `listener ${name} cannot use the new stores: ${reasonOf(error)}`);
+      }
+    }
+  }
+
+  /** Ends the replay of old changes. Those are not compared with the stores of the start: they may be many steps later. */
+  caughtUp(): void {
+    this.#hasCaughtUp = true;
+  }
+
+  /**
+   * Reads the stores again, as Kafka does after every change of this node's configs. A listener keeps its stores when the new
+   * ones are bad. Open connections are not affected.
+   */
+  reload(): void {
+    const { config, logger } = this.#options;
+    for (const [name, listener] of this.#listeners) {
+      try {
+        if (listener.reload(config, this.#hasCaughtUp))
+          logger.info(`listener ${name} uses its new key store and trust store`);
+      } catch (error) {
+        logger.warn(`listener ${name} keeps its key store and trust store: ${reasonOf(error)}`);
+      }
+    }
+  }
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_CONFIG', message);
+}
+
+/** The stores of a listener, ready for use. */
+interface Loaded extends Stores {
+  readonly server: SecureContext;
+  readonly client: SecureContext;
+}
+
+class ListenerTls {
+  /** False for the controller listener on a node that is only a broker. */
+  readonly isServed: boolean;
+  readonly #name: string;
+  readonly #reader: StoreReader;
+  readonly #options: NodeTlsOptions;
+  /** The configs at the start. Only the stores can change later, as in Kafka. */
+  readonly #settings: Settings;
+  readonly #clientAuth: string;
+  #loaded: Loaded;
+
+  constructor(name: string, reader: StoreReader, options: NodeTlsOptions) {
+    const { config, listeners, logger } = options;
+    const protocol = listeners.find((listener) => listener.name === name)?.securityProtocol;
+    this.isServed = protocol !== undefined;
+    this.#name = name;
+    this.#reader = reader;
+    this.#options = options;
+    this.#settings = listenerSettings(config.withDynamic(new Map(), new Map()), name);
+    const clientAuth = this.#settings.string('ssl.client.auth');
+    // KIP-684.
+    const prefixed = `${this.#prefix}ssl.client.auth`;
+    const isIgnored = protocol === 'SASL_SSL' && !config.staticProperties.has(prefixed);
+    if (isIgnored && clientAuth !== 'none') {
+      logger.warn(
+        `listener ${name} asks for no certificates: ssl.client.auth is for SSL listeners, and SASL_SSL needs ${prefixed}`,
+      );
+    }
+    this.#clientAuth = isIgnored ? 'none' : clientAuth;
+    this.#loaded = this.load(config);
+    this.#checkBrokersAgree(this.#loaded, this.#loaded);
+    for (const warning of storeWarnings((config) => this.#settings.string(config))) logger.warn(warning);
+  }
+
+  get #prefix(): string {
+    return `listener.name.${this.#name.toLowerCase()}.`;
+  }
+
+  makeDoor(): TlsDoor {
+    return new TlsDoor({
+      ...this.#options,
+      context: () => this.#loaded.server,
+      clientAuth: this.#clientAuth,
+      principalMapping: principalMapping(this.#settings.string('ssl.principal.mapping.rules')),
+    });
+  }
+
+  clientOptions() {
+    return clientOptions(this.#loaded.client, this.#settings);
+  }
+
+  #sourceOf(config: BrokerConfig): string {
+    const settings = listenerSettings(config, this.#name);
+    return JSON.stringify([...KEY_STORE_CONFIGS].map((name) => settings.string(name)));
+  }
+
+  /** True when a change concerns the stores. Setting the same path again asks for the new content of the file. */
+  isTouchedBy(changed: BrokerConfig, alteredNames: readonly string[]): boolean {
+    const isNamed = [...KEY_STORE_CONFIGS].some((name) => alteredNames.includes(this.#prefix + name));
+    return isNamed || this.#sourceOf(changed) !== this.#sourceOf(this.#options.config);
+  }
+
+  load(config: BrokerConfig): Loaded {
+    const stores = this.#reader.read(listenerSettings(config, this.#name).string, this.#sourceOf(config));
+    if (this.isServed && stores.identity === undefined) {
+      throw invalid(
+        'TLS needs a key store; set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain',
+      );
+    }
+    const [server, client] = [
+      tlsContext(stores, this.#settings, 'server'),
+      tlsContext(stores, this.#settings, 'client'),
+    ];
+    return { ...stores, server, client };
+  }
+
+  /** Returns true when the certificates have changed. */
+  reload(config: BrokerConfig, isNews: boolean): boolean {
+    const next = this.load(config);
+    const certificates = ({ identity, trusted }: Stores): string => `${identity?.chain}|${trusted}`;
+    if (certificates(next) === certificates(this.#loaded)) return false;
+    if (isNews) this.checkSuccessor(next);
+    this.#loaded = next;
+    return true;
+  }
+
+  /** Throws when `next` may not replace the present stores (Kafka's SslFactory.createNewSslEngineFactory). */
+  checkSuccessor(next: Stores): void {
+    const present = this.#loaded;
+    if (present.trusted === undefined && next.trusted !== undefined) {
+      throw invalid('a trust store cannot be added to a listener that started without one');
+    }
+    const [before, after] = [present.identity?.certificate, next.identity?.certificate];
+    if ((before === undefined) !== (after === undefined))
+      throw invalid('a key store can only be replaced, not added or removed');
+    if (before === undefined || after === undefined) return;
+    const [oldName, newName] = [subjectName(before), subjectName(after)];
+    if (oldName.toLowerCase() !== newName.toLowerCase() && this.#settings.string('ssl.allow.dn.changes') !== 'true') {
+      throw invalid(`the subject would change from ${oldName} to ${newName}, and ssl.allow.dn.changes is false`);
+    }
+    const lost = alternativeNames(before).filter((name) => !alternativeNames(after).includes(name));
+    if (lost.length > 0 && this.#settings.string('ssl.allow.san.changes') !== 'true') {
+      throw invalid(`the new certificate lacks ${lost.join(', ')}, and ssl.allow.san.changes is false`);
+    }
+    this.#checkBrokersAgree(next, next);
+    // The other brokers still have the present stores.
+    this.#checkBrokersAgree(next, present);
+    // An expired certificate is the best reason for a new one, so the time does not count here.
+    this.#checkBrokersAgree(present, next, 0);
+  }
+
+  /** Throws when a broker with the stores `checking` would refuse one with the stores `shown`. */
+  #checkBrokersAgree(shown: Stores, checking: Stores, nowMs = this.#options.clock.nowMs()): void {
+    const { identity } = shown;
+    if (this.#name !== this.#options.interBrokerListenerName || identity === undefined) return;
+    const why =
+      whyDistrusted(identity, checking.trusted, 'server', nowMs) ??
+      (this.#clientAuth === 'none' ? undefined : whyDistrusted(identity, checking.trusted, 'client', nowMs));
+    if (why === undefined) return;
+    const remedy =
+      "Kafka checks this for a single broker, too. The trust store must also accept the broker's own certificate; or name another listener in inter.broker.listener.name";
+    throw invalid(`brokers use this listener and could not connect to each other: ${why}. ${remedy}`);
+  }
+}

@@ -1,0 +1,134 @@
+/** Puts {@link UserChanges} into the metadata log. Every node of a cluster does so; the first one leaves nothing to the others. */
+import type { Callback } from '../../base/callback.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { encodeRequest } from '../../protocol/header.ts';
+import { expireDelegationTokenRequest } from '../../protocol/messages/40-expire-delegation-token.ts';
+import {
+  alterUserScramCredentialsRequest,
+  alterUserScramCredentialsResponse,
+} from '../../protocol/messages/51-alter-user-scram-credentials.ts';
+import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
+import { recordedPrincipal, tokenHmac } from '../../security/delegation-tokens.ts';
+import type { ScramUsers } from '../../security/sasl/scram.ts';
+import { isCredentialOf, SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
+import { passwordResetText } from '../../security/setup/choice.ts';
+import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
+import type { UserChanges } from '../../security/setup/user-changes.ts';
+import type { NodeContext, NodeParts } from '../node-parts.ts';
+import { type ControllerCall, controllerCall } from '../peers/controller-calls.ts';
+import { encodePrincipal } from '../peers/forwarder.ts';
+
+const POLL_MS = 5;
+/** The changes are sent again when they have not arrived in this time. */
+const REPEAT_MS = 5000;
+const SIZE_BYTES = 4;
+const LOOPBACK = Buffer.from([127, 0, 0, 1]);
+
+const alterCredentials = controllerCall(
+  alterUserScramCredentialsRequest,
+  alterUserScramCredentialsResponse,
+  (controller, ...call) => controller.alterUserScramCredentials(...call),
+  ({ results = [] }) =>
+    results[0]?.errorCode === ErrorCode.NOT_CONTROLLER ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
+);
+
+// Only the owner of a token may end it, so the request travels in an envelope with that name.
+const expireToken: ControllerCall<{ hmac: Buffer; owner: string }, object> = {
+  local: (controller: ControllerApi, { hmac, owner }, reply) =>
+    controller.expireToken(
+      { hmac, expiryTimePeriodMs: -1, unknownTaggedFields: undefined },
+      recordedPrincipal(owner),
+      reply,
+    ),
+  remote(link, { hmac, owner }, timeoutMs, reply) {
+    const frame = encodeRequest(expireDelegationTokenRequest, 2, 0, null, { hmac, expiryTimePeriodMs: -1 });
+    const envelope = {
+      requestData: Buffer.concat(frame).subarray(SIZE_BYTES),
+      requestPrincipal: encodePrincipal(recordedPrincipal(owner)),
+      clientHostAddress: LOOPBACK,
+    };
+    link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, ({ response, error }) =>
+      reply(error ?? response),
+    );
+  },
+};
+
+function hasCredential(known: ScramUsers, name: string): boolean {
+  return Object.values(SCRAM_HASHES).some(({ id }) => known.scramCredential(name, id) !== undefined);
+}
+
+/** Returns a test for outdated users. It computes each credential only once, because it is asked in a loop. */
+function outdatedCheck(known: () => ScramUsers): (user: ScramUser) => boolean {
+  const matches = new WeakMap<object, boolean>();
+  return ({ name, password, mechanism }) =>
+    Object.entries(SCRAM_HASHES).some(([hashName, hash]) => {
+      if ((mechanism ?? hashName) !== hashName) return false;
+      const credential = known().scramCredential(name, hash.id);
+      if (credential === undefined) return true;
+      if (!matches.has(credential)) matches.set(credential, isCredentialOf(hash, password, credential));
+      return !matches.get(credential);
+    });
+}
+
+/** Resolves when this node's metadata has the changes, or when `isStopped` returns true. Throws KafkaError. */
+export async function storeUserChanges(
+  changes: UserChanges,
+  { loader, clock, random, logger, config }: NodeContext,
+  { channel, raft }: Pick<NodeParts, 'channel' | 'raft'>,
+  isStopped: () => boolean,
+): Promise<void> {
+  const known = (): ScramUsers => loader.image.security;
+  const isOutdated = outdatedCheck(known);
+  // The last password for a credential counts.
+  const users = [
+    ...new Map(changes.users.flatMap(byMechanism).map((user) => [`${user.mechanism} ${user.name}`, user])).values(),
+  ];
+  const secretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
+  const link = channel.link();
+  const send = <Q, P extends object>(call: ControllerCall<Q, P>, request: Q): Promise<P> =>
+    new Promise((resolve, reject) => {
+      const reply: Callback<P> = (result) => (result instanceof KafkaError ? reject(result) : resolve(result));
+      channel.ask<P>({
+        local: (controller, answered) => call.local(controller, request, answered),
+        remote: (answered, timeoutMs) => call.remote(link, request, timeoutMs, answered),
+        reply,
+        timeoutMs: undefined,
+      });
+    });
+  const warned = new Set<string>();
+  try {
+    for (let sendAtMs = 0; !isStopped(); await new Promise<void>((done) => void clock.schedule(POLL_MS, done))) {
+      // A node that is only a controller has not waited for the metadata yet.
+      if (raft.highWatermark === undefined || loader.lastAppliedOffset + 1 < raft.highWatermark) continue;
+      const outdated = users.filter(isOutdated);
+      const dropped = changes.droppedNames.filter((name) => hasCredential(known(), name));
+      const tokens = [...known().delegationTokens.values()].filter(
+        ({ owner, expirationTimestamp, maxTimestamp }) =>
+          secretKey !== '' &&
+          Math.min(expirationTimestamp, maxTimestamp) > clock.nowMs() &&
+          changes.droppedNames.some((name) => owner === `User:${name}`),
+      );
+      if (outdated.length + dropped.length + tokens.length === 0) return;
+      if (clock.monotonicMs() < sendAtMs) continue;
+      for (const { name } of outdated) {
+        if (changes.storedNames.includes(name) && !warned.has(name)) logger.warn(passwordResetText(name));
+        warned.add(name);
+      }
+      await storeScramUsers(outdated, dropped, random, (request) => send(alterCredentials, request));
+      // Another node may have ended a token just now. The next round sees what is left.
+      for (const { tokenId, owner } of tokens)
+        await send(expireToken, { hmac: tokenHmac(secretKey, tokenId), owner }).catch(() => {});
+      sendAtMs = clock.monotonicMs() + REPEAT_MS;
+    }
+  } catch (error) {
+    if (!isStopped()) throw error;
+  } finally {
+    link.close();
+  }
+}
+
+function byMechanism(user: ScramUser): ScramUser[] {
+  return user.mechanism === undefined ? Object.keys(SCRAM_HASHES).map((mechanism) => ({ ...user, mechanism })) : [user];
+}

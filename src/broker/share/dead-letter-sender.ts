@@ -1,0 +1,171 @@
+import type { Callback } from '../../base/callback.ts';
+import type { Clock, Timer } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
+import { ErrorCode, errorInfo, errorNameOf } from '../../protocol/error-codes.ts';
+import type { ProduceRequestInput, ProduceResponse } from '../../protocol/messages/00-produce.ts';
+import { DeadLetters, type DeadRecords } from '../../share/partition/dead-letters.ts';
+import type { DeliverySettings } from '../../share/partition/settings.ts';
+import type { Partition } from '../partitions/partition.ts';
+import type { ControllerChannel } from '../peers/controller-channel.ts';
+import { createInitialTopics } from '../peers/topic-creation.ts';
+
+export interface DeadLetterOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly config: BrokerConfig;
+  readonly image: MetadataImage;
+  readonly channel: Pick<ControllerChannel, 'createTopics'>;
+  produce(brokerId: number, request: ProduceRequestInput, done: Callback<ProduceResponse>): void;
+}
+
+/** All letters that were waiting when the last shipment ended. */
+interface Shipment {
+  readonly topic: string;
+  readonly letters: DeadLetters;
+  readonly end: (problem?: string) => void;
+}
+
+const ENABLE = 'errors.deadletterqueue.group.enable';
+const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable';
+const PRODUCE_TIMEOUT_MS = 30_000;
+/** The pauses between the attempts for one batch. Together they outlast the election of a new leader. */
+const BACKOFFS_MS = [50, 250, 1000, 2000, 4000, 8000, 15_000];
+
+/**
+ * Writes the dead letters of one share partition, one batch at a time. As in Kafka, letters that cannot be written are
+ * given up, because their records would stop the group.
+ */
+export class DeadLetterSender {
+  readonly #options: DeadLetterOptions;
+  readonly #groupId: string;
+  readonly #partition: Partition;
+  readonly #settings: () => DeliverySettings;
+  readonly #waiting: { readonly records: readonly DeadRecords[]; readonly done: () => void }[] = [];
+  /** The timer of the next step. It stays set until nothing is left to send. */
+  #timer: Timer | undefined;
+  #lastProblem: string | undefined;
+  #isClosed = false;
+
+  constructor(options: DeadLetterOptions, groupId: string, partition: Partition, settings: () => DeliverySettings) {
+    this.#options = options;
+    this.#groupId = groupId;
+    this.#partition = partition;
+    this.#settings = settings;
+  }
+
+  /** The reason why the last letters were given up; undefined when they were written. */
+  get lastProblem(): string | undefined {
+    return this.#lastProblem;
+  }
+
+  send(records: readonly DeadRecords[], done: () => void): void {
+    this.#waiting.push({ records, done });
+    if (this.#timer === undefined) this.#later(0, () => this.#ship());
+  }
+
+  #later(delayMs: number, step: () => void): void {
+    if (!this.#isClosed) this.#timer = this.#options.clock.schedule(delayMs, step);
+  }
+
+  #ship(): void {
+    const taken = this.#waiting.splice(0);
+    const { deadLetterTopic: topic = '', copiesRecords } = this.#settings();
+    const end = (problem?: string): void => {
+      if (this.#isClosed) return;
+      if (problem !== undefined && problem !== this.#lastProblem) {
+        const group = JSON.stringify(this.#groupId);
+        this.#options.logger.warn(`share group ${group} drops dead letters of ${this.#partition}: ${problem}`);
+      }
+      this.#lastProblem = problem;
+      this.#timer = undefined;
+      if (this.#waiting.length > 0) this.#later(0, () => this.#ship());
+      for (const { done } of taken) done();
+    };
+    const shipment = {
+      topic,
+      end,
+      letters: this.#lettersOf(
+        taken.flatMap(({ records }) => records),
+        copiesRecords,
+      ),
+    };
+    const problem = this.#problemWith(topic);
+    if (problem !== undefined) end(problem);
+    else if (this.#options.image.topic(topic) === undefined) this.#createTopic(shipment);
+    else this.#sendNext(shipment);
+  }
+
+  #lettersOf(records: readonly DeadRecords[], copiesRecords: boolean): DeadLetters {
+    const { topic, partition, log } = this.#partition;
+    const readBatch = (offset: number) => log.read(offset, 0, log.logEndOffset, true).chunks[0];
+    return new DeadLetters(
+      { groupId: this.#groupId, topic, partition, readBatch: copiesRecords ? readBatch : undefined },
+      // Stored state can name any offsets.
+      records.map((range) => ({ ...range, lastOffset: Math.min(range.lastOffset, log.logEndOffset - 1) })),
+    );
+  }
+
+  #problemWith(topic: string): string | undefined {
+    const { config, image } = this.#options;
+    const prefix = config.string('errors.deadletterqueue.topic.name.prefix');
+    const subject = `topic ${JSON.stringify(topic)}`;
+    if (topic === '') return 'the group no longer has a dead-letter topic';
+    if (topic.startsWith('__')) return `${subject} starts with "__"`;
+    if (!topic.startsWith(prefix)) return `${subject} does not start with ${JSON.stringify(prefix)}`;
+    if (image.topic(topic) === undefined) {
+      return config.boolean(AUTO_CREATE) ? undefined : `${subject} does not exist, and ${AUTO_CREATE} is false`;
+    }
+    const isEnabled = image.configs(RESOURCE_TOPIC, topic).get(ENABLE)?.trim().toLowerCase() === 'true';
+    return isEnabled ? undefined : `${subject} does not have the config ${ENABLE}=true`;
+  }
+
+  #createTopic(shipment: Shipment): void {
+    createInitialTopics(
+      this.#options.channel,
+      [{ name: shipment.topic, configs: { [ENABLE]: 'true', 'message.timestamp.type': 'CreateTime' } }],
+      () => this.#later(0, () => this.#sendNext(shipment)),
+      (error) => shipment.end(`the topic was not created: ${JSON.stringify(String(error))}`),
+    );
+  }
+
+  #sendNext(shipment: Shipment): void {
+    const { clock, config, image } = this.#options;
+    const maxBytes = image.configs(RESOURCE_TOPIC, shipment.topic).get('max.message.bytes');
+    const batch = shipment.letters.nextBatch(clock.nowMs(), Number(maxBytes ?? config.number('message.max.bytes')));
+    if (batch === undefined) shipment.end();
+    else this.#sendBatch(shipment, batch, 0);
+  }
+
+  #sendBatch(shipment: Shipment, batch: Buffer, attempt: number): void {
+    this.#produce(shipment.topic, batch, (code) => {
+      const backoffMs = errorInfo(code).retriable ? BACKOFFS_MS[attempt] : undefined;
+      if (code === ErrorCode.NONE) this.#later(0, () => this.#sendNext(shipment));
+      else if (backoffMs !== undefined) this.#later(backoffMs, () => this.#sendBatch(shipment, batch, attempt + 1));
+      else shipment.end(`topic ${shipment.topic} refuses them with ${errorNameOf(code)}`);
+    });
+  }
+
+  #produce(name: string, records: Buffer, done: (errorCode: number) => void): void {
+    const topic = this.#options.image.topic(name);
+    const index = this.#partition.partition % (topic?.partitions.length ?? 1);
+    const leader = topic?.partitions[index]?.leader ?? -1;
+    if (topic === undefined || leader < 0) {
+      done(ErrorCode.LEADER_NOT_AVAILABLE);
+      return;
+    }
+    const topicData = [{ name, topicId: topic.id, partitionData: [{ index, records }] }];
+    this.#options.produce(leader, { acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS, topicData }, (response) => {
+      if (response instanceof KafkaError) done(ErrorCode.NETWORK_EXCEPTION);
+      else done(response.responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    });
+  }
+
+  /** Stops without calling anybody back. The next leader writes the remaining letters. */
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+}

@@ -1,0 +1,309 @@
+import { join } from 'node:path';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import { type Random, randomUuid } from '../../base/random.ts';
+import { systemErrorOf } from '../../base/system/files/disk-error.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { isTextError } from '../../base/text/decode.ts';
+import { isUuid, type Uuid } from '../../base/uuid.ts';
+import { BOOTSTRAP_FEATURE_LEVELS } from '../../configs/features.ts';
+import { decodeProperties, type Properties } from '../../configs/properties.ts';
+import { encodeMetadataRecord, metadataRecord } from '../../metadata/metadata-record.ts';
+import type { RaftEndpoint } from '../../raft/raft-types.ts';
+import { type BootstrapVoter, writeBootstrapCheckpoint } from '../../raft/storage/bootstrap-checkpoint.ts';
+
+export const METADATA_DIRECTORY = '__cluster_metadata-0';
+const META_PROPERTIES = 'meta.properties';
+
+/** The content of a data dir's meta.properties. */
+export interface MetaProperties {
+  readonly clusterId: string;
+  readonly nodeId: number;
+  readonly directoryId: Uuid;
+}
+
+const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
+
+/** Formats a time in UTC like Java's Date.toString. */
+function javaDate(timestampMs: number): string {
+  const date = new Date(timestampMs);
+  const pad = (value: number): string => String(value).padStart(2, '0');
+  const time = `${pad(date.getUTCHours())}:${pad(date.getUTCMinutes())}:${pad(date.getUTCSeconds())}`;
+  const month = MONTHS[date.getUTCMonth()];
+  return `${DAYS[date.getUTCDay()]} ${month} ${pad(date.getUTCDate())} ${time} UTC ${date.getUTCFullYear()}`;
+}
+
+// Escapes the characters that have a special meaning in a properties file.
+function escapeValue(value: string): string {
+  return value.replaceAll('\\', '\\\\').replaceAll(/[:=#!]/g, (char) => `\\${char}`);
+}
+
+/**
+ * Reads a data dir's meta.properties; undefined when the file is missing. Throws KafkaError INVALID_CONFIG when it is
+ * not valid.
+ */
+function readMetaProperties(fileSystem: FileSystem, directory: string, logger: Logger): MetaProperties | undefined {
+  const path = join(directory, META_PROPERTIES);
+  if (!fileSystem.exists(path)) return undefined;
+  const corrupt = (what: string): KafkaError =>
+    new KafkaError(
+      'INVALID_CONFIG',
+      `${path} is corrupt: ${what}. Restore it from a copy, or move the folder away to start with an empty one`,
+    );
+  if (fileSystem.isDirectory(path)) throw corrupt('it is a folder');
+  let properties: Properties;
+  try {
+    properties = decodeProperties(fileSystem.readFile(path), path, { warn: (text) => logger.warn(text) });
+  } catch (error) {
+    throw isTextError(error) ? corrupt(`it ${error.reason}`) : error;
+  }
+  const version = properties.get('version');
+  if (version !== '1') throw corrupt(`version must be 1, received ${version ?? 'none'}`);
+  const clusterId = properties.get('cluster.id');
+  if (clusterId === undefined || clusterId === '') throw corrupt('it has no cluster.id');
+  const nodeId = properties.get('node.id') ?? '';
+  if (!/^\d+$/.test(nodeId)) throw corrupt(`node.id must be a number, received "${nodeId}"`);
+  const directoryId = properties.get('directory.id') ?? '';
+  if (!isUuid(directoryId)) throw corrupt(`directory.id must be a UUID, received "${directoryId}"`);
+  return { clusterId, nodeId: Number(nodeId), directoryId };
+}
+
+/** Writes meta.properties like `kafka-storage format`. */
+export function writeMetaProperties(
+  fileSystem: FileSystem,
+  directory: string,
+  properties: MetaProperties,
+  nowMs: number,
+): void {
+  const lines = [
+    '#',
+    `#${javaDate(nowMs)}`,
+    `cluster.id=${escapeValue(properties.clusterId)}`,
+    `directory.id=${properties.directoryId}`,
+    `node.id=${properties.nodeId}`,
+    'version=1',
+  ];
+  fileSystem.writeFileAtomically(join(directory, META_PROPERTIES), `${lines.join('\n')}\n`);
+}
+
+export interface OpenDataDirsOptions {
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** All data dirs; the first holds the metadata log. */
+  readonly directories: readonly string[];
+  readonly nodeId: number;
+  /** The cluster id. A new folder gets it (undefined = a random one), and an existing folder must have it. */
+  readonly clusterId?: string | undefined;
+  /** The directory id of the first folder. A new folder gets it, and an existing one must have it. Default: random. */
+  readonly directoryId?: Uuid | undefined;
+  /** The start of the metadata log in a new folder. */
+  readonly newQuorum: NewQuorum;
+}
+
+/** The way in which the metadata log is prepared, like the options of `kafka-storage format`. */
+export type NewQuorum =
+  /** The node is not a controller and needs no preparation. */
+  | { readonly kind: 'none' }
+  /** `controller.quorum.voters` lists the voters (kraft.version 0). */
+  | { readonly kind: 'static' }
+  /** `--standalone`: the node is the only voter; `endpoint` is its controller listener. */
+  | { readonly kind: 'standalone'; readonly endpoint: RaftEndpoint }
+  /** `--initial-controllers`. Without voters `--no-initial-controllers`: the leader of an existing quorum adds the node. */
+  | { readonly kind: 'dynamic'; readonly voters: readonly BootstrapVoter[] | undefined };
+
+export interface DataDirs {
+  readonly clusterId: string;
+  /** The id of the first directory, which holds the metadata log. */
+  readonly metadataDirectoryId: Uuid;
+  readonly isNew: boolean;
+  /** Directories that cannot be used. The broker starts without them. */
+  readonly offline: ReadonlySet<string>;
+}
+
+/**
+ * Prepares the data dirs: formats new ones like `kafka-storage format`, and checks existing ones. A corrupt or
+ * unwritable directory is left out, unless it is the first one. Throws KafkaError INVALID_CONFIG (corrupt, or belongs
+ * to another node or cluster) or KAFKA_STORAGE_ERROR (not writable, disk full).
+ */
+export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
+  const { fileSystem, directories, logger } = options;
+  const [first] = directories;
+  const offline = new Set<string>();
+  const attempt = <T>(directory: string, run: () => T): T | undefined => {
+    try {
+      return run();
+    } catch (error) {
+      if (directory === first) throw error;
+      offline.add(directory);
+      logger.error(`${directory} cannot be used; its partitions are offline until the next start`, error);
+      return undefined;
+    }
+  };
+  checkMetadataPlace(fileSystem, directories);
+  const found = new Map<string, MetaProperties>();
+  for (const directory of directories) {
+    const properties = attempt(directory, () => {
+      makeDirectory(fileSystem, directory);
+      return readMetaProperties(fileSystem, directory, options.logger);
+    });
+    if (properties !== undefined) found.set(directory, properties);
+    else if (!offline.has(directory)) checkIsNew(fileSystem, directory);
+  }
+  for (const [directory, properties] of found) checkIdentity(options, directory, properties, directory === first);
+  const [known] = found.values();
+  const clusterId = known?.clusterId ?? options.clusterId ?? randomUuid(options.random);
+  for (const [directory, properties] of found) {
+    if (properties.clusterId !== clusterId) {
+      const other = `${directory} belongs to cluster ${properties.clusterId}`;
+      throw new KafkaError('INVALID_CONFIG', `${other}, but another folder of log.dirs to ${clusterId}`);
+    }
+  }
+  let metadataDirectoryId = found.get(first ?? '')?.directoryId ?? '';
+  for (const directory of directories) {
+    if (found.has(directory) || offline.has(directory)) continue;
+    const directoryId = attempt(directory, () => format(options, directory, clusterId, directory === first));
+    if (directory === first) metadataDirectoryId = directoryId ?? '';
+  }
+  return { clusterId, metadataDirectoryId, isNew: known === undefined, offline };
+}
+
+/**
+ * Returns the folder for the metadata log. This is `metadataLogDir`, unless only the first of `logDirs` has a log: the release
+ * 58032be wrote it there, whatever `metadata.log.dir` said.
+ */
+export function findMetadataLogDir(
+  { fileSystem, logger }: Pick<OpenDataDirsOptions, 'fileSystem' | 'logger'>,
+  metadataLogDir: string,
+  [first = metadataLogDir]: readonly string[],
+): string {
+  if (first === metadataLogDir || hasMetadataLog(fileSystem, metadataLogDir)) return metadataLogDir;
+  if (!hasMetadataLog(fileSystem, first)) return metadataLogDir;
+  // A start that never found its quorum has left only empty files.
+  const folder = join(first, METADATA_DIRECTORY);
+  const files = fileSystem.list(folder).filter((name) => /\.(?:log|checkpoint)$/.test(name));
+  if (files.every((name) => fileSystem.fileSizeBytes(join(folder, name)) === 0)) return metadataLogDir;
+  logger.warn(`metadata.log.dir=${metadataLogDir} has no effect, because the metadata log is in ${first} already`);
+  return first;
+}
+
+/** False for a folder with only a snapshot, which `kafka-storage format` writes. */
+function hasMetadataLog(fileSystem: FileSystem, directory: string): boolean {
+  const metadata = join(directory, METADATA_DIRECTORY);
+  return fileSystem.isDirectory(metadata) && fileSystem.list(metadata).some((name) => name.endsWith('.log'));
+}
+
+// With a new, empty metadata log, all partitions would look like strays.
+function checkMetadataPlace(fileSystem: FileSystem, directories: readonly string[]): void {
+  const holder = directories.find((directory) => fileSystem.exists(join(directory, METADATA_DIRECTORY)));
+  if (holder === undefined || holder === directories[0]) return;
+  const problem = `the metadata log is in ${holder}, not in ${directories[0]}`;
+  throw new KafkaError('INVALID_CONFIG', `${problem}. Set metadata.log.dir=${holder}`);
+}
+
+/**
+ * Checks that a folder without meta.properties holds no data. Formatting it would give the node a new identity, and it
+ * would wait forever for a quorum that does not know it. A snapshot alone may come from an interrupted format.
+ */
+function checkIsNew(fileSystem: FileSystem, directory: string): void {
+  if (!hasMetadataLog(fileSystem, directory)) return;
+  throw new KafkaError(
+    'INVALID_CONFIG',
+    `${directory} holds a broker's data but no ${META_PROPERTIES}. Restore it from a copy, or move the folder away to start with an empty one`,
+  );
+}
+
+function makeDirectory(fileSystem: FileSystem, directory: string): void {
+  try {
+    fileSystem.makeDirectory(directory);
+    if (!fileSystem.isDirectory(directory)) throw new KafkaError('KAFKA_STORAGE_ERROR', `${directory} is not a folder`);
+  } catch (error) {
+    throw storageError(directory, error);
+  }
+}
+
+/** Converts a disk error to a KafkaError with a clear message. */
+export function storageError(directory: string, error: unknown): KafkaError {
+  if (error instanceof KafkaError) return error;
+  const code = systemErrorOf(error)?.code ?? '';
+  const why =
+    code === 'EACCES' || code === 'EPERM' || code === 'EROFS'
+      ? 'is not writable'
+      : code === 'ENOSPC' || code === 'EDQUOT'
+        ? 'is on a disk that is full'
+        : code === 'ENOTDIR' || code === 'EEXIST'
+          ? 'is not a folder'
+          : `cannot be used: ${error instanceof Error ? error.message : String(error)}`;
+  return new KafkaError('KAFKA_STORAGE_ERROR', `the data folder ${directory} ${why}`, { cause: error });
+}
+
+function checkIdentity(
+  options: OpenDataDirsOptions,
+  directory: string,
+  properties: MetaProperties,
+  holdsMetadata: boolean,
+): void {
+  const { directoryId } = options;
+  if (holdsMetadata && directoryId !== undefined && properties.directoryId !== directoryId) {
+    const theirs = `${directory} has the directory id ${properties.directoryId}`;
+    throw new KafkaError('INVALID_CONFIG', `${theirs}, but the given id is ${directoryId}`);
+  }
+  if (properties.nodeId !== options.nodeId) {
+    const theirs = `${directory} belongs to node ${properties.nodeId}`;
+    throw new KafkaError('INVALID_CONFIG', `${theirs}, but node.id is ${options.nodeId}`);
+  }
+  if (options.clusterId !== undefined && properties.clusterId !== options.clusterId) {
+    const theirs = `${directory} belongs to cluster ${properties.clusterId}`;
+    throw new KafkaError('INVALID_CONFIG', `${theirs}, but the given cluster id is ${options.clusterId}`);
+  }
+}
+
+function format(options: OpenDataDirsOptions, directory: string, clusterId: string, holdsMetadata: boolean): Uuid {
+  const { fileSystem, clock, random, nodeId, newQuorum } = options;
+  const directoryId = (holdsMetadata ? ownDirectoryId(options) : undefined) ?? randomUuid(random);
+  const nowMs = clock.nowMs();
+  try {
+    if (holdsMetadata && newQuorum.kind !== 'none') {
+      writeBootstrapCheckpoint(fileSystem, {
+        directory: join(directory, METADATA_DIRECTORY),
+        kraftVersion: newQuorum.kind === 'static' ? 0 : 1,
+        voters: votersOf(newQuorum, nodeId, directoryId),
+        values: [...BOOTSTRAP_FEATURE_LEVELS].map(([name, featureLevel]) =>
+          encodeMetadataRecord(metadataRecord('FeatureLevelRecord', { name, featureLevel })),
+        ),
+        timestampMs: nowMs,
+      });
+    }
+    // This file is written last: after a crash during the format, the folder is formatted again.
+    writeMetaProperties(fileSystem, directory, { clusterId, nodeId, directoryId }, nowMs);
+  } catch (error) {
+    throw storageError(directory, error);
+  }
+  return directoryId;
+}
+
+function votersOf(newQuorum: NewQuorum, nodeId: number, directoryId: Uuid): readonly BootstrapVoter[] | undefined {
+  if (newQuorum.kind === 'standalone') return [{ id: nodeId, directoryId, endpoints: [newQuorum.endpoint] }];
+  return newQuorum.kind === 'dynamic' ? newQuorum.voters : undefined;
+}
+
+/** The required directory id of a new metadata folder; undefined = any. Throws KafkaError INVALID_CONFIG. */
+function ownDirectoryId({ nodeId, directoryId, newQuorum }: OpenDataDirsOptions): Uuid | undefined {
+  if (newQuorum.kind !== 'dynamic' || newQuorum.voters === undefined) return directoryId;
+  const own = newQuorum.voters.find(({ id }) => id === nodeId);
+  if (own === undefined) {
+    const ids = newQuorum.voters.map(({ id }) => id).join(', ');
+    throw new KafkaError('INVALID_CONFIG', `the initial controllers are ${ids}, but this node is ${nodeId}`);
+  }
+  if (directoryId !== undefined && own.directoryId !== directoryId) {
+    const given = `the directory id given is ${directoryId}`;
+    throw new KafkaError(
+      'INVALID_CONFIG',
+      `${given}, but the initial controllers have ${own.directoryId} for this node`,
+    );
+  }
+  return own.directoryId;
+}

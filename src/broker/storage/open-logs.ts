@@ -1,0 +1,82 @@
+import { resolve } from 'node:path';
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
+import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../../configs/topic-configs.ts';
+import { LogManager } from '../../log/log-manager.ts';
+import type { FailedDirectory } from '../../log/log-manager-options.ts';
+import { FilePool } from '../../log/segments/file-pool.ts';
+import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
+import { effectiveTopicConfig } from '../../metadata/configs/topic-config.ts';
+import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
+import { allDataDirs } from '../config/node-config.ts';
+import type { NodeContext } from '../node-parts.ts';
+import { storageError } from './data-dir.ts';
+
+/**
+ * Opens the logs in a broker's data dirs. Throws KafkaError KAFKA_STORAGE_ERROR.
+ * @param offlineDirectories the directories of `log.dirs` that cannot be used
+ */
+export function openLogs(
+  context: NodeContext,
+  offlineDirectories: ReadonlySet<string>,
+  onDirectoryFailed: (directory: FailedDirectory) => void,
+): LogManager {
+  try {
+    return open(context, offlineDirectories, onDirectoryFailed);
+  } catch (error) {
+    throw storageError(context.node.logDirs.join(', '), error);
+  }
+}
+
+function open(
+  context: NodeContext,
+  offlineDirectories: ReadonlySet<string>,
+  onDirectoryFailed: (directory: FailedDirectory) => void,
+): LogManager {
+  const { fileSystem, clock, random, logger, config, image, node, reserves } = context;
+  return LogManager.open({
+    directories: allDataDirs(node),
+    isFirstForMetadataOnly: !node.logDirs.includes(node.metadataLogDir),
+    isCordoned: (path) => config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(entry) === path),
+    offlineDirectories,
+    onDirectoryFailed,
+    configOf: (topic) => topicLogConfig(topic, image, config),
+    environment: {
+      fileSystem,
+      clock,
+      random,
+      logger,
+      filePool: new FilePool(fileSystem),
+      scheduleRemoval: reserves.scheduleRemoval,
+    },
+    producerIdCheckIntervalMs: config.number('producer.id.expiration.check.interval.ms'),
+    producerIdExpirationMs: () => config.number('producer.id.expiration.ms'),
+    verifyTransactions: () => config.boolean('transaction.partition.verification.enable'),
+    retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
+    initialTaskDelayMs: config.number('log.initial.task.delay.ms'),
+    flushSchedulerIntervalMs: config.number('log.flush.scheduler.interval.ms'),
+    recoveryPointCheckpointIntervalMs: Math.min(
+      config.number('log.flush.offset.checkpoint.interval.ms'),
+      config.number('log.flush.start.offset.checkpoint.interval.ms'),
+    ),
+    highWatermarkCheckpointIntervalMs: config.number('replica.high.watermark.checkpoint.interval.ms'),
+    isCleanerEnabled: config.boolean('log.cleaner.enable'),
+    cleanerBytesPerSecond: () => config.number('log.cleaner.io.max.bytes.per.second'),
+    cleanerBackoffMs: config.number('log.cleaner.backoff.ms'),
+    cleanerDedupeBufferBytes: config.number('log.cleaner.dedupe.buffer.size'),
+  });
+}
+
+/** The log configuration of a topic. An option comes from the topic, then from the broker, then from Kafka's default. */
+function topicLogConfig(topic: string, image: MetadataImage, config: BrokerConfig): LogConfig {
+  const own = image.configs(RESOURCE_TOPIC, topic);
+  const options = new Map<string, string>();
+  for (const name of TOPIC_TABLE.keys()) {
+    const { value } = effectiveTopicConfig(name, own, config);
+    if (value !== null) options.set(name, value);
+  }
+  // Retention must not run in an old folder before the controller has corrected the policy.
+  if (topic === SCHEMAS_TOPIC) options.set('cleanup.policy', 'compact');
+  const internalSegmentBytes = options.get('internal.segment.bytes');
+  if (internalSegmentBytes !== undefined) options.set('segment.bytes', internalSegmentBytes);
+  return logConfigFrom(options, DEFAULT_LOG_CONFIG);
+}

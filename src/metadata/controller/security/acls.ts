@@ -1,0 +1,147 @@
+import { readAddressRange } from '../../../base/host-address.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { randomUuid } from '../../../base/random.ts';
+import { AclOperation, AclPattern, AclPermission, AclResource, aclName, CLUSTER_NAME } from '../../../protocol/acls.ts';
+import type { CreateAclsRequest, CreateAclsResponseInput } from '../../../protocol/messages/30-create-acls.ts';
+import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../../protocol/messages/31-delete-acls.ts';
+import { type MetadataRecord, type MetadataRecordBody, metadataRecord } from '../../metadata-record.ts';
+import { supportsAddressRanges } from '../../record-versions.ts';
+import type { AccessControlEntry } from '../../security-image.ts';
+import { addRecords, type ControllerState, type Decision } from '../controller-state.ts';
+import { apiError } from '../topics/topics.ts';
+
+type Creation = CreateAclsRequest['creations'][number];
+type Filter = Omit<DeleteAclsRequest['filters'][number], 'unknownTaggedFields'>;
+
+const { ANY, MATCH, PREFIXED } = AclPattern;
+const MAX_DELETIONS = 10_000;
+
+/** CreateAcls: an entry that already exists is reported as a success and not written again. */
+export function decideCreateAcls(
+  state: ControllerState,
+  request: CreateAclsRequest,
+): Decision<CreateAclsResponseInput> {
+  // Kafka cannot even build such an ACL, and has no better error for the request.
+  if (request.creations.some(hasFilterElements)) throw new KafkaError('UNKNOWN_SERVER_ERROR');
+  const known = new Set([...state.image.security.acls.values()].map(aclKey));
+  const records: MetadataRecord[] = [];
+  const results = request.creations.map((creation) => {
+    try {
+      checkNewAcl(creation);
+      checkHost(creation.host, state.image.metadataVersion);
+      const { resourceType, resourceName, resourcePatternType, principal, host, operation, permissionType } = creation;
+      const entry = { resourceType, resourceName, principal, host, operation, permissionType };
+      const body = { ...entry, patternType: resourcePatternType };
+      const key = aclKey(body);
+      if (!known.has(key)) {
+        known.add(key);
+        addRecords(records, [metadataRecord('AccessControlEntryRecord', { id: randomUuid(state.random), ...body })]);
+      }
+      return { errorMessage: '' };
+    } catch (error) {
+      return apiError(error);
+    }
+  });
+  return { records, response: { results }, isAtomic: true };
+}
+
+function hasFilterElements({ resourceType, resourcePatternType, operation, permissionType }: Creation): boolean {
+  return resourcePatternType === MATCH || [resourceType, resourcePatternType, operation, permissionType].includes(ANY);
+}
+
+function aclKey(acl: Omit<MetadataRecordBody<'AccessControlEntryRecord'>, 'id'>): string {
+  const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
+  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permissionType]);
+}
+
+function checkNewAcl(acl: Creation): void {
+  const refuse = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
+  if (acl.resourceType === AclResource.CLUSTER && acl.resourceName !== CLUSTER_NAME) {
+    throw refuse(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
+  }
+  if (acl.resourceName === '') throw refuse('Invalid empty resource name');
+  const fields = {
+    resourceType: aclName(AclResource, acl.resourceType),
+    patternType: aclName(AclPattern, acl.resourcePatternType),
+    operation: aclName(AclOperation, acl.operation),
+    permissionType: aclName(AclPermission, acl.permissionType),
+  };
+  for (const [field, name] of Object.entries(fields)) {
+    if (name === 'UNKNOWN') throw refuse(`Invalid ${field} ${name}`);
+  }
+  if (!acl.principal.includes(':')) {
+    throw refuse(
+      `Could not parse principal from \`${acl.principal}\` (no colon is present separating the principal type ` +
+        'from the principal name)',
+    );
+  }
+}
+
+// A host is `*`, an address, or a range of addresses (KIP-1276).
+function checkHost(host: string, metadataVersion: number): void {
+  if (host === '') throw new KafkaError('INVALID_REQUEST', 'Host pattern cannot be null or empty');
+  if (!host.includes('/')) return;
+  if (!supportsAddressRanges(metadataVersion)) {
+    throw new KafkaError(
+      'UNSUPPORTED_VERSION',
+      'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.',
+    );
+  }
+  const range = readAddressRange(host);
+  if (typeof range === 'string') throw new KafkaError('INVALID_REQUEST', `Invalid CIDR notation '${host}': ${range}`);
+}
+
+/** True when a filter or a new ACL has the number of UNKNOWN in one of its fields. Kafka then closes the connection. */
+export function hasUnknownElements(acl: Filter | Creation): boolean {
+  const pattern =
+    'resourceType' in acl
+      ? [acl.resourceType, acl.resourcePatternType]
+      : [acl.resourceTypeFilter, acl.patternTypeFilter];
+  return [...pattern, acl.operation, acl.permissionType].includes(0);
+}
+
+/** DeleteAcls: removes every entry that matches a filter. */
+export function decideDeleteAcls(
+  state: ControllerState,
+  request: DeleteAclsRequest,
+): Decision<DeleteAclsResponseInput> {
+  const removed = new Set<string>();
+  const filterResults = request.filters.map((filter) => {
+    const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter;
+    if ([aclName(AclResource, resourceTypeFilter), aclName(AclPattern, patternTypeFilter)].includes('UNKNOWN')) {
+      return { ...apiError(new KafkaError('INVALID_REQUEST', 'Unknown patternFilter.')), matchingAcls: [] };
+    }
+    if ([aclName(AclOperation, operation), aclName(AclPermission, permissionType)].includes('UNKNOWN')) {
+      return { ...apiError(new KafkaError('INVALID_REQUEST', 'Unknown entryFilter.')), matchingAcls: [] };
+    }
+    const matching = [...state.image.security.acls.values()].filter((acl) => matchesAclFilter(filter, acl));
+    for (const { id } of matching) removed.add(id);
+    const matchingAcls = matching.map(({ id: _, ...acl }) => ({ ...acl, errorMessage: null }));
+    return { errorMessage: null, matchingAcls };
+  });
+  if (removed.size > MAX_DELETIONS) {
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `Cannot remove more than ${MAX_DELETIONS} acls in a single delete operation.`,
+    );
+  }
+  const records = [...removed].map((id) => metadataRecord('RemoveAccessControlEntryRecord', { id }));
+  return { records, response: { filterResults }, isAtomic: true };
+}
+
+/** True when an entry matches a filter; null and ANY match everything. */
+export function matchesAclFilter(filter: Filter, acl: AccessControlEntry): boolean {
+  const matches = (filterValue: number, value: number): boolean => filterValue === ANY || filterValue === value;
+  if (!matches(filter.resourceTypeFilter, acl.resourceType)) return false;
+  if (!matches(filter.operation, acl.operation) || !matches(filter.permissionType, acl.permissionType)) return false;
+  if (filter.principalFilter !== null && filter.principalFilter !== acl.principal) return false;
+  if (filter.hostFilter !== null && filter.hostFilter !== acl.host) return false;
+  const { patternTypeFilter, resourceNameFilter } = filter;
+  if (patternTypeFilter !== MATCH) {
+    if (!matches(patternTypeFilter, acl.patternType)) return false;
+    return resourceNameFilter === null || resourceNameFilter === acl.resourceName;
+  }
+  if (resourceNameFilter === null) return true;
+  if (acl.patternType === PREFIXED) return resourceNameFilter.startsWith(acl.resourceName);
+  return acl.resourceName === resourceNameFilter || acl.resourceName === '*';
+}

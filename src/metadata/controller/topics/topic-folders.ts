@@ -1,0 +1,61 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import type { MetadataImage } from '../../metadata-image.ts';
+
+/**
+ * The limits of the disks on which topics get their folders. Kafka's protocol does not tell a controller about the disks of the
+ * brokers, so it takes its own for theirs. A broker with a stricter disk refuses the partition by itself.
+ */
+export interface DiskLimits {
+  /** The path of a data folder whose disk ignores letter case; undefined when there is none. */
+  caseIgnoringPath(): string | undefined;
+  /** The reason why one of the disks cannot have a partition's folder; undefined when all can. */
+  folderProblem(topic: string, partition: number): string | undefined;
+}
+
+const CANNOT_BE_STORED = 'cannot be stored:';
+
+/** True when the message of a refused topic comes from {@link TopicFolders}. */
+export function isRefusalOfDisk(message: string): boolean {
+  return message.includes(`' ${CANNOT_BE_STORED} `);
+}
+
+/** Checks that the topics of one request can get folders of their own. */
+export class TopicFolders {
+  readonly #disks: DiskLimits | undefined;
+  readonly #image: MetadataImage;
+  /** The names of all topics by their lower case; only made for a disk that ignores letter case. */
+  #names: Map<string, string> | undefined;
+
+  constructor(disks: DiskLimits | undefined, image: MetadataImage) {
+    this.#disks = disks;
+    this.#image = image;
+  }
+
+  /** Throws KafkaError INVALID_TOPIC_EXCEPTION. */
+  checkNewTopic(topic: string, partitionCount: number): void {
+    const problem = this.#disks?.folderProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
+    if (problem === undefined) return;
+    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${topic}' ${CANNOT_BE_STORED} ${problem}.`);
+  }
+
+  /** Notes a topic that the request creates. */
+  add(topic: string): void {
+    this.#names?.set(topic.toLowerCase(), topic);
+  }
+
+  /** Throws KafkaError INVALID_PARTITIONS. A higher number makes the name of a folder longer. */
+  checkMorePartitions(topic: string, partitionCount: number): void {
+    const problem = this.#disks?.folderProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
+    if (problem === undefined) return;
+    throw new KafkaError('INVALID_PARTITIONS', `More partitions of '${topic}' ${CANNOT_BE_STORED} ${problem}.`);
+  }
+
+  #caseProblem(topic: string): string | undefined {
+    const path = this.#disks?.caseIgnoringPath();
+    if (path === undefined) return undefined;
+    this.#names ??= new Map(Array.from(this.#image.topics(), ({ name }) => [name.toLowerCase(), name]));
+    const other = this.#names.get(topic.toLowerCase()) ?? topic;
+    if (other === topic) return undefined;
+    return `the disk of ${path} ignores letter case, so it would share its folders with the topic '${other}'`;
+  }
+}

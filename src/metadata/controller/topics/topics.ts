@@ -1,0 +1,360 @@
+import { METADATA_TOPIC } from '../../../base/internal-topics.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { randomUuid } from '../../../base/random.ts';
+import type { Uuid } from '../../../base/uuid.ts';
+import { ZERO_UUID } from '../../../base/uuid.ts';
+import { isSensitive } from '../../../configs/config-definition.ts';
+import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
+import { ErrorCode, errorCodeOf } from '../../../protocol/error-codes.ts';
+import type { CreateTopicsRequest, CreateTopicsResponseInput } from '../../../protocol/messages/19-create-topics.ts';
+import type { DeleteTopicsRequest, DeleteTopicsResponseInput } from '../../../protocol/messages/20-delete-topics.ts';
+import { effectiveTopicConfig } from '../../configs/topic-config.ts';
+import { RESOURCE_TOPIC } from '../../metadata-image.ts';
+import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
+import { partitionToRecord } from '../../partition-registration.ts';
+import { checkTopicName, hasCollisionCharacters, unifyCollisionCharacters } from '../../topic-name.ts';
+import { decideConfigChange } from '../config-changes.ts';
+import {
+  addRecords,
+  type ControllerState,
+  controllerLayers,
+  type Decision,
+  isBrokerActive,
+} from '../controller-state.ts';
+import { checkManualAssignment, newPartition } from './new-partitions.ts';
+import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
+import { withSchemasDefaults } from './schemas-topic.ts';
+import { TopicFolders } from './topic-folders.ts';
+
+const FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED = 3;
+
+type CreatableTopic = CreateTopicsRequest['topics'][number];
+type CreatableTopicResult = NonNullable<CreateTopicsResponseInput['topics']>[number];
+type DeletableTopicResult = NonNullable<DeleteTopicsResponseInput['responses']>[number];
+
+/** A request that counts for its sender's `controller_mutation_rate`. */
+export interface Mutation {
+  /** Called for each valid topic with the number of its changed partitions. Throws KafkaError THROTTLING_QUOTA_EXCEEDED. */
+  readonly chargeQuota?: (partitionCount: number) => void;
+}
+
+/** A CreateTopics request with the permissions of its sender. A broker's own request has none and may do everything. */
+export interface TopicCreations extends CreateTopicsRequest, Mutation {
+  readonly permissions?: { mayCreate(topic: string): boolean; maySeeConfigs(topic: string): boolean };
+}
+
+/** A DeleteTopics request with the permissions of its sender, like {@link TopicCreations}. */
+export interface TopicDeletions extends DeleteTopicsRequest, Mutation {
+  readonly permissions?: { maySee(topic: string): boolean; mayDelete(topic: string): boolean };
+}
+
+const ALL_ALLOWED = { mayCreate: () => true, maySeeConfigs: () => true, maySee: () => true, mayDelete: () => true };
+
+/** Maximum number of partitions that one request may create. */
+const MAX_PARTITIONS_PER_REQUEST = 10_000;
+
+/** The error code and message for a response. Throws all errors again that are not a KafkaError. */
+export function apiError(error: unknown): { errorCode: number; errorMessage: string | null } {
+  if (!(error instanceof KafkaError)) throw error;
+  return { errorCode: errorCodeOf(error), errorMessage: error.message === error.errorName ? null : error.message };
+}
+
+/**
+ * CreateTopics: each topic succeeds or fails separately. Throws KafkaError POLICY_VIOLATION when the request has too
+ * many partitions in total.
+ * @param isForwarded true when a broker has already checked the request
+ */
+export function decideCreateTopics(
+  state: ControllerState,
+  request: TopicCreations,
+  isForwarded: boolean,
+): Decision<CreateTopicsResponseInput> {
+  const counts = new Map<string, number>();
+  for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const isCreatable = ({ name }: CreatableTopic): boolean => counts.get(name) === 1 && name !== METADATA_TOPIC;
+  const { mayCreate, maySeeConfigs } = request.permissions ?? ALL_ALLOWED;
+  const newTopics = request.topics
+    .filter((topic) => isCreatable(topic) && mayCreate(topic.name))
+    .map((topic) => withSchemasDefaults(state, topic));
+  checkPartitionCount(state, newTopics);
+  const collisions = collidingNames(state, newTopics);
+  const folders = new TopicFolders(state.disks, state.image);
+  const records: MetadataRecord[] = [];
+  // Computed once, because most topics have no configs of their own and a request may have thousands of topics.
+  const defaults = shownConfigs(state, new Map());
+  const topics: CreatableTopicResult[] = newTopics.map((topic) => {
+    try {
+      const created = createTopic(state, topic, collisions, isForwarded);
+      const partitionCount = created.response.numPartitions ?? 0;
+      folders.checkNewTopic(topic.name, partitionCount);
+      request.chargeQuota?.(partitionCount);
+      addRecords(records, created.records);
+      folders.add(topic.name);
+      if (!maySeeConfigs(topic.name)) return withoutConfigs(created.response);
+      const configs = topic.configs.length === 0 ? defaults : shownConfigs(state, creationConfigs(topic));
+      return { ...created.response, configs };
+    } catch (error) {
+      return { name: topic.name, ...apiError(error), configs: [] };
+    }
+  });
+  const answered = new Set(newTopics.map(({ name }) => name));
+  for (const [name, count] of counts) {
+    if (count > 1) topics.push(refusedTopic(name, 'Duplicate topic name.'));
+    else if (name === METADATA_TOPIC) {
+      topics.push(refusedTopic(name, `Creation of internal topic ${METADATA_TOPIC} is prohibited.`));
+    } else if (!answered.has(name)) {
+      topics.push(refusedTopic(name, 'Authorization failed.', 'TOPIC_AUTHORIZATION_FAILED'));
+    }
+  }
+  return { records: request.validateOnly ? [] : records, response: { topics }, isAtomic: true };
+}
+
+function withoutConfigs({ name, topicId }: CreatableTopicResult): CreatableTopicResult {
+  return { name, topicId, errorMessage: null, configs: [], topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
+}
+
+function refusedTopic(name: string, message: string, errorName = 'INVALID_REQUEST'): CreatableTopicResult {
+  return { name, ...apiError(new KafkaError(errorName, message)), configs: [] };
+}
+
+function checkPartitionCount(state: ControllerState, topics: readonly CreatableTopic[]): void {
+  let total = 0;
+  for (const { numPartitions, assignments } of topics) {
+    if (assignments.length > 0) total += assignments.length;
+    else if (numPartitions === -1) total += state.config.number('num.partitions');
+    else if (numPartitions > 0) total += numPartitions;
+  }
+  if (total > MAX_PARTITIONS_PER_REQUEST) {
+    throw new KafkaError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
+  }
+}
+
+/** Existing topics with which a new name may collide. The key is the name with underscores instead of periods. */
+function collidingNames(state: ControllerState, topics: readonly CreatableTopic[]): Map<string, string> {
+  const collisions = new Map<string, string>();
+  if (!topics.some(({ name }) => hasCollisionCharacters(name))) return collisions;
+  for (const { name } of state.image.topics()) {
+    if (hasCollisionCharacters(name)) collisions.set(unifyCollisionCharacters(name), name);
+  }
+  return collisions;
+}
+
+function checkNewName(state: ControllerState, name: string, collisions: ReadonlyMap<string, string>): void {
+  if (state.image.topic(name) !== undefined) {
+    throw new KafkaError('TOPIC_ALREADY_EXISTS', `Topic '${name}' already exists.`);
+  }
+  const collision = hasCollisionCharacters(name) ? collisions.get(unifyCollisionCharacters(name)) : undefined;
+  if (collision !== undefined) {
+    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${name}' collides with existing topic: ${collision}`);
+  }
+  checkTopicName(name);
+}
+
+function createTopic(
+  state: ControllerState,
+  topic: CreatableTopic,
+  collisions: ReadonlyMap<string, string>,
+  isForwarded: boolean,
+): Decision<CreatableTopicResult> {
+  checkNewName(state, topic.name, collisions);
+  const configs = creationConfigs(topic);
+  const changes = [...configs].map(([name, value]) => ({ name, value }));
+  const configRecords = decideConfigChange(state, RESOURCE_TOPIC, topic.name, { changes, isNew: true, isForwarded });
+  const assignments = topic.assignments.length > 0 ? manualAssignments(state, topic) : placedAssignments(state, topic);
+  const topicId = randomUuid(state.random);
+  const records: MetadataRecord[] = [metadataRecord('TopicRecord', { name: topic.name, topicId }), ...configRecords];
+  for (const [partitionId, replicas] of assignments.entries()) {
+    records.push(partitionToRecord(topicId, partitionId, newPartition(state, replicas), state.image.metadataVersion));
+  }
+  const response = {
+    name: topic.name,
+    topicId,
+    errorMessage: null,
+    numPartitions: assignments.length,
+    replicationFactor: assignments[0]?.length ?? 0,
+  };
+  return { records, response };
+}
+
+function creationConfigs(topic: CreatableTopic): Map<string, string> {
+  const nullNames = topic.configs.filter(({ value }) => value === null).map(({ name }) => name);
+  if (nullNames.length > 0) {
+    throw new KafkaError('INVALID_CONFIG', `Null value not supported for topic configs: ${nullNames.join(',')}`);
+  }
+  return new Map(topic.configs.map(({ name, value }) => [name, value ?? '']));
+}
+
+function manualAssignments(state: ControllerState, topic: CreatableTopic): number[][] {
+  if (topic.replicationFactor !== -1) {
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      'A manual partition assignment was specified, but replication factor was not set to -1.',
+    );
+  }
+  if (topic.numPartitions !== -1) {
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      'A manual partition assignment was specified, but numPartitions was not set to -1.',
+    );
+  }
+  const refuse = (message: string): KafkaError => new KafkaError('INVALID_REPLICA_ASSIGNMENT', message);
+  const byPartition = new Map<number, number[]>();
+  let replicationFactor: number | undefined;
+  for (const { partitionIndex, brokerIds } of topic.assignments) {
+    if (byPartition.has(partitionIndex)) {
+      throw refuse(`Found multiple manual partition assignments for partition ${partitionIndex}`);
+    }
+    checkManualAssignment(state, brokerIds, replicationFactor);
+    replicationFactor = brokerIds.length;
+    if (!brokerIds.some((id) => isBrokerActive(state.image, id))) {
+      throw refuse(
+        `All brokers specified in the manual partition assignment for partition ${partitionIndex} ` +
+          'are fenced or in controlled shutdown.',
+      );
+    }
+    byPartition.set(partitionIndex, brokerIds);
+  }
+  return Array.from({ length: byPartition.size }, (_, partition) => {
+    const replicas = byPartition.get(partition);
+    if (replicas === undefined) throw refuse('partitions should be a consecutive 0-based integer sequence');
+    return replicas;
+  });
+}
+
+function placedAssignments(state: ControllerState, topic: CreatableTopic): number[][] {
+  if (topic.replicationFactor < -1 || topic.replicationFactor === 0) {
+    throw new KafkaError(
+      'INVALID_REPLICATION_FACTOR',
+      'Replication factor must be larger than 0, or -1 to use the default value.',
+    );
+  }
+  if (topic.numPartitions < -1 || topic.numPartitions === 0) {
+    throw new KafkaError('INVALID_PARTITIONS', 'Number of partitions was set to an invalid non-positive value.');
+  }
+  const partitionCount = topic.numPartitions === -1 ? state.config.number('num.partitions') : topic.numPartitions;
+  const replicationFactor =
+    topic.replicationFactor === -1 ? state.config.number('default.replication.factor') : topic.replicationFactor;
+  const refuse = (why: string): KafkaError =>
+    new KafkaError(
+      'INVALID_REPLICATION_FACTOR',
+      `Unable to replicate the partition ${replicationFactor} time(s): ${why}`,
+    );
+  const usable = usableBrokers(state.image.brokers.values(), (id) => state.sessions.isShuttingDown(id));
+  let assignments: number[][];
+  try {
+    assignments = new ReplicaPlacer(state.random, usable).place(partitionCount, replicationFactor);
+  } catch (error) {
+    if (error instanceof KafkaError && error.errorName === 'INVALID_REPLICATION_FACTOR') throw refuse(error.message);
+    throw error;
+  }
+  if (assignments.some((replicas) => !replicas.some((id) => isBrokerActive(state.image, id)))) {
+    throw refuse('All brokers are currently fenced or in controlled shutdown.');
+  }
+  return assignments;
+}
+
+/** The effective configs of a new topic, for the response; `own` are the topic's own configs. */
+function shownConfigs(state: ControllerState, own: ReadonlyMap<string, string>): CreatableTopicResult['configs'] {
+  const layers = controllerLayers(state);
+  return [...TOPIC_TABLE.values()]
+    .filter((definition) => !definition.internal || own.has(definition.name))
+    .map((definition) => {
+      const { value, source } = effectiveTopicConfig(definition.name, own, layers);
+      const isHidden = isSensitive(definition);
+      return {
+        name: definition.name,
+        value: isHidden ? null : value,
+        readOnly: false,
+        configSource: source,
+        isSensitive: isHidden,
+      };
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * DeleteTopics by name or by id. Throws KafkaError TOPIC_DELETION_DISABLED (INVALID_REQUEST before version 3) when
+ * delete.topic.enable is false.
+ */
+export function decideDeleteTopics(
+  state: ControllerState,
+  request: TopicDeletions,
+  apiVersion: number,
+): Decision<DeleteTopicsResponseInput> {
+  if (!state.config.boolean('delete.topic.enable')) {
+    if (apiVersion < FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED) {
+      throw new KafkaError('INVALID_REQUEST', 'This version does not support topic deletion.');
+    }
+    throw new KafkaError('TOPIC_DELETION_DISABLED');
+  }
+  const responses: DeletableTopicResult[] = [];
+  const refuse = (name: string | null, topicId: Uuid, error: KafkaError): void => {
+    responses.push({ name, topicId, ...apiError(error) });
+  };
+  const invalid = (message: string): KafkaError => new KafkaError('INVALID_REQUEST', message);
+  const { maySee, mayDelete } = request.permissions ?? ALL_ALLOWED;
+  const forbidden = new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'Topic authorization failed.');
+  const names: string[] = [...request.topicNames];
+  const ids: Uuid[] = [];
+  for (const { name, topicId } of request.topics) {
+    if (name === null && topicId === ZERO_UUID) {
+      refuse(null, ZERO_UUID, invalid('Neither topic name nor id were specified.'));
+    } else if (name === null) ids.push(topicId);
+    else if (topicId === ZERO_UUID) names.push(name);
+    else refuse(name, topicId, invalid('You may not specify both topic name and topic id.'));
+  }
+  const uniqueNames = withoutRepeated(names, (name) => refuse(name, ZERO_UUID, invalid('Duplicate topic name.')));
+  const repeatedIds = new Set<Uuid>();
+  const uniqueIds = withoutRepeated(ids, (id) => {
+    repeatedIds.add(id);
+    refuse(null, id, invalid('Duplicate topic id.'));
+  });
+  const deletedTopics = new Map<Uuid, string>();
+  for (const id of uniqueIds) {
+    const topic = state.image.topicById(id);
+    if (topic === undefined) {
+      refuse(null, id, new KafkaError('UNKNOWN_TOPIC_ID', 'This server does not host this topic ID.'));
+    } else if (mayDelete(topic.name)) deletedTopics.set(id, topic.name);
+    else refuse(maySee(topic.name) ? topic.name : null, id, forbidden);
+  }
+  for (const name of uniqueNames) {
+    const id = state.image.topic(name)?.id;
+    if (!maySee(name) || (id !== undefined && !mayDelete(name))) refuse(name, ZERO_UUID, forbidden);
+    else if (id === undefined) {
+      const message = 'This server does not host this topic-partition.';
+      refuse(name, ZERO_UUID, new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', message));
+    } else if (deletedTopics.has(id) || repeatedIds.has(id)) {
+      deletedTopics.delete(id);
+      repeatedIds.add(id);
+      refuse(name, id, invalid('The provided topic name maps to an ID that was already supplied.'));
+    } else deletedTopics.set(id, name);
+  }
+  for (const [topicId, name] of deletedTopics) {
+    const result = chargeDeletion(request, state.image.topicById(topicId)?.partitions.length ?? 0);
+    if (result.errorCode !== ErrorCode.NONE) deletedTopics.delete(topicId);
+    responses.push({ name, topicId, ...result });
+  }
+  const records = [...deletedTopics.keys()].map((topicId) => metadataRecord('RemoveTopicRecord', { topicId }));
+  return { records, response: { responses }, isAtomic: true };
+}
+
+function chargeDeletion({ chargeQuota }: Mutation, partitionCount: number): ReturnType<typeof apiError> {
+  try {
+    chargeQuota?.(partitionCount);
+    return { errorCode: ErrorCode.NONE, errorMessage: null };
+  } catch (error) {
+    return apiError(error);
+  }
+}
+
+/** The values that appear once. `onRepeated` is called once for each of the other values. */
+function withoutRepeated<T>(values: readonly T[], onRepeated: (value: T) => void): T[] {
+  const counts = new Map<T, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  const unique: T[] = [];
+  for (const [value, count] of counts) {
+    if (count === 1) unique.push(value);
+    else onRepeated(value);
+  }
+  return unique;
+}
