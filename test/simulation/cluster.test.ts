@@ -49,6 +49,7 @@ describe('faults of network, disks, clocks and processes', () => {
   test.each([
     [7071, 'a kill while compacted segments replace others'],
     [5240257, 'a repair in the compacted part of a log'],
+    [9002206, 'a torn index of aborted transactions beside an empty segment'],
   ])('seed %d, which has found a fault: %s', async (seed) => {
     const { code, output } = await simulate('--from', String(seed), '--seeds', '1');
     expect(code, output).toBe(0);

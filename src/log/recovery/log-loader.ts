@@ -397,8 +397,10 @@ export class LogLoader {
   }
 }
 
-function isUntouched({ sizeBytes, offsetIndex, timeIndex }: LogSegment): boolean {
-  return sizeBytes === 0 && offsetIndex.entries.count === 0 && timeIndex.entries.count === 0;
+// A power failure can lose all records of a segment and keep any of its indexes.
+function isUntouched({ sizeBytes, offsetIndex, timeIndex, transactionIndex }: LogSegment): boolean {
+  const hasEntries = offsetIndex.entries.count > 0 || timeIndex.entries.count > 0 || transactionIndex.isFound;
+  return sizeBytes === 0 && !hasEntries;
 }
 
 /** Creates a new, empty segment and its file. */
