@@ -12,6 +12,7 @@ import {
   removeFolder,
   temporaryFolder,
 } from '../support/processes.ts';
+import { untilTopicsKnown } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const cleanUp: (() => unknown)[] = [];
@@ -31,6 +32,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
     const address = `localhost:${port}`;
     const { client, doctor, skip } = await call(address);
     await createTopics(client, [{ name: 'payments', numPartitions: 1 }]);
+    await untilTopicsKnown(address, 'payments');
     const load = ['--topic', 'payments', '--num-records', '100000', '--record-size', '10', '--throughput', '20'];
     const transaction = ['--transactional-id', 'shop', '--transaction-duration-ms', '600000'];
     const server = ['--bootstrap-server', address, '--command-property', 'transaction.timeout.ms=600000'];

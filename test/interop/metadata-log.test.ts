@@ -21,7 +21,7 @@ import {
   removeFolder,
   temporaryFolder,
 } from '../support/processes.ts';
-import { untilAnswered } from '../support/side-by-side.ts';
+import { untilAnswered, untilTopicsKnown } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const SEGMENT = '00000000000000000000.log';
@@ -61,6 +61,7 @@ describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => 
         const [tool = '', ...args] = line.split(' ');
         const result = await ottla(tool, ['--bootstrap-server', `localhost:${port}`, ...args], { input: 'a\n' });
         expect(result.code, result.stderr).toBe(0);
+        if (args[0] === '--create') await untilTopicsKnown(`localhost:${port}`, args[2] ?? '');
       }
       await until('there is a snapshot', () =>
         snapshots().some((name) => parseSnapshotFileName(name)?.id.epoch === epoch),

@@ -18,7 +18,7 @@ import {
   temporaryFolder,
 } from '../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
-import { untilAnswered } from '../support/side-by-side.ts';
+import { untilAnswered, untilTopicsKnown } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const INTERNAL_TOPICS = ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'];
@@ -122,6 +122,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
       const topic = { name, numPartitions: -1, replicationFactor: -1, assignments };
       await untilAnswered(bootstrap, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
     }
+    for (const broker of [bootstrap, ownAddress]) await untilTopicsKnown(broker, 'both');
     // The names `0` and `1` belong to the partitions with these numbers.
     const leaders = [...[bootstrap, ownAddress].entries()];
     const committed: string[] = [];

@@ -19,6 +19,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { untilTopicsKnown } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const LISTENERS = {
@@ -98,6 +99,7 @@ const sorted = (text: string): string[] =>
 
 /** Writes through one node with acks=all and reads through another, with ottla's consumer and with Kafka's. */
 async function expectRecordsToPass(topic: string, write: string, read: string, count = 300): Promise<void> {
+  for (const bootstrap of [write, read].flatMap((list) => list.split(','))) await untilTopicsKnown(bootstrap, topic);
   const input = `${numbers(count).join('\n')}\n`;
   await kafkaTool('kafka-console-producer', write, ['--topic', topic, '--command-property', 'acks=all'], input);
   const args = ['--topic', topic, '--from-beginning', '--max-messages', String(count), '--timeout-ms', '30000'];

@@ -232,20 +232,23 @@ test.each([
   ['a whole entry', 34, 34],
   ['an entry that ends with zeros', 10, 34],
   ['the start of an entry', 10, 10],
-])('a power failure leaves %s in the index of a segment without records: no transaction is aborted', (_, kept, size) => {
-  const { disk, directory, start, log } = replica();
-  append(log, inTransaction('a'));
-  log.roll();
-  append(log, marker(1, false));
-  log.close();
-  const base = `${directory}/00000000000000000001`;
-  for (const suffix of ['.log', '.index', '.timeindex']) disk.open(base + suffix, 'write').truncate(0);
-  const index = disk.open(`${base}.txnindex`, 'write');
-  index.write([Buffer.alloc(34 - kept)], kept);
-  index.truncate(size);
+])(
+  'a power failure leaves %s in the index of a segment without records: no transaction is aborted',
+  (_, kept, size) => {
+    const { disk, directory, start, log } = replica();
+    append(log, inTransaction('a'));
+    log.roll();
+    append(log, marker(1, false));
+    log.close();
+    const base = `${directory}/00000000000000000001`;
+    for (const suffix of ['.log', '.index', '.timeindex']) disk.open(base + suffix, 'write').truncate(0);
+    const index = disk.open(`${base}.txnindex`, 'write');
+    index.write([Buffer.alloc(34 - kept)], kept);
+    index.truncate(size);
 
-  const restarted = start();
-  append(restarted, marker(1, true));
-  expect(readCommitted(restarted)).toEqual({ values: ['a'], offset: 2 });
-  expect(disk.exists(`${base}.txnindex`)).toBe(false);
-});
+    const restarted = start();
+    append(restarted, marker(1, true));
+    expect(readCommitted(restarted)).toEqual({ values: ['a'], offset: 2 });
+    expect(disk.exists(`${base}.txnindex`)).toBe(false);
+  },
+);

@@ -54,6 +54,11 @@ export async function untilAnswered(bootstrap: string, request: Case): Promise<v
   });
 }
 
+/** Waits until a broker knows the topics. Kafka's controller answers a change before its brokers have heard of it. */
+export function untilTopicsKnown(bootstrap: string, ...names: string[]): Promise<void> {
+  return untilAnswered(bootstrap, [3, 9, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }]);
+}
+
 /** Notes a response for the comparison, and returns it. */
 export type Note = <T>(what: string, response: T) => T;
 

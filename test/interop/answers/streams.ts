@@ -14,6 +14,7 @@ import {
   expectSameNotes,
   type Note,
   untilAnswered,
+  untilTopicsKnown,
 } from '../../support/side-by-side.ts';
 import {
   DESCRIPTION,
@@ -110,7 +111,7 @@ async function untilPublished(bootstrap: string): Promise<void> {
 }
 
 async function untilCreated(bootstrap: string, ...names: string[]): Promise<void> {
-  await untilAnswered(bootstrap, [3, 9, { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }]);
+  await untilTopicsKnown(bootstrap, ...names);
   await untilPublished(bootstrap);
 }
 
