@@ -13,7 +13,7 @@ import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.t
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
 import { newQuorum } from './kraft/open-metadata-log.ts';
-import type { HttpDoor } from './listeners/http-stream.ts';
+import type { HttpAcceptor } from './listeners/http-stream.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { makeServices } from './make-services.ts';
 import { clientAddress, firstListener } from './node-identity.ts';
@@ -71,7 +71,7 @@ export class BrokerServer {
     const warning =
       node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, logins.atControllers);
     if (warning !== undefined) environment.logger.warn(warning);
-    const listeners = new Listeners({ ...listening, logins: logins.ofListeners, tlsDoors: tls?.doors });
+    const listeners = new Listeners({ ...listening, logins: logins.ofListeners, tlsAcceptors: tls?.acceptors });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();
     try {
@@ -210,8 +210,8 @@ export class BrokerServer {
   }
 
   /** Serves HTTP on the ports of the broker listeners. */
-  serveHttp(door: HttpDoor): void {
-    this.#parts.listeners.httpDoor = door;
+  serveHttp(acceptor: HttpAcceptor): void {
+    this.#parts.listeners.httpAcceptor = acceptor;
   }
 
   /** The port of a listener. Default: the first broker listener, or the first listener if there is none. */

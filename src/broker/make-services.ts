@@ -42,7 +42,7 @@ export function makeServices(
     maxFetchWaitMs,
     networkMemory: listeners.memory,
     turns: listeners.turns,
-    troubles: listeners.troubles,
+    problems: listeners.problems,
     quotas: listeners.clientQuotas,
     shareCoordinator: parts.shareState.coordinator,
     groups: parts.groups.coordinator,

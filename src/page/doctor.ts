@@ -1,5 +1,5 @@
 import type { BrokerServer } from '../broker/broker-server.ts';
-import type { ClientTrouble } from '../broker/listeners/client-problems.ts';
+import type { ClientProblem } from '../broker/listeners/client-problems.ts';
 import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';
@@ -131,7 +131,7 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
       (info) => info.clientId === clientId && info.remoteAddress === address,
     );
   /** A client that cannot reach the address that it was told looks around again and again, or is silent. */
-  const isLost = ({ clientId, address, count, lastMs, subject }: ClientTrouble): boolean => {
+  const isLost = ({ clientId, address, count, lastMs, subject }: ClientProblem): boolean => {
     const connections = connectionsOf(clientId, address);
     if (connections.some(({ hasWorked }) => hasWorked)) return false;
     return (
@@ -141,9 +141,9 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
     );
   };
   /** A quota that was changed or removed since then no longer explains anything. */
-  const isQuotaGone = ({ subject: { quota } }: ClientTrouble): boolean =>
+  const isQuotaGone = ({ subject: { quota } }: ClientProblem): boolean =>
     quota !== undefined && !listeners.clientQuotas.tables[quota.key].has(quota);
-  const isGranted = ({ address, subject: { denied } }: ClientTrouble): boolean => {
+  const isGranted = ({ address, subject: { denied } }: ClientProblem): boolean => {
     if (denied === undefined || authorizer === undefined) return false;
     const { principal, operation, resourceType, name } = denied;
     const [type = '', ...user] = principal.split(':');
@@ -154,7 +154,7 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
     return ((permissions.on(resourceType, name) | onCluster) & operationBit(operation)) !== 0;
   };
   const troubles = (): ClientTroubleFacts[] =>
-    listeners.troubles
+    listeners.problems
       .all()
       .filter((trouble) => !isGranted(trouble))
       .filter((trouble) => (trouble.kind !== 'unreachable-address' || isLost(trouble)) && !isQuotaGone(trouble));

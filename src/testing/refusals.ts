@@ -1,12 +1,12 @@
 /** The clients that brokers have refused. A client often hides the refusal, and the test only sees that nothing happens. */
 import { systemClock } from '../base/clock.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
-import type { ClientTroubleKind } from '../broker/listeners/client-problems.ts';
+import type { ClientProblemKind } from '../broker/listeners/client-problems.ts';
 import { KafkaClient } from '../client/index.ts';
 import type { LaunchedCluster } from '../cluster/running-cluster.ts';
 import type { Diagnosis } from '../page/api.ts';
 
-const REFUSALS: ReadonlySet<string> = new Set<ClientTroubleKind>([
+const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
   'tls-client',
   'missing-login',
   'needless-login',
@@ -18,7 +18,7 @@ const DOCTOR_TIMEOUT_MS = 5000;
 
 /** The refusals of a broker in this process after a time, the newest last. */
 export function brokerRefusals({ internals }: BrokerServer, afterMs: number): string[] {
-  const troubles = internals.listeners.troubles.all();
+  const troubles = internals.listeners.problems.all();
   return troubles.filter(({ kind, lastMs }) => REFUSALS.has(kind) && lastMs > afterMs).map(({ sentence }) => sentence);
 }
 

@@ -105,7 +105,21 @@ const TYPES_ONLY: Record<string, readonly string[]> = { page: ['broker', 'groups
  * The folders of src/broker. Each may import itself and those before it in this list. The files directly in src/broker
  * come last.
  */
-const BROKER_LAYERS = ['listeners', 'controller-link', 'partitions', 'delivery', 'requests', 'handlers', ''];
+const BROKER_LAYERS = [
+  'listeners',
+  'config',
+  'peers',
+  'storage',
+  'kraft',
+  'security',
+  'partitions',
+  'transactions',
+  'share',
+  'groups',
+  'requests',
+  'handlers',
+  '',
+];
 
 /** Tools that may import the broker's code: they run a broker, read its files, or print the records of its internal topics. */
 const TOOLS_WITH_BROKER = /^tools\/(?:(?:serve|storage|dump-log)\/|console-consumer\/coordinator-formatters\.ts$)/;

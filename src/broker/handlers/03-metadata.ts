@@ -25,7 +25,7 @@ import {
 import { defineHandler, type RequestContext } from '../requests/handler.ts';
 import { checked, OPERATIONS_NOT_ASKED, split } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { noteTroubles } from './metadata-problems.ts';
+import { noteProblems } from './metadata-problems.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 type TopicAnswer = NonNullable<MetadataResponseInput['topics']>[number];
@@ -64,7 +64,7 @@ export const metadata = defineHandler({
     const call = new MetadataCall(services, request, context);
     const answer = (): void => {
       const response = call.response();
-      noteTroubles(services, context, response);
+      noteProblems(services, context, response);
       reply(response);
     };
     const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;

@@ -71,8 +71,8 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
     const found = isSameCluster ? `node ${services.nodeId}` : `cluster ${services.clusterId}`;
     return `looks for ${expected} at this address and finds ${found}; two brokers share an address, or a port leads to the wrong one`;
   };
-  const trouble = services.troubles.note('other-broker-expected', context.connection, context.clientId, describe);
-  if (trouble.count === 1) services.logger.warn(trouble.sentence);
+  const problem = services.problems.note('other-broker-expected', context.connection, context.clientId, describe);
+  if (problem.count === 1) services.logger.warn(problem.sentence);
   throw new KafkaError('REBOOTSTRAP_REQUIRED');
 }
 

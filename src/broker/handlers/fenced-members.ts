@@ -19,7 +19,7 @@ function nameText(name: string): string {
  * (KIP-345).
  */
 export function noteFencing(
-  { troubles, logger }: BrokerServices,
+  { problems, logger }: BrokerServices,
   { connection, clientId }: RequestContext,
   { groupId, instanceId }: MemberRequest,
   errorCode = 0,
@@ -29,6 +29,6 @@ export function noteFencing(
   const describe = (): string =>
     `is refused by group ${nameText(groupId)}, because another process has the same group.instance.id, ${nameText(instanceId)}`;
   const subject = { group: groupId, instance: instanceId };
-  const trouble = troubles.note('fenced-member', connection, clientId, describe, subject);
-  if (trouble.count === 1) logger.warn(trouble.sentence);
+  const problem = problems.note('fenced-member', connection, clientId, describe, subject);
+  if (problem.count === 1) logger.warn(problem.sentence);
 }

@@ -13,7 +13,7 @@ const MAX_TOPICS = 10;
 const STREAMS_CLIENT_ID = /-(?:StreamThread|StateUpdater)-\d|-admin$/;
 
 /** Notes topics that do not exist, and addresses that the client probably cannot reach. */
-export function noteTroubles(services: BrokerServices, context: RequestContext, response: MetadataResponseInput): void {
+export function noteProblems(services: BrokerServices, context: RequestContext, response: MetadataResponseInput): void {
   const { topics } = response;
   if (!topics || topics.length === 0 || topics.length > MAX_TOPICS || context.clientId.startsWith('ottla-')) return;
   let isAllHere = true;
@@ -28,32 +28,32 @@ export function noteTroubles(services: BrokerServices, context: RequestContext, 
   if (isAnyHere && told !== undefined) noteAddress(services, context, told, isAllHere);
 }
 
-function noteUnknownTopic({ troubles, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
+function noteUnknownTopic({ problems, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
   // A Streams application asks for its internal topics several times before it creates them.
   if (isNamedLikeStreamsTopic(topic) && STREAMS_CLIENT_ID.test(context.clientId)) return;
   const describe = () => `asks for topic ${topic}, which does not exist`;
-  const trouble = troubles.note('unknown-topic', context.connection, context.clientId, describe, { topic });
-  if (trouble.count !== LOOP_COUNT) return;
+  const problem = problems.note('unknown-topic', context.connection, context.clientId, describe, { topic });
+  if (problem.count !== LOOP_COUNT) return;
   const similar = similarName(
     topic,
     Array.from(image.topics(), ({ name }) => name),
   );
-  logger.warn(`${trouble.sentence}${similar === undefined ? '' : `; ${similar} exists`}`);
+  logger.warn(`${problem.sentence}${similar === undefined ? '' : `; ${similar} exists`}`);
 }
 
 /** @param mustCome true when the client can do nothing without coming to this address */
 export function noteAddress(
-  { troubles }: BrokerServices,
+  { problems }: BrokerServices,
   { connection, clientId }: RequestContext,
   told: { readonly host?: string | undefined; readonly port?: number | undefined },
   mustCome: boolean,
 ): void {
   // A client behind a forwarded port seems to use the right address already. Only its endless questions give it away.
   const isGuess = !mustCome || isSameAddress(told.host ?? '', told.port ?? 0, connection);
-  if (isGuess && (connection.hasWorked || !troubles.isLookingAround(connection))) return;
+  if (isGuess && (connection.hasWorked || !problems.isLookingAround(connection))) return;
   const describe = (): string =>
     `asks for the addresses of the brokers and then never comes: it was told ${told.host}:${told.port} and probably cannot reach that address from there`;
-  troubles.note('unreachable-address', connection, clientId, describe, {
+  problems.note('unreachable-address', connection, clientId, describe, {
     isGuess,
     isAddressLocal: /^(?:localhost|::1|127\..*)$/.test(told.host ?? '') && told.port === connection.localPort,
   });

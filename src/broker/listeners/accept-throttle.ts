@@ -5,7 +5,7 @@ import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import { charge, countThrottle } from '../../security/quotas/quota-table.ts';
 import { SampledRate, type Usage } from '../../security/quotas/rates.ts';
-import type { ClientTroubles } from './client-problems.ts';
+import type { ClientProblems } from './client-problems.ts';
 import type { AcceptedStream } from './tcp-server.ts';
 import { noteThrottle } from './throttled-clients.ts';
 
@@ -20,7 +20,7 @@ export interface AcceptThrottleOptions {
   readonly nodeRate: Usage | undefined;
   readonly clientQuotas: ClientQuotas;
   readonly config: BrokerConfig;
-  readonly troubles: ClientTroubles;
+  readonly problems: ClientProblems;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -123,7 +123,7 @@ export class AcceptThrottle {
 
   /** Returns the time after which the connection is closed; 0 when it is accepted. */
   #countAddress(remoteAddress: string): number {
-    const { clientQuotas, clock, troubles, logger } = this.#options;
+    const { clientQuotas, clock, problems, logger } = this.#options;
     const table = clientQuotas.tables.connection_creation_rate;
     const allowance = table.isEmpty ? undefined : table.allowanceOf(addressText(addressBytes(remoteAddress)) ?? '');
     if (allowance === undefined) return 0;
@@ -134,7 +134,7 @@ export class AcceptThrottle {
     charge(allowance, -1, nowMs);
     countThrottle(quota, timeMs);
     const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
-    noteThrottle(troubles, logger, client, '', { timeMs, quota, isHopeless: false });
+    noteThrottle(problems, logger, client, '', { timeMs, quota, isHopeless: false });
     return timeMs;
   }
 }

@@ -4,8 +4,8 @@ import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 
-/** The kinds of trouble between a client and a broker that only the broker can see. */
-export type ClientTroubleKind =
+/** The kinds of problems between a client and a broker that only the broker can see. */
+export type ClientProblemKind =
   | 'tls-client'
   | 'old-client'
   | 'missing-login'
@@ -28,8 +28,8 @@ export interface Denied {
   readonly name: string;
 }
 
-/** The things that a trouble is about. */
-export interface TroubleSubject {
+/** The topic, group, quota or permission that a problem is about. */
+export interface ProblemSubject {
   readonly topic?: string;
   readonly group?: string;
   readonly instance?: string;
@@ -50,14 +50,14 @@ export interface TroubleSubject {
 }
 
 /** The facts that name a client in a sentence. */
-export type TroubledClient = Pick<ConnectionInfo, 'remoteAddress' | 'clientSoftwareName' | 'clientSoftwareVersion'>;
+export type ClientIdentity = Pick<ConnectionInfo, 'remoteAddress' | 'clientSoftwareName' | 'clientSoftwareVersion'>;
 
 /** Something that went wrong between one client and this broker, once or again and again. */
-export interface ClientTrouble {
-  readonly kind: ClientTroubleKind;
+export interface ClientProblem {
+  readonly kind: ClientProblemKind;
   readonly clientId: string;
   readonly address: string;
-  readonly subject: TroubleSubject;
+  readonly subject: ProblemSubject;
   /** The sentence for the log and for the doctor, without its first capital letter and its full stop. */
   readonly sentence: string;
   readonly firstMs: number;
@@ -65,11 +65,11 @@ export interface ClientTrouble {
   readonly count: number;
 }
 
-/** The newest troubles are remembered. */
-const MAX_TROUBLES = 200;
+/** The newest problems are remembered. */
+const MAX_PROBLEMS = 200;
 /** Clients choose their names, so long ones are cut. */
 const MAX_NAME_LENGTH = 100;
-/** A client can make up ever new names, so each kind of trouble gets only so many warnings in a minute. */
+/** A client can make up ever new names, so each kind of problem gets only so many warnings in a minute. */
 const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 /** A client that fails this many times is in a loop, and does not only start too early. */
@@ -80,38 +80,38 @@ const LOOKUP_PAUSE_MS = 20_000;
 const MAX_HEALTHY_LOOKUPS = 4;
 
 /**
- * Remembers the troubles of clients for the doctor. It is written only where a request is refused or unusual, never while all
+ * Remembers the problems of clients for the doctor. It is written only where a request is refused or unusual, never while all
  * goes well.
  */
-export class ClientTroubles {
+export class ClientProblems {
   readonly #clock: Clock;
-  /** The trouble that happened last is the last entry. */
-  readonly #troubles = new Map<string, ClientTrouble>();
+  /** The problem that happened last is the last entry. */
+  readonly #problems = new Map<string, ClientProblem>();
   /** The series of questions for metadata of clients that have done nothing else, by address and client id. */
   readonly #lookups = new Map<string, { count: number; lastMs: number }>();
-  readonly #warnings = new Map<ClientTroubleKind, { readonly untilMs: number; count: number }>();
+  readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /**
-   * Notes a trouble, and returns it with the number of times that it has happened.
+   * Notes a problem, and returns it with the number of times that it has happened.
    * @param describe returns the rest of the sentence that begins with the client; called only the first time
    */
   note(
-    kind: ClientTroubleKind,
-    connection: TroubledClient,
+    kind: ClientProblemKind,
+    connection: ClientIdentity,
     clientId: string,
     describe: () => string,
-    subject: TroubleSubject = {},
-  ): ClientTrouble {
+    subject: ProblemSubject = {},
+  ): ClientProblem {
     const { remoteAddress: address } = connection;
     const key = keyOf(kind, address, clientId, subject);
     const nowMs = this.#clock.nowMs();
-    const known = this.#troubles.get(key);
-    this.#troubles.delete(key);
-    const trouble: ClientTrouble =
+    const known = this.#problems.get(key);
+    this.#problems.delete(key);
+    const problem: ClientProblem =
       known === undefined
         ? {
             kind,
@@ -124,18 +124,18 @@ export class ClientTroubles {
             count: 1,
           }
         : { ...known, lastMs: nowMs, count: known.count + 1 };
-    this.#troubles.set(key, trouble);
-    if (this.#troubles.size > MAX_TROUBLES) {
-      for (const oldest of this.#troubles.keys()) {
-        this.#troubles.delete(oldest);
+    this.#problems.set(key, problem);
+    if (this.#problems.size > MAX_PROBLEMS) {
+      for (const oldest of this.#problems.keys()) {
+        this.#problems.delete(oldest);
         break;
       }
     }
-    return trouble;
+    return problem;
   }
 
   /** Notes that a request was refused for a missing permission. */
-  noteDenial(client: TroubledClient, clientId: string, request: string, denied: Denied): ClientTrouble {
+  noteDenial(client: ClientIdentity, clientId: string, request: string, denied: Denied): ClientProblem {
     const { principal, operation, resourceType, name } = denied;
     const kind = resourceType.toLowerCase().replace('_', ' ');
     const resource = resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoted(name)}`;
@@ -143,15 +143,15 @@ export class ClientTroubles {
     return this.note('not-allowed', client, clientId, describe, { denied, request });
   }
 
-  /** Logs a trouble. Clients retry, so only its first time is a warning. */
-  log(logger: Logger, { kind, sentence, count }: ClientTrouble): void {
+  /** Logs a problem. Clients retry, so only its first time is a warning. */
+  log(logger: Logger, { kind, sentence, count }: ClientProblem): void {
     const place = count === 1 ? this.#countWarning(kind) : Number.POSITIVE_INFINITY;
     if (place < MAX_WARNINGS) logger.warn(sentence);
     else if (place > MAX_WARNINGS) logger.debug?.(sentence);
     else logger.warn(`${sentence}; further messages of this kind are left out for up to a minute`);
   }
 
-  #countWarning(kind: ClientTroubleKind): number {
+  #countWarning(kind: ClientProblemKind): number {
     const nowMs = this.#clock.monotonicMs();
     const present = this.#warnings.get(kind);
     if (present !== undefined && nowMs < present.untilMs) return ++present.count;
@@ -165,7 +165,7 @@ export class ClientTroubles {
     const nowMs = this.#clock.monotonicMs();
     const known = this.#lookups.get(key);
     const count = known === undefined || nowMs - known.lastMs > LOOKUP_PAUSE_MS ? 1 : known.count + 1;
-    if (known === undefined && this.#lookups.size >= MAX_TROUBLES) this.#lookups.clear();
+    if (known === undefined && this.#lookups.size >= MAX_PROBLEMS) this.#lookups.clear();
     this.#lookups.set(key, { count, lastMs: nowMs });
     return count > MAX_HEALTHY_LOOKUPS;
   }
@@ -173,16 +173,16 @@ export class ClientTroubles {
   /** Called when a connection closes that did real work: its client can reach the address that it was told. */
   worked({ remoteAddress, clientId }: ConnectionInfo): void {
     this.#lookups.delete(`${remoteAddress} ${cut(clientId)}`);
-    if (this.#troubles.size > 0) this.#troubles.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
+    if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
   }
 
-  /** The remembered troubles, the newest last. */
-  all(): ClientTrouble[] {
-    return [...this.#troubles.values()];
+  /** The remembered problems, the newest last. */
+  all(): ClientProblem[] {
+    return [...this.#problems.values()];
   }
 }
 
-function keyOf(kind: ClientTroubleKind, address: string, clientId: string, subject: TroubleSubject): string {
+function keyOf(kind: ClientProblemKind, address: string, clientId: string, subject: ProblemSubject): string {
   const { topic, group, instance, refusal, denied = {} } = subject;
   const names = [clientId, topic, group, instance, refusal, ...Object.values<string>(denied)];
   return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(cut)]);
@@ -198,7 +198,7 @@ export function quoted(name: string): string {
 }
 
 /** A client in words: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
-function clientText({ clientSoftwareName, clientSoftwareVersion, remoteAddress }: TroubledClient, clientId: string) {
+function clientText({ clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity, clientId: string) {
   const name = clientId === '' ? 'a client' : `client ${quoted(clientId)}`;
   const software =
     clientSoftwareName === 'unknown' ? '' : ` (${cut(clientSoftwareName)} ${cut(clientSoftwareVersion)})`;

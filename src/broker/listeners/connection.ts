@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { ClientTroubles } from './client-problems.ts';
+import type { ClientProblems } from './client-problems.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.ts';
 import { FrameReader, HttpClientError, isBorrowed, receiveBuffer, TlsClientError } from './frame-reader.ts';
-import { type HttpDoor, HttpStream } from './http-stream.ts';
+import { type HttpAcceptor, HttpStream } from './http-stream.ts';
 import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 import { LONG_MS, type Turns } from './turns.ts';
@@ -47,8 +47,8 @@ export interface ConnectionOptions {
   readonly turns: Turns;
   readonly handleFrame: FrameHandler;
   /** Serves a client that speaks HTTP. Such a client is disconnected when nobody does. */
-  readonly httpDoor: () => HttpDoor | undefined;
-  readonly troubles: ClientTroubles;
+  readonly httpAcceptor: () => HttpAcceptor | undefined;
+  readonly problems: ClientProblems;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onClosed: (connection: Connection) => void;
@@ -193,8 +193,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     try {
       this.#reader.received(count);
     } catch (error) {
-      const httpDoor = error instanceof HttpClientError ? this.#options.httpDoor() : undefined;
-      if (error instanceof HttpClientError && httpDoor !== undefined) this.#serveHttp(httpDoor, error.received);
+      const httpAcceptor = error instanceof HttpClientError ? this.#options.httpAcceptor() : undefined;
+      if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
       else if (error instanceof TlsClientError) this.close(this.#noteTlsClient());
       else this.close(error instanceof Error ? error.message : String(error));
       return;
@@ -209,11 +209,11 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     const { securityProtocol } = this.info.listener;
     const describe = () =>
       `speaks TLS, and this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: false) in the client`;
-    return this.#options.troubles.note('tls-client', this.info, '', describe).sentence;
+    return this.#options.problems.note('tls-client', this.info, '', describe).sentence;
   }
 
   // From now on, the connection belongs to an HTTP server. Its limits, its idle time and its memory are still counted here.
-  #serveHttp(httpDoor: HttpDoor, received: Buffer): void {
+  #serveHttp(httpAcceptor: HttpAcceptor, received: Buffer): void {
     const socket = this.#socket;
     socket.off('data', this.#onData);
     const stream = new HttpStream(socket, (bytes) => {
@@ -227,7 +227,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     else socket.readInto(stream);
     this.onClose(() => stream.destroy());
     stream.receive(received);
-    httpDoor(stream, this.info);
+    httpAcceptor(stream, this.info);
   }
 
   #restAfter(count: number): void {

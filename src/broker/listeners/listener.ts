@@ -4,15 +4,15 @@ import type { Logger } from '../../base/logger.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import { Login } from '../../security/sasl/login.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
-import type { ClientTroubles } from './client-problems.ts';
+import type { ClientProblems } from './client-problems.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
-import type { HttpDoor } from './http-stream.ts';
+import type { HttpAcceptor } from './http-stream.ts';
 import type { ListenerLogins } from './listener-logins.ts';
 import { LoginGuard } from './login-guard.ts';
 import type { NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
-import type { TlsDoor } from './tls-acceptor.ts';
+import type { TlsAcceptor } from './tls-acceptor.ts';
 import type { Turns } from './turns.ts';
 
 /** The limits that all listeners of one type share. */
@@ -112,10 +112,10 @@ export interface ListenerOptions {
   readonly memory: NetworkMemory;
   readonly turns: Turns;
   readonly handleFrame: FrameHandler;
-  readonly httpDoor: () => HttpDoor | undefined;
-  readonly troubles: ClientTroubles;
+  readonly httpAcceptor: () => HttpAcceptor | undefined;
+  readonly problems: ClientProblems;
   /** Set when the listener speaks TLS. */
-  readonly tlsDoor?: TlsDoor | undefined;
+  readonly tlsAcceptor?: TlsAcceptor | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -260,10 +260,10 @@ export class Listener {
       return;
     }
     const info = this.#connectionInfo(socket, address);
-    const { tlsDoor, troubles } = this.#options;
+    const { tlsAcceptor, problems } = this.#options;
     const afterHandshake = (secure?: AcceptedStream) => (secure ? this.#serve(secure, info) : quotas.leave(address));
-    if (tlsDoor === undefined) this.#serve(socket, info);
-    else tlsDoor.shakeHands(socket, info, troubles, afterHandshake);
+    if (tlsAcceptor === undefined) this.#serve(socket, info);
+    else tlsAcceptor.shakeHands(socket, info, problems, afterHandshake);
   }
 
   #serve(socket: AcceptedStream, info: ConnectionInfo): void {
@@ -278,13 +278,13 @@ export class Listener {
       handleFrame: this.#httpPorts.has(info.localPort)
         ? this.#refuseFrame
         : (guard?.handleFrame ?? this.#options.handleFrame),
-      httpDoor: this.#options.httpDoor,
-      troubles: this.#options.troubles,
+      httpAcceptor: this.#options.httpAcceptor,
+      problems: this.#options.problems,
       clock: this.#options.clock,
       logger: this.#options.logger,
       onClosed: (closed: Connection) => {
         this.#connections.delete(closed);
-        if (closed.info.hasWorked) this.#options.troubles.worked(closed.info);
+        if (closed.info.hasWorked) this.#options.problems.worked(closed.info);
         this.#options.quotas.leave(info.remoteAddress);
       },
     });
@@ -360,7 +360,7 @@ export class Listener {
     for (const socket of this.#held ?? []) socket.destroy();
     this.#held = undefined;
     this.#options.throttle?.close();
-    this.#options.tlsDoor?.dropHandshakes();
+    this.#options.tlsAcceptor?.dropHandshakes();
     this.#options.quotas.wakeAll();
   }
 

@@ -8,16 +8,16 @@ import { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import { type QuotaWindows, SampledRate } from '../../security/quotas/rates.ts';
 import type { Credentials } from '../../security/sasl/mechanism.ts';
 import { AcceptThrottle } from './accept-throttle.ts';
-import { ClientTroubles } from './client-problems.ts';
+import { ClientProblems } from './client-problems.ts';
 import type { Connection, FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-info.ts';
-import type { HttpDoor } from './http-stream.ts';
+import type { HttpAcceptor } from './http-stream.ts';
 import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts';
 import type { ListenerConfig } from './listener-config.ts';
 import { checkCredentials, type ListenerLogins } from './listener-logins.ts';
 import { NetworkMemory } from './network-memory.ts';
 import type { AcceptedStream, ListenFunction } from './tcp-server.ts';
-import type { TlsDoor } from './tls-acceptor.ts';
+import type { TlsAcceptor } from './tls-acceptor.ts';
 import { Turns } from './turns.ts';
 
 // Kafka has no limit for queued.max.request.bytes by default; the size of its heap is the limit. Node.js needs one.
@@ -67,7 +67,7 @@ export interface ListenersOptions {
   readonly logins: ReadonlyMap<string, ListenerLogins>;
   readonly listen: ListenFunction;
   /** The handshakes of the listeners that speak TLS, by their names. */
-  readonly tlsDoors?: ReadonlyMap<string, TlsDoor> | undefined;
+  readonly tlsAcceptors?: ReadonlyMap<string, TlsAcceptor> | undefined;
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -90,8 +90,8 @@ export class Listeners {
   readonly #listeners: readonly Listener[];
   readonly memory: NetworkMemory;
   readonly turns: Turns;
-  /** The troubles of clients that only this broker can see. */
-  readonly troubles: ClientTroubles;
+  /** The problems of clients that only this broker can see. */
+  readonly problems: ClientProblems;
   readonly clientQuotas: ClientQuotas;
   /** The limits on the rate of new connections, by the name of the listener. */
   readonly acceptThrottles = new Map<string, AcceptThrottle>();
@@ -100,7 +100,7 @@ export class Listeners {
     throw new KafkaError('BROKER_NOT_AVAILABLE', 'this node is not open yet');
   };
   /** Serves the HTTP clients of the broker listeners; undefined = they are disconnected. */
-  httpDoor: HttpDoor | undefined;
+  httpAcceptor: HttpAcceptor | undefined;
   readonly #observers = new Set<RequestObserver>();
   #stopObserving = (): void => {};
 
@@ -113,8 +113,8 @@ export class Listeners {
     const turns = new Turns(clock);
     this.memory = memory;
     this.turns = turns;
-    const troubles = new ClientTroubles(clock);
-    this.troubles = troubles;
+    const problems = new ClientProblems(clock);
+    this.problems = problems;
     const handleFrame: FrameHandler = (frame, connection, sink, link) =>
       this.handleFrame(frame, connection, sink, link);
     const clientQuotas = new ClientQuotas(...quotaWindows(options.config));
@@ -123,14 +123,23 @@ export class Listeners {
     const hasClientListener = options.listeners.filter(({ type }) => type === 'broker').length > 1;
     this.#listeners = options.listeners.map((info) => {
       const isForBrokersAlone = hasClientListener && info.name === options.interBrokerListenerName;
-      const shared = { listen, quotas: this.#quotas[info.type], memory, turns, troubles, handleFrame, clock, logger };
-      const httpDoor = () => (info.type === 'broker' ? this.httpDoor : undefined);
-      const tlsDoor = options.tlsDoors?.get(info.name);
+      const shared = { listen, quotas: this.#quotas[info.type], memory, turns, problems, handleFrame, clock, logger };
+      const httpAcceptor = () => (info.type === 'broker' ? this.httpAcceptor : undefined);
+      const tlsAcceptor = options.tlsAcceptors?.get(info.name);
       const nodeRate = isForBrokersAlone ? undefined : rates[info.type];
-      const throttle = new AcceptThrottle({ ...options, listenerName: info.name, nodeRate, clientQuotas, troubles });
+      const throttle = new AcceptThrottle({ ...options, listenerName: info.name, nodeRate, clientQuotas, problems });
       this.acceptThrottles.set(info.name, throttle);
       const logins = options.logins.get(info.name);
-      return new Listener({ info, port: info.port, throttle, isForBrokersAlone, httpDoor, tlsDoor, logins, ...shared });
+      return new Listener({
+        info,
+        port: info.port,
+        throttle,
+        isForBrokersAlone,
+        httpAcceptor,
+        tlsAcceptor,
+        logins,
+        ...shared,
+      });
     });
   }
 

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { readRequestHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { Login } from '../../security/sasl/login.ts';
-import type { ClientTroubles } from './client-problems.ts';
+import type { ClientProblems } from './client-problems.ts';
 import type { Connection, FrameHandler } from './connection.ts';
 import type { ResponseSink } from './connection-info.ts';
 import type { ListenerLogins } from './listener-logins.ts';
@@ -19,7 +19,7 @@ const MAX_REFUSED_REQUEST_BYTES = 4096;
 
 export interface LoginGuardOptions {
   readonly handleFrame: FrameHandler;
-  readonly troubles: ClientTroubles;
+  readonly problems: ClientProblems;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -128,11 +128,11 @@ export class LoginGuard {
 
   // Clients retry, so only the first of equal refusals is a warning.
   #report({ info }: Connection): void {
-    const { trouble } = this.#login;
-    if (trouble === undefined) return;
-    const { troubles, logger } = this.#options;
-    const { kind, reason } = trouble;
-    const { sentence, count } = troubles.note(kind, info, info.clientId, () => reason, { refusal: reason });
+    const problem = this.#login.trouble;
+    if (problem === undefined) return;
+    const { problems, logger } = this.#options;
+    const { kind, reason } = problem;
+    const { sentence, count } = problems.note(kind, info, info.clientId, () => reason, { refusal: reason });
     if (count === 1) logger.warn(sentence);
     else logger.debug?.(sentence);
   }

@@ -1,13 +1,13 @@
 import type { Logger } from '../../base/logger.ts';
 import type { EntityName, QuotaEntity } from '../../security/quotas/quota-table.ts';
 import type { Throttle } from '../../security/quotas/request-meter.ts';
-import { type ClientTroubles, quoted, type TroubledClient } from './client-problems.ts';
+import { type ClientIdentity, type ClientProblems, quoted } from './client-problems.ts';
 
 /** Notes for the doctor that a quota holds a client back. Only the first time is logged. */
 export function noteThrottle(
-  troubles: ClientTroubles,
+  problems: ClientProblems,
   logger: Logger,
-  client: TroubledClient,
+  client: ClientIdentity,
   clientId: string,
   { quota: { key, entity, address, limit }, isHopeless }: Throttle,
 ): void {
@@ -17,10 +17,10 @@ export function noteThrottle(
     return `${entity.ip === undefined ? 'is slowed down by' : 'has its connections closed by'} ${quota}`;
   };
   const kind = isHopeless ? 'starved' : 'throttled';
-  const trouble = troubles.note(kind, client, clientId, describe, {
+  const problem = problems.note(kind, client, clientId, describe, {
     quota: { key, entity, address, limit },
   });
-  if (trouble.count === 1) troubles.log(logger, trouble);
+  if (problem.count === 1) problems.log(logger, problem);
 }
 
 function entityText({ user, clientId, ip }: QuotaEntity): string {

@@ -8,7 +8,7 @@ import { UNTRUSTED } from '../../network/tls.ts';
 import { tlsReason } from '../../network/tls-context.ts';
 import type { PrincipalMapping } from '../../security/certificate-users/principal-mapping.ts';
 import { subjectName } from '../../security/certificate-users/x500-name.ts';
-import { type ClientTroubles, quoted } from './client-problems.ts';
+import { type ClientProblems, quoted } from './client-problems.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
 import type { AcceptedStream } from './tcp-server.ts';
@@ -25,7 +25,7 @@ const HTTP_ANSWER = Buffer.from(
   `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${USE_HTTPS.length}\r\nConnection: close\r\n\r\n${USE_HTTPS}`,
 );
 
-export interface TlsDoorOptions {
+export interface TlsAcceptorOptions {
   /** Asked for each connection, because key stores can be replaced. */
   readonly context: () => SecureContext;
   /** `ssl.client.auth`. */
@@ -45,11 +45,11 @@ interface Handshake {
 }
 
 /** Makes the TLS handshakes of one listener. */
-export class TlsDoor {
-  readonly #options: TlsDoorOptions;
+export class TlsAcceptor {
+  readonly #options: TlsAcceptorOptions;
   readonly #handshakes = new Set<Handshake>();
 
-  constructor(options: TlsDoorOptions) {
+  constructor(options: TlsAcceptorOptions) {
     this.#options = options;
   }
 
@@ -57,7 +57,7 @@ export class TlsDoor {
   shakeHands(
     socket: AcceptedStream,
     info: ConnectionInfo,
-    troubles: ClientTroubles,
+    problems: ClientProblems,
     done: (secure: AcceptedStream | undefined) => void,
   ): void {
     const { clock, logger } = this.#options;
@@ -70,7 +70,7 @@ export class TlsDoor {
         done(secure);
       },
       note: (why) => {
-        const { count, sentence } = troubles.note('tls-client', info, '', () => why, { tlsFailure: why });
+        const { count, sentence } = problems.note('tls-client', info, '', () => why, { tlsFailure: why });
         // Clients try again and again.
         if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? sentence : `${sentence} (${count} times)`);
       },

@@ -8,7 +8,7 @@ const SILENCE_MS = 30_000;
  * Logs errors of a disk, but at most one every 30 seconds: a full disk causes an error for each partition and each
  * producer. The failure of a whole data dir is logged elsewhere.
  */
-export class DiskTrouble {
+export class DiskErrorLog {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #onRefused: (error: unknown) => void;

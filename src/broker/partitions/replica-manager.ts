@@ -10,7 +10,7 @@ import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
-import { DiskTrouble } from './disk-errors.ts';
+import { DiskErrorLog } from './disk-errors.ts';
 import { FullDisk } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
 import { Purgatory } from './purgatory.ts';
@@ -59,7 +59,7 @@ export class ReplicaManager {
   readonly #missingLogs: { readonly topicId: Uuid; readonly index: number }[] = [];
   /** The partitions, by topic id and number, whose data dir failed while they were on this broker. */
   readonly #offline = new Set<string>();
-  readonly diskTrouble: DiskTrouble;
+  readonly diskErrors: DiskErrorLog;
   readonly writers = new WriterHistory();
   readonly traffic = new TopicTraffic();
   readonly #fullDisk: FullDisk;
@@ -73,7 +73,7 @@ export class ReplicaManager {
       directories: () => options.logManager.directoryIds.keys(),
       canOthersLead: () => this.#canOthersLead(),
     });
-    this.diskTrouble = new DiskTrouble(options.clock, options.logger, (error) => this.#fullDisk.refused(error));
+    this.diskErrors = new DiskErrorLog(options.clock, options.logger, (error) => this.#fullDisk.refused(error));
     this.purgatory = new Purgatory(options.clock, options.logger);
     this.replication = options.replication;
     this.#environment = {
@@ -288,7 +288,7 @@ export class ReplicaManager {
       } catch (error) {
         const isInTheWay = this.#options.logManager.disks.renames.isWaiting(`${topic}-${index}`);
         if (!isInTheWay)
-          this.diskTrouble.report(`the log of ${topic}-${index} cannot be opened, trying again later`, error);
+          this.diskErrors.report(`the log of ${topic}-${index} cannot be opened, trying again later`, error);
         this.#retryLater(topicId, index, isInTheWay ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
       }

@@ -87,7 +87,7 @@ export class Dispatcher {
       if (header.apiKey !== API_VERSIONS_KEY) {
         throw new KafkaError(
           'UNSUPPORTED_VERSION',
-          unsupportedText(this.#services.troubles, handler, header, connection),
+          unsupportedText(this.#services.problems, handler, header, connection),
         );
       }
       sink.send(unsupportedApiVersions(handler, header));

@@ -1,7 +1,7 @@
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { RequestHeader } from '../../protocol/header.ts';
 import { principalText } from '../../security/principal.ts';
-import type { ClientTroubles } from '../listeners/client-problems.ts';
+import type { ClientProblems } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { RegisteredHandler, RequestContext } from './handler.ts';
 import type { BrokerServices } from './services.ts';
@@ -20,7 +20,7 @@ const LIBRARIES: readonly { readonly pattern: RegExp; readonly works: string }[]
 
 /** Notes a client that is too old for Kafka 4. Returns the sentence for the log, also for versions from the future. */
 export function unsupportedText(
-  troubles: ClientTroubles,
+  problems: ClientProblems,
   { name, versions }: RegisteredHandler,
   header: RequestHeader,
   connection: ConnectionInfo,
@@ -35,12 +35,12 @@ export function unsupportedText(
     const works = (known.length > 0 ? known : LIBRARIES).map((library) => library.works).join('; ');
     return `uses a library that is too old: it sends ${name} version ${apiVersion}, which Kafka 4 has removed; these work: ${works}`;
   };
-  return troubles.note('old-client', connection, clientId, describe).sentence;
+  return problems.note('old-client', connection, clientId, describe).sentence;
 }
 
 /** Notes a missing permission for the doctor and in the log. */
 export function reportDenial(
-  { troubles, loggers }: BrokerServices,
+  { problems, loggers }: BrokerServices,
   requestName: string,
   { connection, clientId, principal, clientHost }: RequestContext,
   operation: Operation,
@@ -49,6 +49,6 @@ export function reportDenial(
 ): void {
   const denied = { principal: principalText(principal), operation, resourceType, name };
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
-  const trouble = troubles.noteDenial(client, clientId, requestName, denied);
-  troubles.log(loggers.of('authorizer'), trouble);
+  const problem = problems.noteDenial(client, clientId, requestName, denied);
+  problems.log(loggers.of('authorizer'), problem);
 }

@@ -13,7 +13,7 @@ import type { Authorizer } from '../../security/acls/authorizer.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
-import type { ClientTroubles } from '../listeners/client-problems.ts';
+import type { ClientProblems } from '../listeners/client-problems.ts';
 import type { ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 import type { NetworkMemory } from '../listeners/network-memory.ts';
 import type { Turns } from '../listeners/turns.ts';
@@ -65,7 +65,7 @@ export interface BrokerServices {
   readonly maxFetchWaitMs: number;
   readonly networkMemory: NetworkMemory;
   readonly turns: Turns;
-  readonly troubles: ClientTroubles;
+  readonly problems: ClientProblems;
   /** Handlers ask `context.meter` instead. */
   readonly quotas: ClientQuotas;
   readonly shareCoordinator: ShareCoordinator;

@@ -40,7 +40,7 @@ export function throttle(services: BrokerServices, context: RequestContext, mete
   const pause = meter.settle();
   if (pause === undefined) return 0;
   const client = { ...context.connection, remoteAddress: context.clientHost.slice(1) };
-  noteThrottle(services.troubles, services.logger, client, context.clientId, pause);
+  noteThrottle(services.problems, services.logger, client, context.clientId, pause);
   // The connection of a forwarded request belongs to a broker, and that broker mutes the client.
   if (!context.isForwarded) context.link.mute?.(pause.timeMs);
   return pause.timeMs;

@@ -15,7 +15,7 @@ import { subjectName } from '../../security/certificate-users/x500-name.ts';
 import { StoreReader, type Stores, storeWarnings } from '../../security/key-stores/stores.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
 import type { NodeConfig } from '../config/node-config.ts';
-import { TlsDoor } from '../listeners/tls-acceptor.ts';
+import { TlsAcceptor } from '../listeners/tls-acceptor.ts';
 
 export interface NodeTlsOptions extends Pick<NodeConfig, 'listeners' | 'interBrokerListenerName'> {
   readonly config: BrokerConfig;
@@ -26,7 +26,7 @@ export interface NodeTlsOptions extends Pick<NodeConfig, 'listeners' | 'interBro
 /** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
 export class NodeTls {
   /** The handshakes of this node's listeners, by their names. */
-  readonly doors = new Map<string, TlsDoor>();
+  readonly acceptors = new Map<string, TlsAcceptor>();
   readonly #listeners = new Map<string, ListenerTls>();
   readonly #options: NodeTlsOptions;
   #hasCaughtUp = false;
@@ -39,7 +39,7 @@ export class NodeTls {
       try {
         const listener = new ListenerTls(name, reader, options);
         this.#listeners.set(name, listener);
-        if (listener.isServed) this.doors.set(name, listener.makeDoor());
+        if (listener.isServed) this.acceptors.set(name, listener.makeAcceptor());
       } catch (error) {
         throw new KafkaError('INVALID_CONFIG', `listener ${name}: ${reasonOf(error)}`);
       }
@@ -143,8 +143,8 @@ class ListenerTls {
     return `listener.name.${this.#name.toLowerCase()}.`;
   }
 
-  makeDoor(): TlsDoor {
-    return new TlsDoor({
+  makeAcceptor(): TlsAcceptor {
+    return new TlsAcceptor({
       ...this.#options,
       context: () => this.#loaded.server,
       clientAuth: this.#clientAuth,

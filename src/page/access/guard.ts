@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { ClientTroubleKind, TroubledClient } from '../../broker/listeners/client-problems.ts';
+import type { ClientIdentity, ClientProblemKind } from '../../broker/listeners/client-problems.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { Terminal } from '../../doctor/words.ts';
 import type { Permissions } from '../../security/acls/authorizer.ts';
@@ -18,7 +18,7 @@ import { areaOf, denialOf } from './rules.ts';
 const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
 
 /** An HTTP client in a trouble. It has neither a client id nor a library. */
-function httpClientAt({ remoteAddress }: LoginPeer): TroubledClient {
+function httpClientAt({ remoteAddress }: LoginPeer): ClientIdentity {
   return { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
 }
 
@@ -96,8 +96,8 @@ export class Guard {
     const denial = denialOf(request, caller, authorizer, { ...terminalOf(this.#options), ...forUser });
     if (denial === undefined) return authorizer.permissionsOf(principal, peer.remoteAddress);
     for (const denied of denial.missing) {
-      const trouble = listeners.troubles.noteDenial(httpClientAt(peer), '', denial.request, denied);
-      listeners.troubles.log(this.#options.logger, trouble);
+      const trouble = listeners.problems.noteDenial(httpClientAt(peer), '', denial.request, denied);
+      listeners.problems.log(this.#options.logger, trouble);
     }
     throw new HttpError(403, denial.text);
   }
@@ -131,8 +131,8 @@ export class Guard {
   }
 
   /** Notes a failed login for the doctor and in the log. */
-  #report(kind: ClientTroubleKind, peer: LoginPeer, refusal: string): void {
-    const { troubles } = this.#broker.internals.listeners;
+  #report(kind: ClientProblemKind, peer: LoginPeer, refusal: string): void {
+    const troubles = this.#broker.internals.listeners.problems;
     troubles.log(
       this.#options.logger,
       troubles.note(kind, httpClientAt(peer), '', () => refusal, { refusal }),

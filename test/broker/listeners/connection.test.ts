@@ -5,7 +5,7 @@ import { Duplex } from 'node:stream';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { ClientTroubles } from '../../../src/broker/listeners/client-problems.ts';
+import { ClientProblems } from '../../../src/broker/listeners/client-problems.ts';
 import { Connection, type FrameHandler } from '../../../src/broker/listeners/connection.ts';
 import type { ConnectionInfo, ResponseSink } from '../../../src/broker/listeners/connection-info.ts';
 import {
@@ -48,8 +48,8 @@ async function listen(
     memory,
     turns: new Turns(systemClock),
     handleFrame,
-    httpDoor: () => undefined,
-    troubles: new ClientTroubles(systemClock),
+    httpAcceptor: () => undefined,
+    problems: new ClientProblems(systemClock),
     clock: systemClock,
     logger: silentLogger,
     ...more,
@@ -155,14 +155,14 @@ describe('a broken peer', () => {
     const seen: string[] = [];
     const sinks: ResponseSink[] = [];
     let isHttp = false;
-    const door = (): void => {
+    const acceptor = (): void => {
       isHttp = true;
     };
     const handle: FrameHandler = (request, { remotePort }, sink) => {
       seen.push(`${remotePort} ${request}`);
       sinks.push(sink);
     };
-    const { listener } = await listen(handle, {}, 1e9, { httpDoor: () => door });
+    const { listener } = await listen(handle, {}, 1e9, { httpAcceptor: () => acceptor });
     const [thief, victim] = [new Peer(listener.port), new Peer(listener.port)];
     thief.socket.write(frame('wait'));
     await untilTrue(() => seen.length === 1);
@@ -264,8 +264,8 @@ describe('limits', () => {
       memory,
       turns: new Turns(systemClock),
       handleFrame: echo,
-      httpDoor: () => undefined,
-      troubles: new ClientTroubles(systemClock),
+      httpAcceptor: () => undefined,
+      problems: new ClientProblems(systemClock),
       clock: systemClock,
       logger: silentLogger,
       onClosed: () => {},
@@ -356,8 +356,8 @@ describe('limits', () => {
       memory: new NetworkMemory(1e9, systemClock),
       turns: new Turns(systemClock),
       handleFrame: echo,
-      httpDoor: () => undefined,
-      troubles: new ClientTroubles(systemClock),
+      httpAcceptor: () => undefined,
+      problems: new ClientProblems(systemClock),
       clock: systemClock,
       logger: silentLogger,
     });
@@ -373,8 +373,8 @@ describe('limits', () => {
       memory: new NetworkMemory(1e9, systemClock),
       turns: new Turns(systemClock),
       handleFrame: echo,
-      httpDoor: () => undefined,
-      troubles: new ClientTroubles(systemClock),
+      httpAcceptor: () => undefined,
+      problems: new ClientProblems(systemClock),
       clock: systemClock,
       logger: silentLogger,
     });

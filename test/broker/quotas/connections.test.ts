@@ -18,7 +18,7 @@ test.each(['127.0.0.1', 'localhost', null])(
   async (ip) => {
     const { broker, setQuotas, isWaiting, advance } = await start(WINDOWS);
     await setQuotas({ ip }, { connection_creation_rate: 1 });
-    const { clientQuotas, troubles } = broker.internals.listeners;
+    const { clientQuotas, problems } = broker.internals.listeners;
     await until('the name has an address', () => clientQuotas.tables.connection_creation_rate.allowanceOf('127.0.0.1'));
     const ask = async () => {
       const client = new QuotaClient(await connectTo(`127.0.0.1:${broker.port()}`), 'app');
@@ -27,7 +27,7 @@ test.each(['127.0.0.1', 'localhost', null])(
     await ask();
     await ask();
     const third = ask();
-    await until('the broker has seen the connection', () => troubles.all().length > 0);
+    await until('the broker has seen the connection', () => problems.all().length > 0);
     expect(await isWaiting(third)).toBe(true);
     advance(1000);
     await expect(third).rejects.toThrow('closed');

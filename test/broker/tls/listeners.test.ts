@@ -154,11 +154,11 @@ test('a client without TLS is told so in the log, once for many attempts', async
   }
   const sentence =
     'a client at 127.0.0.1 does not speak TLS, and this listener is SSL; set security.protocol=SSL (ssl: true) in the client';
-  expect(broker.internals.listeners.troubles.all()).toMatchObject([{ kind: 'tls-client', sentence, count: 3 }]);
+  expect(broker.internals.listeners.problems.all()).toMatchObject([{ kind: 'tls-client', sentence, count: 3 }]);
   expect(log.with(sentence)).toHaveLength(1);
 });
 
-test('HTTPS reaches the HTTP door, and HTTP is told to use https://', async () => {
+test('HTTPS reaches the HTTP acceptor, and HTTP is told to use https://', async () => {
   const { broker } = await start();
   const server = createServer((request, response) => response.end(`this is ${request.url}`));
   broker.serveHttp((stream) => server.emit('connection', stream));
