@@ -22,22 +22,14 @@ const external = Object.keys(manifest.dependencies);
 /** Packages that only some commands need. Each is a separate file in dist/packages. */
 const LOADED_LATE = ['chalk', 'cli-progress', 'cli-table3', 'inquirer'];
 
-/** The folder of each tool by its name, read from the registry of tools. */
-const registry = readFileSync(join(root, 'src/tools/tools.ts'), 'utf8');
-const folders = new Map(
-  [...registry.matchAll(/^ {2}'?([\w-]+)'?: \(\) => import\('\.\/([\w-]+)\/command\.ts'\)/gm)].map((match) => [
-    match[1],
-    match[2],
-  ]),
-);
-if (folders.size < 30) throw new Error('src/tools/tools.ts has a form that the build cannot read');
+const tools = Object.entries(JSON.parse(readFileSync(join(root, 'src/tools/tools.json'), 'utf8')));
 
 // The entry file of a tool. `tool` is for `ottla <tool>`, with the error handling of a command; `run` is for the tool's
 // own launcher.
 const toolFile = (folder) => `
 import { runLoadedTool } from './src/tools/main-of-one.ts';
 import { runGuarded } from './src/tools/shared/run-guarded.ts';
-import { tool as plain } from './src/tools/${folder}/command.ts';
+import { tool as plain } from './${folder}/command.ts';
 export const tool = { ...plain, run: (argv, io) => runGuarded(plain, argv, io) };
 export const run = (argv) => runLoadedTool(plain, argv);
 `;
@@ -73,13 +65,9 @@ const childProcessWhenNeeded = {
 /** Imports in the registry of tools load the bundle of each tool. `ottla` and `ottla completion` use the registry. */
 const toolsStayOutside = {
   name: 'tools-stay-outside',
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^\.\/[\w-]+\/command\.ts$/ }, ({ path }) => ({
-      path: path.split('/')[1],
-      namespace: 'bundle',
-    }));
-    onLoad({ filter: /.*/, namespace: 'bundle' }, ({ path }) => ({
-      contents: `module.exports = require(__dirname + '/launch.cjs').loadBundle('${path}');`,
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]import-tool\.ts$/ }, () => ({
+      contents: `export const importTool = ({ bundle }) => require(__dirname + '/launch.cjs').loadBundle(bundle);`,
     }));
   },
 };
@@ -215,9 +203,7 @@ function writePrograms(outputFiles) {
 }
 
 /** The tools that Kafka does not have. */
-const ownTools = [...folders]
-  .filter(([name, folder]) => name === folder && !name.startsWith('kafka-'))
-  .map(([name]) => name);
+const ownTools = tools.filter(([, tool]) => tool.startsDirectly).map(([name]) => name);
 
 /** Writes the license texts of the bundled packages, as the licenses require. */
 function writeLicenses(inputs) {
@@ -273,7 +259,7 @@ const built = await Promise.all([
     ...programs,
     entryPoints: {
       ottla: 'src/tools/main.ts',
-      ...Object.fromEntries([...folders.values()].map((folder) => [folder, `tool:${folder}`])),
+      ...Object.fromEntries(tools.map(([, { bundle, folder }]) => [bundle, `tool:${folder}`])),
       ...Object.fromEntries([...LATE_PARTS].map(([file, name]) => [name, file])),
     },
     outdir: 'dist',
@@ -323,9 +309,9 @@ await build({
 for (const [command, file] of Object.entries(manifest.bin)) {
   if (command === 'ottla') continue;
   const path = join(root, file);
-  const folder = folders.get(command.replace(/\.sh$/, ''));
-  if (folder === undefined) throw new Error(`no tool is named ${command}`);
-  const text = `#!/usr/bin/env node\nrequire(\`\${__dirname}/../dist/launch.cjs\`).launch('${folder}');\n`;
+  const [, tool] = tools.find(([name, { alias }]) => [name, alias].includes(command.replace(/\.sh$/, ''))) ?? [];
+  if (tool === undefined) throw new Error(`no tool is named ${command}`);
+  const text = `#!/usr/bin/env node\nrequire(\`\${__dirname}/../dist/launch.cjs\`).launch('${tool.bundle}');\n`;
   if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
   chmodSync(path, 0o755);
 }
