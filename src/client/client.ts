@@ -16,13 +16,13 @@ import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { Decoded, DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import { ExponentialBackoff } from './backoff.ts';
-import { bootstrapNodes } from './bootstrap.ts';
 import { ClientConfig, type ClientKind } from './client-config.ts';
 import type { ConfigDefinitions } from './config-parser.ts';
+import { bootstrapNodes } from './connections/bootstrap.ts';
+import { Network, SLOW_CONNECTION_MS } from './connections/network.ts';
+import { isAuthenticationFailure } from './connections/open-connection.ts';
 import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
 import { ClusterMetadata, FIRST_VERSION_WITH_AUTO_TOPIC_CREATION, FIRST_VERSION_WITH_NULL_TOPICS } from './metadata.ts';
-import { Network, SLOW_CONNECTION_MS } from './network.ts';
-import { isAuthenticationFailure } from './open-connection.ts';
 import { ClientTimers } from './timers.ts';
 
 /** The node for a call: any node, the controller (with KRaft any broker forwards the request), or the broker with an id. */
@@ -292,7 +292,7 @@ export class KafkaClient {
 
   async #refresh(deadlineMs: number): Promise<void> {
     if (this.config.usesControllers) {
-      const { describeControllers } = await import('./controllers.ts');
+      const { describeControllers } = await import('./connections/controllers.ts');
       return describeControllers(this, await this.#anyConnection(deadlineMs), this.#attemptMs(deadlineMs));
     }
     await this.fetchMetadata([], deadlineMs);

@@ -4,7 +4,7 @@ import type { Random } from '../base/random.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';
 import { SLOWER_TEXT } from '../base/system/native-packages.ts';
-import { unregisterBroker } from '../client/admin/cluster.ts';
+import { unregisterBroker } from '../client/admin/cluster/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import { passwordResetText } from '../security/setup/choice.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';

@@ -1,4 +1,4 @@
-import { describeCluster } from '../client/admin/cluster.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import { ClusterError, type NodeSpec } from './layout.ts';

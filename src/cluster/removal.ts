@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster } from '../client/admin/cluster.ts';
-import { alterPartitionReassignments, listPartitionReassignments } from '../client/admin/partitions.ts';
-import { describeTopics, listTopics } from '../client/admin/topics.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { describeTopics, listTopics } from '../client/admin/topics/list-topics.ts';
+import { alterPartitionReassignments, listPartitionReassignments } from '../client/admin/topics/partitions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { ClusterError } from './layout.ts';

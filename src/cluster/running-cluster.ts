@@ -6,7 +6,7 @@ import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { abandonedFolders, makeTemporaryFolder } from '../base/system/files/temporary-folder.ts';
 import { guardFrozenProcess } from '../base/system/processes/detached.ts';
 import { blockUntilReleased, killProcess } from '../base/system/processes/signals.ts';
-import { createTopics } from '../client/admin/topic-changes.ts';
+import { createTopics } from '../client/admin/topics/topic-changes.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';

@@ -1,8 +1,8 @@
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster } from '../client/admin/cluster.ts';
-import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/quorum.ts';
-import { describeTopics, listTopics } from '../client/admin/topics.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
+import { describeTopics, listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { isSecretProperty } from '../configs/properties.ts';
 import type { Cluster } from './cluster.ts';

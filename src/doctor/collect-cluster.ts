@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster, describeLogDirs } from '../client/admin/cluster.ts';
+import { describeCluster, describeLogDirs } from '../client/admin/cluster/cluster.ts';
+import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
-import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/quorum.ts';
 import type { KafkaClient, Results } from '../client/index.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { PeerError } from '../network/errors.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { listConsumerGroupOffsets } from '../client/admin/group-offsets.ts';
-import { describeConsumerGroups } from '../client/admin/groups.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
+import { listConsumerGroupOffsets } from '../client/admin/groups/group-offsets.ts';
+import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
+import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import type { CallOptions } from '../client/types.ts';
 import { type Backlog, countRecords } from '../inspect/backlog.ts';

@@ -1,13 +1,13 @@
 /** Describes share groups and streams groups in the form of consumer groups, so that the same rules can read them. */
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
-import type { GroupDescription } from '../client/admin/groups.ts';
-import { describeShareGroups, listShareGroupOffsets } from '../client/admin/share-groups.ts';
+import type { GroupDescription } from '../client/admin/groups/list-groups.ts';
+import { describeShareGroups, listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
 import {
   activePartitionsOf,
   describeStreamsGroups,
   type StreamsGroupDescription,
   subtopologiesOf,
-} from '../client/admin/streams-groups.ts';
+} from '../client/admin/groups/streams-groups.ts';
 import type { KafkaClient, TopicPartition } from '../client/index.ts';
 import type { CallOptions } from '../client/types.ts';
 import { ifAnswered, succeeded } from './collect-cluster.ts';

@@ -1,8 +1,8 @@
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { coordinatorPartition } from '../base/java/hash.ts';
-import { partitionsByTopic } from '../client/admin/group-by-topic.ts';
-import { groupCall } from '../client/admin/group-call.ts';
-import { describeProducers } from '../client/admin/offsets.ts';
+import { partitionsByTopic } from '../client/admin/by-topic.ts';
+import { groupCall } from '../client/admin/groups/group-call.ts';
+import { describeProducers } from '../client/admin/topics/offsets.ts';
 import { describeTransactions, listTransactions } from '../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { errorOf } from '../network/errors.ts';

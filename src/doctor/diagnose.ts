@@ -1,7 +1,7 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
-import { listGroups } from '../client/admin/groups.ts';
+import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { collectCluster, collectTopics, QUESTION_MS } from './collect-cluster.ts';
 import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';

@@ -1,5 +1,5 @@
-import type { GroupDescription, GroupMember } from '../client/admin/groups.ts';
-import type { Subtopology } from '../client/admin/streams-groups.ts';
+import type { GroupDescription, GroupMember } from '../client/admin/groups/list-groups.ts';
+import type { Subtopology } from '../client/admin/groups/streams-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
 import type { Terminal } from './words.ts';
 

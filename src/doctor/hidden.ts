@@ -1,8 +1,8 @@
 /** Kafka leaves out what a user may not see. The doctor must not take that for health, or for a topic that does not exist. */
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeAcls } from '../client/admin/acls.ts';
-import { describeLogDirs } from '../client/admin/cluster.ts';
-import { describeConsumerGroups } from '../client/admin/groups.ts';
+import { describeLogDirs } from '../client/admin/cluster/cluster.ts';
+import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
+import { describeAcls } from '../client/admin/security/acls.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../protocol/acls.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';

@@ -2,7 +2,7 @@
 
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
-import { listGroups } from '../client/admin/groups.ts';
+import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import type { Facts } from './facts.ts';

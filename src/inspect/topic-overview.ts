@@ -1,17 +1,17 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster } from '../client/admin/cluster.ts';
+import { byTopic } from '../client/admin/by-topic.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
-import { byTopic } from '../client/admin/group-by-topic.ts';
-import { listConsumerGroupOffsets } from '../client/admin/group-offsets.ts';
-import { describeConsumerGroups, listGroups } from '../client/admin/groups.ts';
-import { describeLogDirs } from '../client/admin/log-dirs.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
-import { listShareGroupOffsets } from '../client/admin/share-groups.ts';
-import { describeTopics, listTopics, type TopicDescription } from '../client/admin/topics.ts';
+import { listConsumerGroupOffsets } from '../client/admin/groups/group-offsets.ts';
+import { describeConsumerGroups, listGroups } from '../client/admin/groups/list-groups.ts';
+import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
+import { describeTopics, listTopics, type TopicDescription } from '../client/admin/topics/list-topics.ts';
+import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
-import { kindOf } from '../tools/shared/admin/group-tools.ts';
+import { kindOf } from '../tools/shared/groups/sibling-tools.ts';
 import { type Backlog, countRecords } from './backlog.ts';
 import { isOpen, transactionalProducers } from './transactions.ts';
 

@@ -1,5 +1,5 @@
-import { describeCluster } from '../client/admin/cluster.ts';
-import { listTopics } from '../client/admin/topics.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { connectOptions } from '../doctor/words.ts';
 import type { Hello } from './api.ts';
 import type { PageContext, PagePart } from './context.ts';

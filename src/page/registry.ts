@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerServer } from '../broker/broker-server.ts';
-import { describeCluster } from '../client/admin/cluster.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import type { RegistryRequest, RegistryResponse, SchemaRegistry } from '../registry/index.ts';
 import { interBrokerAddress } from './access/own-client.ts';
 import { isSchemaChange } from './access/rules.ts';

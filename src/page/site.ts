@@ -1,6 +1,6 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster } from '../client/admin/cluster.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../client/index.ts';
 import { ALL_ALLOWED, allowedTo } from '../client/refusals/allowed.ts';
 import type { SchemaRegistry } from '../registry/index.ts';

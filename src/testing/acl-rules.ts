@@ -1,7 +1,7 @@
 /** The ACLs that a test declares in the option `acls`. */
 import { KafkaError } from '../base/kafka-error.ts';
-import { createAcls, describeAcls, operationOption } from '../client/admin/acls.ts';
-import { describeCluster } from '../client/admin/cluster.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';
 import { KafkaClient } from '../client/index.ts';
 import {
   type Acl,

@@ -1,8 +1,8 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { listConsumerGroupOffsets } from '../client/admin/group-offsets.ts';
-import { describeConsumerGroups } from '../client/admin/groups.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
-import { describeShareGroups, listShareGroupOffsets } from '../client/admin/share-groups.ts';
+import { listConsumerGroupOffsets } from '../client/admin/groups/group-offsets.ts';
+import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
+import { describeShareGroups, listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
+import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type TopicPartition } from '../client/types.ts';
 import { type Backlog, countRecords } from '../inspect/backlog.ts';

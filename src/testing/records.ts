@@ -1,5 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import type { ProducerRecord } from '../client/producer.ts';
+import type { ProducerRecord } from '../client/producer/producer.ts';
 import type { RecordCursor } from '../records/record-cursor.ts';
 import type { TopicDecoder } from '../registry/index.ts';
 import { mayHaveSchema } from '../registry/serde/schema-marks.ts';

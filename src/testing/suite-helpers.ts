@@ -1,7 +1,7 @@
 import { systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { KafkaClient } from '../client/index.ts';
-import { Producer } from '../client/producer.ts';
+import { Producer } from '../client/producer/producer.ts';
 import { type Access, clientProperties } from '../security/setup/client-settings.ts';
 import { clearRecords } from './clear.ts';
 import { type GroupExpectation, groupStanding, isExpected, standingText } from './group-expectation.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/offsets.ts';
-import { describeTopics } from '../client/admin/topics.ts';
-import { Fetcher } from '../client/fetcher.ts';
+import { describeTopics } from '../client/admin/topics/list-topics.ts';
+import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { Fetcher } from '../client/consumer/fetcher.ts';
 import type { TopicPartition } from '../client/types.ts';
 import type { TopicDecoder } from '../registry/index.ts';
 import { ReadRecord, type StoredRecord } from './records.ts';

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
-import { ADDRESS_VARIABLES, addressVariables, REGISTRY_VARIABLES } from '../../src/tools/exec/variables.ts';
+import { ADDRESS_VARIABLES, addressVariables, REGISTRY_VARIABLES } from '../../src/tools/ottla/exec/variables.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
 import { IS_WINDOWS, withTemporaryFolder } from '../support/system.ts';
 import { until } from '../support/wait.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { alterUserScramCredentials } from '../../src/client/admin/scram.ts';
+import { alterUserScramCredentials } from '../../src/client/admin/security/scram.ts';
 import { readPropertiesFile } from '../../src/configs/properties.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { batchOf } from '../support/batches.ts';

@@ -9,7 +9,7 @@ import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { findMetadataLogDir } from '../../src/broker/storage/data-dir.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
-import { tool as reassignPartitions } from '../../src/tools/reassign-partitions/command.ts';
+import { tool as reassignPartitions } from '../../src/tools/kafka/reassign-partitions/command.ts';
 import { contentsOf } from '../log/harness.ts';
 import { failingDisk } from '../support/failing-disk.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { attributes, CODEC_MASK } from '../../src/records/record-batch.ts';
-import { tool as configs } from '../../src/tools/configs/command.ts';
-import { tool as features } from '../../src/tools/features/command.ts';
+import { tool as configs } from '../../src/tools/kafka/configs/command.ts';
+import { tool as features } from '../../src/tools/kafka/features/command.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';

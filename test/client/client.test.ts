@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { listTopics } from '../../src/client/admin/topics.ts';
+import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/client.ts';
 import { exceptionName, isRetriable } from '../../src/network/errors.ts';
 import { ApiKey } from '../../src/protocol/api-keys.ts';
@@ -257,7 +257,7 @@ describe('a call', () => {
     let attempts = 0;
     cluster.broker(1).on(listGroupsRequest, listGroupsResponse, () => ({ errorCode: ++attempts < 3 ? 14 : 0 }));
     const client = await clientOf(cluster.bootstrap);
-    const { listGroups } = await import('../../src/client/admin/groups.ts');
+    const { listGroups } = await import('../../src/client/admin/groups/list-groups.ts');
     expect(await listGroups(client)).toEqual({ groups: [], errors: [] });
     expect(attempts).toBe(3);
   });
@@ -266,7 +266,7 @@ describe('a call', () => {
     const cluster = keep(await FakeCluster.start(1));
     let attempts = 0;
     cluster.broker(1).on(listGroupsRequest, listGroupsResponse, () => (++attempts === 1 ? 'close' : {}));
-    const { listGroups } = await import('../../src/client/admin/groups.ts');
+    const { listGroups } = await import('../../src/client/admin/groups/list-groups.ts');
     expect((await listGroups(await clientOf(cluster.bootstrap))).errors).toEqual([]);
     expect(attempts).toBe(2);
   });
@@ -277,7 +277,7 @@ describe('a call', () => {
     const client = await clientOf(cluster.bootstrap, { 'request.timeout.ms': '500', 'default.api.timeout.ms': '1200' });
     // The client knows the broker before the call. Otherwise a slow machine spends the call's time on the connection.
     await listTopics(client);
-    const { listGroups } = await import('../../src/client/admin/groups.ts');
+    const { listGroups } = await import('../../src/client/admin/groups/list-groups.ts');
     const { errors } = await listGroups(client);
     expect(errors[0]?.message).toMatch(
       /^Call\(callName=listGroups, deadlineMs=\d+, tries=\d, nextAllowedTryMs=\d+\) timed out at \d+ after \d attempt\(s\)$/,
@@ -287,7 +287,7 @@ describe('a call', () => {
   test('to an unknown broker waits for it until the timeout', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const { describeLogDirs } = await import('../../src/client/admin/cluster.ts');
+    const { describeLogDirs } = await import('../../src/client/admin/cluster/cluster.ts');
     const results = await describeLogDirs(client, [9], { timeoutMs: 120 });
     expect(results.get(9)).toMatchObject({ message: 'Timed out waiting for a node assignment. Call: describeLogDirs' });
   });

@@ -3,7 +3,7 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { connect as connectTcp } from 'node:net';
 import { createServer } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { listTopics } from '../../src/client/admin/topics.ts';
+import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/client.ts';
 import { exceptionName } from '../../src/network/errors.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';

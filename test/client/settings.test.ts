@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import { ExponentialBackoff } from '../../src/client/backoff.ts';
-import { addressText, bootstrapNodes, parseHostPort, resolveHost } from '../../src/client/bootstrap.ts';
 import { ClientConfig } from '../../src/client/client-config.ts';
+import { addressText, bootstrapNodes, parseHostPort, resolveHost } from '../../src/client/connections/bootstrap.ts';
 import {
   exceptionName,
   isRetriable,

@@ -1,7 +1,7 @@
 /** Goal: the client pauses when a broker asks for it, and repeats changes of topics that a quota has refused. */
 import { Duplex } from 'node:stream';
 import { afterEach, expect, test } from 'vitest';
-import { createTopics, deleteTopics } from '../../src/client/admin/topic-changes.ts';
+import { createTopics, deleteTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { Connection } from '../../src/network/connection.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';

@@ -6,7 +6,7 @@ import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
 import { ZERO_UUID } from '../../src/base/uuid.ts';
 import { Cluster } from '../../src/cluster/cluster.ts';
 import { type ClusterStatus, withProcesses } from '../../src/cluster/status.ts';
-import { statusTable } from '../../src/tools/cluster/print.ts';
+import { statusTable } from '../../src/tools/ottla/cluster/print.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { TestIo } from '../support/tool-io.ts';
 

@@ -1,7 +1,7 @@
 /** Goal: the doctor says in one sentence why a group does not advance. Each test makes the trouble with real consumers. */
 import { describe, expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
-import { deleteRecords } from '../../src/client/admin/offsets.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
+import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { crashingMembers } from '../../src/doctor/rules/progress.ts';
 import type { TopicDefinition } from '../../src/index.ts';
 import {

@@ -1,17 +1,17 @@
 /** Goal: the doctor says in plain words why it is not let in, and never calls healthy what its user may not see. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
-import { createTopics } from '../../src/client/admin/topics.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
+import { createTopics } from '../../src/client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { DAY_MS } from '../../src/security/certificates/certificates.ts';
-import { tool as acls } from '../../src/tools/acls/command.ts';
-import { tool as consumer } from '../../src/tools/console-consumer/command.ts';
-import { tool as producer } from '../../src/tools/console-producer/command.ts';
-import { tool } from '../../src/tools/doctor/command.ts';
-import { noteRunningNode } from '../../src/tools/shared/admin/running-nodes.ts';
-import { tool as ui } from '../../src/tools/ui/command.ts';
+import { tool as acls } from '../../src/tools/kafka/acls/command.ts';
+import { tool as consumer } from '../../src/tools/kafka/console-consumer/command.ts';
+import { tool as producer } from '../../src/tools/kafka/console-producer/command.ts';
+import { tool } from '../../src/tools/ottla/doctor/command.ts';
+import { tool as ui } from '../../src/tools/ottla/ui/command.ts';
+import { noteRunningNode } from '../../src/tools/shared/local-nodes/running-nodes.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import {
   allow,

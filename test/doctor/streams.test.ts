@@ -1,6 +1,6 @@
 /** Goal: the doctor says why a Kafka Streams application does not run, and never advises creating its internal topics. */
 import { expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import type { TopicDefinition } from '../../src/index.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';

@@ -1,6 +1,6 @@
 /** Goal: when an open transaction holds back a group, the doctor names the transaction and does not blame the application. */
 import { expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { fenceProducers } from '../../src/client/admin/transactions.ts';
 import { brokers } from '../broker/harness.ts';
 import { RawProducer, stableOffset } from '../support/raw-transactions.ts';

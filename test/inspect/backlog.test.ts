@@ -1,6 +1,6 @@
 /** Goal: all of ottla's own views count the same lag, in records that an application would get. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import { totalLag } from '../../src/doctor/facts.ts';

@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { tool } from '../../src/tools/compose/command.ts';
+import { tool } from '../../src/tools/ottla/compose/command.ts';
 import { isMissing, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { generatedProject } from './compose/generator.ts';

@@ -2,7 +2,7 @@
 import { connect as connectTls } from 'node:tls';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';

@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../src/index.ts';
 import type { ClusterView, Diagnosis } from '../../src/page/api.ts';
-import { tool } from '../../src/tools/doctor/command.ts';
+import { tool } from '../../src/tools/ottla/doctor/command.ts';
 import { expectFigureBelow } from '../support/figures.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';

@@ -1,7 +1,7 @@
 /** Goal: the page shows records as they arrive, finds old ones, tells all about one record, and writes and exports records. */
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { recordFromJson } from '../../src/client/record-json.ts';
 import type { Broker } from '../../src/index.ts';

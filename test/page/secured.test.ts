@@ -1,8 +1,8 @@
 /** Goal: nobody gets by HTTP what the logins and ACLs of a broker would refuse, and those who are let in get a page that works. */
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { alterConsumerGroupOffsets } from '../../src/client/admin/group-offsets.ts';
-import { alterUserScramCredentials } from '../../src/client/admin/scram.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
+import { alterUserScramCredentials } from '../../src/client/admin/security/scram.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { RECHECK_MS } from '../../src/page/access/logins.ts';

@@ -10,8 +10,8 @@ import {
   describeConfigs,
   incrementalAlterConfigs,
 } from '../../src/client/admin/configs.ts';
-import { deleteRecords } from '../../src/client/admin/offsets.ts';
-import { createTopics, describeTopics } from '../../src/client/admin/topics.ts';
+import { createTopics, describeTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { SchemasTopic } from '../../src/registry/store/schemas-topic.ts';
 import { SchemaState } from '../../src/registry/store/state.ts';

@@ -4,7 +4,7 @@
  */
 import { afterEach, describe, expect, test } from 'vitest';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
-import { deleteTopics, describeTopics, listTopics } from '../../src/client/admin/topics.ts';
+import { deleteTopics, describeTopics, listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import type { RegistryRequest, SchemaRegistry } from '../../src/registry/index.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';

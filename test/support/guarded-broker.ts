@@ -6,7 +6,7 @@ import { BrokerServer } from '../../src/broker/broker-server.ts';
 import { propertiesText } from '../../src/configs/properties.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
-import { tool as acls } from '../../src/tools/acls/command.ts';
+import { tool as acls } from '../../src/tools/kafka/acls/command.ts';
 import type { Tool } from '../../src/tools/shared/tool.ts';
 import { removeFolder, temporaryFolder } from './processes.ts';
 import { connectTo, type KafkaConnection } from './raw-client.ts';

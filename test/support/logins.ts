@@ -1,4 +1,4 @@
-import { listTopics } from '../../src/client/admin/topics.ts';
+import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { jaasConfig } from '../../src/security/setup/choice.ts';
 

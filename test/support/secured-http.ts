@@ -5,7 +5,7 @@ import { request as httpsRequest } from 'node:https';
 import { join } from 'node:path';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { createAcls } from '../../src/client/admin/acls.ts';
+import { createAcls } from '../../src/client/admin/security/acls.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { propertiesText } from '../../src/configs/properties.ts';
 import {

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Producer } from '../../src/client/producer.ts';
+import { Producer } from '../../src/client/producer/producer.ts';
 import { type Broker, startBroker, type TopicDefinition } from '../../src/index.ts';
 import type { Tool } from '../../src/tools/shared/tool.ts';
 import { type CapturedOptions, runCaptured, runTool, type ToolResult, TypingIo } from './tool-io.ts';

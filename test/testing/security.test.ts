@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
-import { alterUserScramCredentials } from '../../src/client/admin/scram.ts';
+import { alterUserScramCredentials } from '../../src/client/admin/security/scram.ts';
 import { type StartBrokerOptions, type SuiteHelpers, startBroker, startCluster } from '../../src/index.ts';
 import * as suite from '../../src/testing/setups/suite.ts';
 import { login, MECHANISMS, mechanismsOf, topicsSeen, withClient } from '../support/logins.ts';

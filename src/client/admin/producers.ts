@@ -4,7 +4,7 @@ import type { KafkaClient } from '../client.ts';
 import { keyedCall } from '../keyed-call.ts';
 import { lookUpLeaders } from '../lookups.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
-import { partitionsByTopic } from './group-by-topic.ts';
+import { partitionsByTopic } from './by-topic.ts';
 
 export interface ProducerState {
   readonly producerId: number;

@@ -6,7 +6,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { AclOperation, type Operation } from '../../protocol/acls.ts';
 import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
-import { describeCluster } from '../admin/cluster.ts';
+import { describeCluster } from '../admin/cluster/cluster.ts';
 import type { CallOptions, KafkaClient } from '../index.ts';
 
 /** The operations that are worth a try. The broker may still refuse them. */

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { requestOfController } from '../../client/admin/controller-call.ts';
-import { ScramMechanism } from '../../client/admin/scram.ts';
-import { listTopics } from '../../client/admin/topics.ts';
+import { ScramMechanism } from '../../client/admin/security/scram.ts';
+import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../client/index.ts';
 import {
   describeUserScramCredentialsRequest,

@@ -1,6 +1,6 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
-import type { GroupMember } from '../../client/admin/groups.ts';
+import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
 import { type Facts, type GroupFacts, type GroupPartitionFacts, lagOf, totalLag } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, counted, durationText, listed, nameText } from '../words.ts';

@@ -1,4 +1,4 @@
-import type { GroupMember } from '../../client/admin/groups.ts';
+import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
 import {
   type Facts,
   type GroupFacts,

@@ -1,8 +1,8 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { describeCluster } from '../../client/admin/cluster.ts';
-import { describeMetadataQuorum } from '../../client/admin/quorum.ts';
-import { describeTopics, listTopics } from '../../client/admin/topics.ts';
+import { describeCluster } from '../../client/admin/cluster/cluster.ts';
+import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
+import { describeTopics, listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Allowed } from '../../client/refusals/allowed.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';

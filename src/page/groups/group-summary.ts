@@ -1,12 +1,12 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { type CommittedOffset, listConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
+import { type CommittedOffset, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import {
   describeConsumerGroups,
   type GroupDescription,
   type GroupListing,
   listGroups,
-} from '../../client/admin/groups.ts';
-import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/share-groups.ts';
+} from '../../client/admin/groups/list-groups.ts';
+import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import { type Backlog, countRecords } from '../../inspect/backlog.ts';
 import type { GroupSummary } from '../api.ts';

@@ -1,6 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/group-offsets.ts';
-import { deleteGroups, describeConsumerGroups, type GroupDescription } from '../../client/admin/groups.ts';
+import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
+import { deleteGroups, describeConsumerGroups, type GroupDescription } from '../../client/admin/groups/list-groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
 import type { OffsetChange, OffsetReset, RecordSummary } from '../api.ts';
 import { HttpError } from '../http/answer.ts';

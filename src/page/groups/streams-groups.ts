@@ -1,14 +1,14 @@
 /** Streams groups (KIP-1071) in the terms of consumer groups: the tasks of a member become the partitions that they read. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import { describeTopics } from '../../client/admin/describe-topics.ts';
 import {
   activePartitionsOf,
   describeStreamsGroups,
   type StreamsGroupDescription,
   subtopologiesOf,
   topicsReadBy,
-} from '../../client/admin/streams-groups.ts';
+} from '../../client/admin/groups/streams-groups.ts';
+import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import type { CallOptions, KafkaClient } from '../../client/index.ts';
 import type { StreamsGroup } from '../../groups/streams/streams-group.ts';
 import type { DescribedGroup, GroupFacts } from './group-summary.ts';

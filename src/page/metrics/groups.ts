@@ -1,7 +1,7 @@
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import { byTopic } from '../../client/admin/group-by-topic.ts';
-import { listOffsets, OffsetSpec } from '../../client/admin/offsets.ts';
-import { listShareGroupOffsets } from '../../client/admin/share-groups.ts';
+import { byTopic } from '../../client/admin/by-topic.ts';
+import { listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
+import { listOffsets, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { TopicPartition } from '../../client/types.ts';
 import { nameText } from '../../doctor/words.ts';
 import type { Group } from '../../groups/group.ts';

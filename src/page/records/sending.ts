@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer.ts';
+import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { errorOf } from '../../network/errors.ts';
 import type { RecordDecoder } from '../../registry/index.ts';
 import { schemaHeader, withSchemaHeader } from '../../registry/serde/schema-marks.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
-import { deleteRecords } from '../../client/admin/offsets.ts';
-import { createPartitions, createTopics, deleteTopics, describeTopics } from '../../client/admin/topics.ts';
+import { createPartitions, createTopics, deleteTopics, describeTopics } from '../../client/admin/topics/list-topics.ts';
+import { deleteRecords } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { HttpError } from '../http/answer.ts';
 

@@ -1,6 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../client/admin/configs.ts';
-import { listOffsets } from '../../client/admin/offsets.ts';
+import { listOffsets } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { inTopicUnits } from '../../configs/config-tables.ts';
 import { TOPIC_TEXTS } from '../../configs/documentation/topic-texts.ts';

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { describeLogDirs } from '../../client/admin/cluster.ts';
-import { listOffsets, OffsetSpec } from '../../client/admin/offsets.ts';
-import { describeTopics, listTopics } from '../../client/admin/topics.ts';
+import { describeLogDirs } from '../../client/admin/cluster/cluster.ts';
+import { describeTopics, listTopics } from '../../client/admin/topics/list-topics.ts';
+import { listOffsets, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';

@@ -1,4 +1,4 @@
-import { listTopics } from '../../client/admin/topics.ts';
+import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { PagePart } from '../context.ts';
 import type { Answer, PageRequest, Route } from '../http/answer.ts';
 import { addPartitions, changeConfigs, createTopic, deleteTopic, emptyTopic } from './changes.ts';

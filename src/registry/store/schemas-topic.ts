@@ -1,8 +1,8 @@
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
-import { createTopics } from '../../client/admin/topics.ts';
-import { Fetcher, type RecordCursor } from '../../client/fetcher.ts';
+import { createTopics } from '../../client/admin/topics/list-topics.ts';
+import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';
 import type { Connection } from '../../network/connection.ts';

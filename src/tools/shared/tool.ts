@@ -181,7 +181,7 @@ function sayFailureLines(io: ToolIo, reason: string): void {
 /** Returns a corrected command line after an error that ended a tool; undefined when there is none. */
 async function correct(error: unknown, argv: readonly string[], io: ToolIo): Promise<readonly string[] | undefined> {
   if (error instanceof OldAddress) {
-    const { hasLocalBroker, LOCAL_BROKER } = await import('./admin/local-broker.ts');
+    const { hasLocalBroker, LOCAL_BROKER } = await import('./local-nodes/local-broker.ts');
     if (await hasLocalBroker()) {
       io.stderr.write(error.warning);
       return error.argv;

@@ -2,7 +2,7 @@
  * The members of two groups, a classic group and a consumer group (KIP-848). They must keep their membership when the
  * broker restarts.
  */
-import { encodeSubscription } from '../../../src/client/group/classic-protocol.ts';
+import { encodeSubscription } from '../../../src/client/consumer/group/classic-protocol.ts';
 import { ErrorCode, errorNameOf } from '../../../src/protocol/error-codes.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../../src/protocol/messages/11-join-group.ts';
 import { heartbeatRequest, heartbeatResponse } from '../../../src/protocol/messages/12-heartbeat.ts';

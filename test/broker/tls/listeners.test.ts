@@ -5,7 +5,7 @@ import { get as getHttps } from 'node:https';
 import { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
-import { listTopics } from '../../../src/client/admin/topics.ts';
+import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../src/client/client.ts';
 import { readDirectly } from '../../../src/network/direct-reading.ts';
 import { exceptionName } from '../../../src/network/errors.ts';

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { readComposeFile } from '../../../src/cluster/compose/project/file.ts';
-import { tool } from '../../../src/tools/compose/command.ts';
+import { tool } from '../../../src/tools/ottla/compose/command.ts';
 import { ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 

@@ -6,7 +6,7 @@ import { Reading } from '../../../src/cluster/compose/document/reading.ts';
 import { type ComposeFile, readComposeFile } from '../../../src/cluster/compose/project/file.ts';
 import { isActive, warningsOf } from '../../../src/cluster/compose/project/problems.ts';
 import { ClusterError } from '../../../src/cluster/layout.ts';
-import { composeFiles } from '../../../src/tools/compose/files.ts';
+import { composeFiles } from '../../../src/tools/ottla/compose/files.ts';
 import { run } from '../../support/processes.ts';
 
 export interface Project {

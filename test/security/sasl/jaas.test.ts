@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { listTopics } from '../../../src/client/admin/topics.ts';
+import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../src/client/client.ts';
 import {
   jaasConfigText,

@@ -1,13 +1,13 @@
 /** Goal: with `--output json`, stdout is always one JSON document, and Kafka's messages still go to stderr. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { tool as configs } from '../../../src/tools/configs/command.ts';
-import { tool as consoleConsumer } from '../../../src/tools/console-consumer/command.ts';
-import { tool as consumerGroups } from '../../../src/tools/consumer-groups/command.ts';
+import { tool as configs } from '../../../src/tools/kafka/configs/command.ts';
+import { tool as consoleConsumer } from '../../../src/tools/kafka/console-consumer/command.ts';
+import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
+import { tool as storage } from '../../../src/tools/kafka/storage/command.ts';
+import { tool as topics } from '../../../src/tools/kafka/topics/command.ts';
 import { printJson } from '../../../src/tools/shared/json-output.ts';
 import { runGuarded } from '../../../src/tools/shared/run-guarded.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../../src/tools/shared/tool.ts';
-import { tool as storage } from '../../../src/tools/storage/command.ts';
-import { tool as topics } from '../../../src/tools/topics/command.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { TestIo } from '../../support/tool-io.ts';
 

@@ -1,16 +1,16 @@
 /** Goal: a person at a terminal reads in one sentence what was wrong and what to do; a script gets Kafka's texts. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { tool as configs } from '../../../src/tools/configs/command.ts';
-import { tool as consoleConsumer } from '../../../src/tools/console-consumer/command.ts';
-import { tool as consoleProducer } from '../../../src/tools/console-producer/command.ts';
-import { tool as consumerGroups } from '../../../src/tools/consumer-groups/command.ts';
-import { tool as features } from '../../../src/tools/features/command.ts';
-import { tool as cluster } from '../../../src/tools/kafka-cluster/command.ts';
+import { tool as cluster } from '../../../src/tools/kafka/cluster/command.ts';
+import { tool as configs } from '../../../src/tools/kafka/configs/command.ts';
+import { tool as consoleConsumer } from '../../../src/tools/kafka/console-consumer/command.ts';
+import { tool as consoleProducer } from '../../../src/tools/kafka/console-producer/command.ts';
+import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
+import { tool as features } from '../../../src/tools/kafka/features/command.ts';
+import { tool as topics } from '../../../src/tools/kafka/topics/command.ts';
 import { illegalArgument } from '../../../src/tools/shared/java/errors.ts';
 import { commandFailed } from '../../../src/tools/shared/java/log-line.ts';
 import { runGuarded } from '../../../src/tools/shared/run-guarded.ts';
 import type { Tool } from '../../../src/tools/shared/tool.ts';
-import { tool as topics } from '../../../src/tools/topics/command.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { runCaptured, TestIo } from '../../support/tool-io.ts';
 

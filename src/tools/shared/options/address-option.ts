@@ -52,7 +52,7 @@ export async function withAddress(
   if (!needsAddress || !tool.name.startsWith('kafka-') || WITHOUT_BROKER.test(tool.name)) return argv;
   // A tool without arguments prints its help.
   if (argv.length === 0 || argv.some((word) => WITHOUT_BROKER_WORDS.has(word)) || namesBrokers(tool, argv)) return argv;
-  const { chooseAddress } = await import('../admin/default-address.ts');
+  const { chooseAddress } = await import('../connection/default-address.ts');
   const option = tool.name === 'kafka-replica-verification' ? '--broker-list' : '--bootstrap-server';
   const address = [option, await chooseAddress(io, settingsFileIn(tool, argv))];
   // kafka-cluster has a subcommand, which must come first; the address is an option of the subcommand.

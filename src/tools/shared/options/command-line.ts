@@ -1,5 +1,5 @@
-import { LOCAL_BROKER } from '../admin/local-broker.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
+import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { withTypedOptions } from '../plain-error.ts';
 import { type AskableOption, type HowToAsk, MissingOption, OldAddress, ToolExit, type ToolIo } from '../tool.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';

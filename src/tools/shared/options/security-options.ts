@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { User } from '../../../security/setup/choice.ts';
 import type { ToolIo } from '../tool.ts';
-import { collect } from './own-command.ts';
+import { collect } from './ottla-command.ts';
 
 export interface SecurityOptions {
   /** Each is `name:password`, or a name. */

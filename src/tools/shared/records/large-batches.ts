@@ -1,5 +1,5 @@
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
-import type { Producer } from '../../../client/producer.ts';
+import type { Producer } from '../../../client/producer/producer.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
 
 /** The size limit of a batch. Larger batches are hardly faster, and a request holds at most 1 MiB. */

@@ -4,7 +4,7 @@ import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { isOpen, type PartitionProducer, transactionalProducers } from '../../../inspect/transactions.ts';
-import { siblingTool } from '../admin/group-tools.ts';
+import { siblingTool } from '../groups/sibling-tools.ts';
 import type { ToolIo } from '../tool.ts';
 
 /** An explanation is not worth a longer wait. */

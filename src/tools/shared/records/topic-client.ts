@@ -1,13 +1,13 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closest } from '../../../base/text/closest.ts';
-import { createTopics, describeTopics, listTopics } from '../../../client/admin/topics.ts';
+import { createTopics, describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
-import { chooseAddress } from '../admin/default-address.ts';
-import { checkReachable } from '../admin/own-admin.ts';
+import { chooseAddress } from '../connection/default-address.ts';
+import { checkReachable } from '../connection/ottla-session.ts';
 import { readCommandConfig } from '../options/command-config.ts';
-import { systemFailureOf } from '../options/own-command.ts';
+import { systemFailureOf } from '../options/ottla-command.ts';
 import { mayMissTopics } from '../refusals/hidden-topics.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';

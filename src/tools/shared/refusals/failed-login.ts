@@ -1,5 +1,5 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
-import { isAuthenticationFailure } from '../../../client/open-connection.ts';
+import { isAuthenticationFailure } from '../../../client/connections/open-connection.ts';
 
 const FILE = 'the file of --command-config or OTTLA_COMMAND_CONFIG';
 

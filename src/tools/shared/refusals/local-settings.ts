@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { setVariableLine } from '../../../base/system/shell-word.ts';
-import { parseHostPort } from '../../../client/bootstrap.ts';
-import { runningNodes } from '../admin/running-nodes.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { runningNodes } from '../local-nodes/running-nodes.ts';
 import type { ToolIo } from '../tool.ts';
 
 const LOCAL = /^(?:localhost|127\.0\.0\.1|::1)$/;

@@ -1,4 +1,4 @@
-import { messageAndTrace } from '../admin/admin-session.ts';
+import { messageAndTrace } from '../connection/admin-session.ts';
 import type { AskableOption, MissingOption, ToolIo } from '../tool.ts';
 import { askBeforeDeletion, askChoice, askName, askText, numberProblem, type ProblemOf } from './terminal.ts';
 

@@ -1,9 +1,9 @@
 /** Goal: through a pipe, an error is printed with its causes as Kafka's tools print it, but without stack lines. */
 import { expect, test } from 'vitest';
 import { closedError, finalError, namedError, timeoutError } from '../../../../src/network/errors.ts';
-import { tool as groups } from '../../../../src/tools/consumer-groups/command.ts';
+import { tool as groups } from '../../../../src/tools/kafka/consumer-groups/command.ts';
+import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
 import { executionException, javaTrace } from '../../../../src/tools/shared/java/errors.ts';
-import { tool as topics } from '../../../../src/tools/topics/command.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const BAD_URL =

@@ -1,9 +1,13 @@
 /** Goal: tools that use argparse4j parse command lines and print usage and help as Kafka's do. */
 import { describe, expect, test } from 'vitest';
-import { METADATA_QUORUM_PARSER } from '../../../../src/tools/metadata-quorum/options.ts';
-import { ArgumentError, argumentErrorText, parseArguments } from '../../../../src/tools/shared/options/argparse.ts';
-import { argparseHelp, argparseUsage, wrapJustified } from '../../../../src/tools/shared/options/argparse-help.ts';
-import { STORAGE_PARSER } from '../../../../src/tools/storage/options.ts';
+import { METADATA_QUORUM_PARSER } from '../../../../src/tools/kafka/metadata-quorum/options.ts';
+import { STORAGE_PARSER } from '../../../../src/tools/kafka/storage/options.ts';
+import { argparseHelp, argparseUsage, wrapJustified } from '../../../../src/tools/shared/options/argparse/help.ts';
+import {
+  ArgumentError,
+  argumentErrorText,
+  parseArguments,
+} from '../../../../src/tools/shared/options/argparse/parser.ts';
 
 function refusal(parser: typeof STORAGE_PARSER, ...argv: string[]): string {
   try {

@@ -1,12 +1,12 @@
 /** Goal: help at a terminal starts with examples and shows every option with its argument and its default. */
 import { describe, expect, test } from 'vitest';
-import { tool as acls } from '../../../../src/tools/acls/command.ts';
-import { tool as consoleConsumer } from '../../../../src/tools/console-consumer/command.ts';
-import { tool as latency } from '../../../../src/tools/e2e-latency/command.ts';
+import { tool as acls } from '../../../../src/tools/kafka/acls/command.ts';
+import { tool as consoleConsumer } from '../../../../src/tools/kafka/console-consumer/command.ts';
+import { tool as latency } from '../../../../src/tools/kafka/e2e-latency/command.ts';
+import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
+import { tool as transactions } from '../../../../src/tools/kafka/transactions/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
 import { loadTool, toolNames } from '../../../../src/tools/tools.ts';
-import { tool as topics } from '../../../../src/tools/topics/command.ts';
-import { tool as transactions } from '../../../../src/tools/transactions/command.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const help = async (tool: Tool, ...argv: string[]) =>

@@ -1,18 +1,18 @@
 /** Goal: tables fit a window of 60 columns and are sorted for people, and a sentence replaces an empty table. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { tool as apiVersions } from '../../../../src/tools/broker-api-versions/command.ts';
-import { tool as configs } from '../../../../src/tools/configs/command.ts';
-import { tool as consumerGroups } from '../../../../src/tools/consumer-groups/command.ts';
-import { tool as features } from '../../../../src/tools/features/command.ts';
-import { tool as getOffsets } from '../../../../src/tools/get-offsets/command.ts';
-import { tool as groups } from '../../../../src/tools/groups/command.ts';
-import { tool as cluster } from '../../../../src/tools/kafka-cluster/command.ts';
-import { tool as logDirs } from '../../../../src/tools/log-dirs/command.ts';
-import { tool as quorum } from '../../../../src/tools/metadata-quorum/command.ts';
+import { tool as apiVersions } from '../../../../src/tools/kafka/broker-api-versions/command.ts';
+import { tool as cluster } from '../../../../src/tools/kafka/cluster/command.ts';
+import { tool as configs } from '../../../../src/tools/kafka/configs/command.ts';
+import { tool as consumerGroups } from '../../../../src/tools/kafka/consumer-groups/command.ts';
+import { tool as features } from '../../../../src/tools/kafka/features/command.ts';
+import { tool as getOffsets } from '../../../../src/tools/kafka/get-offsets/command.ts';
+import { tool as groups } from '../../../../src/tools/kafka/groups/command.ts';
+import { tool as logDirs } from '../../../../src/tools/kafka/log-dirs/command.ts';
+import { tool as quorum } from '../../../../src/tools/kafka/metadata-quorum/command.ts';
+import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
+import { tool as transactions } from '../../../../src/tools/kafka/transactions/command.ts';
+import { tool as overview } from '../../../../src/tools/ottla/topics/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
-import { tool as overview } from '../../../../src/tools/topic-overview/command.ts';
-import { tool as topics } from '../../../../src/tools/topics/command.ts';
-import { tool as transactions } from '../../../../src/tools/transactions/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 

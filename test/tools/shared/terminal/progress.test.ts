@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/base/clock.ts';
 import { disconnectError } from '../../../../src/network/errors.ts';
-import { BrokerWatch } from '../../../../src/tools/shared/admin/broker-watch.ts';
+import { BrokerWatch } from '../../../../src/tools/shared/connection/broker-watch.ts';
 import { startProgress, tellProgress, withProgress } from '../../../../src/tools/shared/terminal/progress.ts';
 import type { TerminalFlags } from '../../../../src/tools/shared/tool.ts';
 import { TestIo } from '../../../support/tool-io.ts';

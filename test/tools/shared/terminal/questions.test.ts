@@ -1,13 +1,13 @@
 /** Goal: a person at a terminal is asked for missing arguments; a script gets Kafka's error. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { tool as configs } from '../../../../src/tools/configs/command.ts';
-import { tool as consoleConsumer } from '../../../../src/tools/console-consumer/command.ts';
-import { tool as consumerGroups } from '../../../../src/tools/consumer-groups/command.ts';
-import { tool as deleteRecords } from '../../../../src/tools/delete-records/command.ts';
-import { tool as getOffsets } from '../../../../src/tools/get-offsets/command.ts';
-import { tool as leaderElection } from '../../../../src/tools/leader-election/command.ts';
+import { tool as configs } from '../../../../src/tools/kafka/configs/command.ts';
+import { tool as consoleConsumer } from '../../../../src/tools/kafka/console-consumer/command.ts';
+import { tool as consumerGroups } from '../../../../src/tools/kafka/consumer-groups/command.ts';
+import { tool as deleteRecords } from '../../../../src/tools/kafka/delete-records/command.ts';
+import { tool as getOffsets } from '../../../../src/tools/kafka/get-offsets/command.ts';
+import { tool as leaderElection } from '../../../../src/tools/kafka/leader-election/command.ts';
+import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
-import { tool as topics } from '../../../../src/tools/topics/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 

@@ -1,0 +1,257 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import type { Connection, Node } from '../../../network/connection.ts';
+import { errorOf } from '../../../network/errors.ts';
+import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../../protocol/consumer-protocol.ts';
+import {
+  type DescribeGroupsResponse,
+  describeGroupsRequest,
+  describeGroupsResponse,
+} from '../../../protocol/messages/15-describe-groups.ts';
+import {
+  type ConsumerGroupDescribeResponse,
+  consumerGroupDescribeRequest,
+  consumerGroupDescribeResponse,
+} from '../../../protocol/messages/69-consumer-group-describe.ts';
+import type { ShareGroupDescribeResponse } from '../../../protocol/messages/77-share-group-describe.ts';
+import { Reader } from '../../../protocol/reader.ts';
+import type { KafkaClient } from '../../client.ts';
+import { keyedCall } from '../../keyed-call.ts';
+import { CoordinatorType, lookUpCoordinators } from '../../lookups.ts';
+import type { CallOptions, Result, Results, TopicPartition } from '../../types.ts';
+
+export interface GroupMember {
+  readonly memberId: string;
+  readonly groupInstanceId: string | null;
+  readonly rackId: string | null;
+  readonly clientId: string;
+  readonly host: string;
+  readonly assignment: readonly TopicPartition[];
+  /** The topics that the member wants to read. Those of a regular expression are not included. */
+  readonly subscribedTopics: readonly string[];
+  /** The assignment to which a member is moving; only for consumer groups (KIP-848). */
+  readonly targetAssignment: readonly TopicPartition[] | undefined;
+  /** -1 when the group type has no member epochs. */
+  readonly memberEpoch: number;
+  /** True when a member of a consumer group uses the consumer protocol; undefined when not known. */
+  readonly upgraded: boolean | undefined;
+}
+
+export interface GroupDescription {
+  readonly groupId: string;
+  readonly groupType: 'classic' | 'consumer' | 'share';
+  /** Kafka's name of the state, for example `Stable`. */
+  readonly state: string;
+  readonly protocolType: string;
+  readonly isSimpleConsumerGroup: boolean;
+  readonly partitionAssignor: string;
+  readonly coordinator: Node;
+  readonly members: readonly GroupMember[];
+  readonly groupEpoch: number | undefined;
+  readonly targetAssignmentEpoch: number | undefined;
+  readonly authorizedOperations: number | undefined;
+}
+
+type DescribeOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
+type Descriptions = Results<string, GroupDescription>;
+type Attempt<T = GroupDescription> = (
+  connection: Connection,
+  groupIds: readonly string[],
+  timeoutMs: number,
+) => Promise<Results<string, T>>;
+
+const NOT_ASKED_FOR = -0x80000000;
+
+/** Runs `attempt` at the coordinators of groups. */
+export function describeBy<T = GroupDescription>(
+  client: KafkaClient,
+  name: string,
+  api: string,
+  groupIds: readonly string[],
+  options: DescribeOptions,
+  attempt: Attempt<NoInfer<T>>,
+): Promise<Results<string, T>> {
+  return keyedCall<string, T>(client, {
+    name,
+    api,
+    lookupApi: 'FIND_COORDINATOR',
+    keys: new Map(groupIds.map((groupId) => [groupId, groupId])),
+    timeoutMs: options.timeoutMs,
+    lookup: lookUpCoordinators(CoordinatorType.GROUP),
+    attempt: (connection, ids, timeoutMs) => attempt(connection, [...ids.keys()], timeoutMs),
+  });
+}
+
+/** Describes consumer groups of both protocols: with ConsumerGroupDescribe, or DescribeGroups for classic groups. */
+export function describeConsumerGroups(
+  client: KafkaClient,
+  groupIds: readonly string[],
+  options: DescribeOptions = {},
+): Promise<Descriptions> {
+  const classic = new Set<string>();
+  return describeBy(client, 'describeConsumerGroups', 'CONSUMER_GROUP_DESCRIBE', groupIds, options, async (...args) => {
+    const [connection, ids, timeoutMs] = args;
+    const canAsk = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
+    const modern = canAsk ? ids.filter((groupId) => !classic.has(groupId)) : [];
+    const results: Descriptions =
+      modern.length > 0 ? await describeModern(connection, modern, timeoutMs, options) : new Map();
+    const isClassic = (groupId: string): boolean => {
+      const result = results.get(groupId);
+      return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_INSTEAD.has(result.errorName));
+    };
+    const rest = ids.filter(isClassic);
+    for (const groupId of rest) classic.add(groupId);
+    if (rest.length === 0) return results;
+    for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, options)) {
+      // The first refusal is the clearer one: "not a consumer group" instead of "not a classic group".
+      if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
+    }
+    return results;
+  });
+}
+
+function isNotFound(result: unknown): boolean {
+  return result instanceof KafkaError && result.errorName === 'GROUP_ID_NOT_FOUND';
+}
+
+const CLASSIC_INSTEAD = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
+
+async function describeClassic(
+  connection: Connection,
+  groups: readonly string[],
+  timeoutMs: number,
+  options: DescribeOptions,
+): Promise<Descriptions> {
+  const body = {
+    groups,
+    ...(options.includeAuthorizedOperations === true ? { includeAuthorizedOperations: true } : {}),
+  };
+  const response = await connection.send(describeGroupsRequest, describeGroupsResponse, body, { timeoutMs });
+  const results: Descriptions = new Map();
+  for (const group of response.groups) {
+    const error = errorOf(group.errorCode, group.errorMessage);
+    results.set(group.groupId, error ?? classicResult(group, connection.node));
+  }
+  return results;
+}
+
+// Members can send any bytes as assignments. Those of one group must not hide the others.
+function classicResult(group: DescribeGroupsResponse['groups'][number], coordinator: Node): Result<GroupDescription> {
+  try {
+    return classicDescription(group, coordinator);
+  } catch (error) {
+    if (error instanceof KafkaError) return error;
+    throw error;
+  }
+}
+
+function classicDescription(group: DescribeGroupsResponse['groups'][number], coordinator: Node): GroupDescription {
+  const isConsumer = group.protocolType === 'consumer' || group.protocolType === '';
+  return {
+    groupId: group.groupId,
+    groupType: 'classic',
+    state: group.groupState,
+    protocolType: group.protocolType,
+    isSimpleConsumerGroup: group.protocolType === '',
+    partitionAssignor: group.protocolData,
+    coordinator,
+    members: group.members.map((member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.groupInstanceId,
+      rackId: null,
+      clientId: member.clientId,
+      host: member.clientHost,
+      assignment: isConsumer ? decodeAssignment(member.memberAssignment) : [],
+      subscribedTopics: isConsumer ? decodeSubscription(member.memberMetadata) : [],
+      targetAssignment: undefined,
+      memberEpoch: -1,
+      upgraded: undefined,
+    })),
+    groupEpoch: undefined,
+    targetAssignmentEpoch: undefined,
+    authorizedOperations: operationsOf(group.authorizedOperations),
+  };
+}
+
+/** The partitions that the leader of a classic group assigned to a member; none when the bytes are empty. */
+export function decodeAssignment(assignment: Buffer): TopicPartition[] {
+  if (assignment.length < 2) return [];
+  const reader = new Reader(assignment);
+  const version = Math.min(reader.int16(), consumerProtocolAssignment.versions.max);
+  const { assignedPartitions } = consumerProtocolAssignment.decode(reader, Math.max(version, 0));
+  return assignedPartitions.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
+}
+
+/** The topics in the metadata of a classic member; none when the client does not use Kafka's format. */
+function decodeSubscription(metadata: Buffer): string[] {
+  try {
+    const reader = new Reader(metadata);
+    const version = Math.min(reader.int16(), consumerProtocolSubscription.versions.max);
+    return consumerProtocolSubscription.decode(reader, Math.max(version, 0)).topics;
+  } catch {
+    return [];
+  }
+}
+
+function operationsOf(bits: number): number | undefined {
+  return bits === NOT_ASKED_FOR ? undefined : bits;
+}
+
+type Assigned = ConsumerGroupDescribeResponse['groups'][number]['members'][number]['assignment'];
+
+function partitionsOf(assignment: Pick<Assigned, 'topicPartitions'>): TopicPartition[] {
+  return assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
+    partitions.map((partition) => ({ topic: topicName, partition })),
+  );
+}
+
+async function describeModern(
+  connection: Connection,
+  groupIds: readonly string[],
+  timeoutMs: number,
+  options: DescribeOptions,
+): Promise<Descriptions> {
+  const response = await connection.send(
+    consumerGroupDescribeRequest,
+    consumerGroupDescribeResponse,
+    { groupIds, includeAuthorizedOperations: options.includeAuthorizedOperations ?? false },
+    { timeoutMs },
+  );
+  const results: Descriptions = new Map();
+  for (const group of response.groups) {
+    const error = errorOf(group.errorCode, group.errorMessage);
+    results.set(group.groupId, error ?? modernDescription('consumer', group, connection.node));
+  }
+  return results;
+}
+
+/** Converts the description of a group whose partitions the broker assigns. */
+export function modernDescription(
+  groupType: 'consumer' | 'share',
+  group: (ConsumerGroupDescribeResponse | ShareGroupDescribeResponse)['groups'][number],
+  coordinator: Node,
+): GroupDescription {
+  return {
+    groupId: group.groupId,
+    groupType,
+    state: group.groupState,
+    protocolType: groupType,
+    isSimpleConsumerGroup: false,
+    partitionAssignor: group.assignorName,
+    coordinator,
+    members: group.members.map((member) => ({
+      memberId: member.memberId,
+      groupInstanceId: 'instanceId' in member ? member.instanceId : null,
+      rackId: member.rackId,
+      clientId: member.clientId,
+      host: member.clientHost,
+      assignment: partitionsOf(member.assignment),
+      subscribedTopics: member.subscribedTopicNames,
+      targetAssignment: 'targetAssignment' in member ? partitionsOf(member.targetAssignment) : undefined,
+      memberEpoch: member.memberEpoch,
+      upgraded: 'memberType' in member && member.memberType !== -1 ? member.memberType === 1 : undefined,
+    })),
+    groupEpoch: group.groupEpoch,
+    targetAssignmentEpoch: group.assignmentEpoch,
+    authorizedOperations: operationsOf(group.authorizedOperations),
+  };
+}

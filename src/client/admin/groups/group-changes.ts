@@ -1,0 +1,50 @@
+import { errorOf } from '../../../network/errors.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/messages/13-leave-group.ts';
+import { deleteGroupsRequest, deleteGroupsResponse } from '../../../protocol/messages/42-delete-groups.ts';
+import type { KafkaClient } from '../../client.ts';
+import { keyedCall } from '../../keyed-call.ts';
+import { CoordinatorType, lookUpCoordinators } from '../../lookups.ts';
+import type { CallOptions, Results } from '../../types.ts';
+import type { GroupMember } from './describe-groups.ts';
+import { groupCall } from './group-call.ts';
+
+/** Deletes groups of any type; success is undefined. */
+export function deleteGroups(
+  client: KafkaClient,
+  groupIds: readonly string[],
+  options: CallOptions & { readonly callName?: string } = {},
+): Promise<Results<string, undefined>> {
+  return keyedCall<string, undefined>(client, {
+    name: options.callName ?? 'deleteConsumerGroups',
+    api: 'DELETE_GROUPS',
+    lookupApi: 'FIND_COORDINATOR',
+    keys: new Map(groupIds.map((groupId) => [groupId, groupId])),
+    timeoutMs: options.timeoutMs,
+    lookup: lookUpCoordinators(CoordinatorType.GROUP),
+    attempt: async (connection, groups, timeoutMs) => {
+      const body = { groupsNames: [...groups.keys()] };
+      const response = await connection.send(deleteGroupsRequest, deleteGroupsResponse, body, { timeoutMs });
+      return new Map(
+        response.results.map((result) => [result.groupId, errorOf(result.errorCode, result.errorMessage)]),
+      );
+    },
+  });
+}
+
+/** Removes members from a classic or consumer group; results by member id. Throws when the group refuses the whole request. */
+export function removeGroupMembers(
+  client: KafkaClient,
+  groupId: string,
+  removed: readonly GroupMember[],
+  options: CallOptions = {},
+): Promise<Results<string, undefined>> {
+  const reason = 'member was removed by an admin';
+  const members = removed.map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId, reason }));
+  return groupCall(client, 'leaveGroup', 'LEAVE_GROUP', groupId, options, async (connection, timeoutMs) => {
+    const response = await connection.send(leaveGroupRequest, leaveGroupResponse, { groupId, members }, { timeoutMs });
+    return (
+      errorOf(response.errorCode) ??
+      new Map(response.members.map(({ memberId, errorCode }) => [memberId, errorOf(errorCode)]))
+    );
+  });
+}

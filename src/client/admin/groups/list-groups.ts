@@ -1,0 +1,78 @@
+import { errorOf } from '../../../network/errors.ts';
+import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
+import type { KafkaClient } from '../../client.ts';
+import type { CallOptions } from '../../types.ts';
+import { askEveryBroker } from '../every-broker.ts';
+
+export * from './describe-groups.ts';
+export * from './group-changes.ts';
+
+const FIRST_VERSION_WITH_TYPES_FILTER = 5;
+
+export interface GroupListing {
+  readonly groupId: string;
+  readonly protocolType: string;
+  /** Kafka's name of the state, for example `Stable`; '' when the broker did not report it. */
+  readonly groupState: string;
+  /** `classic`, `consumer`, `share`, `streams`; '' when the broker did not report it. */
+  readonly groupType: string;
+}
+
+export interface ListedGroups {
+  readonly groups: readonly GroupListing[];
+  /** The errors of brokers that could not be asked. */
+  readonly errors: readonly Error[];
+}
+
+interface ListGroupsOptions extends CallOptions {
+  readonly states?: readonly string[];
+  readonly types?: readonly string[];
+  readonly protocolTypes?: readonly string[];
+  /** The name in the text of a timeout; default: `listGroups`. */
+  readonly callName?: string;
+}
+
+/** The groups of all brokers. The filters are Kafka's names of states and types. */
+export async function listGroups(client: KafkaClient, options: ListGroupsOptions = {}): Promise<ListedGroups> {
+  const nowMs = client.environment.clock.nowMs();
+  await client.assign('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers');
+  const answers = await askEveryBroker(client, (brokerId) =>
+    listAt(client, brokerId, options).catch((error) => (error instanceof Error ? error : new Error(String(error)))),
+  );
+  const groups = new Map<string, GroupListing>();
+  const errors: Error[] = [];
+  for (const answer of answers.values()) {
+    if (answer instanceof Error) errors.push(answer);
+    else for (const group of answer) groups.set(group.groupId, group);
+  }
+  return { groups: [...groups.values()], errors };
+}
+
+async function listAt(client: KafkaClient, brokerId: number, options: ListGroupsOptions): Promise<GroupListing[]> {
+  const { states = [], types = [], protocolTypes = [] } = options;
+  const response = await client.call({
+    name: options.callName ?? 'listGroups',
+    node: brokerId,
+    timeoutMs: options.timeoutMs,
+    attempt: async (connection, timeoutMs) => {
+      const version = connection.versions.choose(listGroupsRequest);
+      const body = {
+        ...(states.length > 0 ? { statesFilter: states } : {}),
+        ...(types.length > 0 ? { typesFilter: typesFor(version, types) } : {}),
+      };
+      const answer = await connection.send(listGroupsRequest, listGroupsResponse, body, { timeoutMs });
+      const error = errorOf(answer.errorCode);
+      if (error !== undefined) throw error;
+      return answer;
+    },
+  });
+  return response.groups
+    .filter((group) => protocolTypes.length === 0 || protocolTypes.includes(group.protocolType))
+    .map(({ groupId, protocolType, groupState, groupType }) => ({ groupId, protocolType, groupState, groupType }));
+}
+
+// A broker without KIP-848 has only classic groups, so a request for those needs no filter.
+function typesFor(version: number, types: readonly string[]): readonly string[] {
+  const hasOnlyClassic = version < FIRST_VERSION_WITH_TYPES_FILTER;
+  return hasOnlyClassic && types.some((type) => type.toLowerCase() === 'classic') ? [] : types;
+}

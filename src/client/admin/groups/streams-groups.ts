@@ -1,0 +1,63 @@
+import type { Node } from '../../../network/connection.ts';
+import { errorOf } from '../../../network/errors.ts';
+import {
+  type StreamsGroupDescribeResponse,
+  streamsGroupDescribeRequest,
+  streamsGroupDescribeResponse,
+} from '../../../protocol/messages/89-streams-group-describe.ts';
+import type { KafkaClient } from '../../client.ts';
+import type { CallOptions, Results, TopicPartition } from '../../types.ts';
+import { describeBy } from './describe-groups.ts';
+
+export type StreamsGroupDescription = StreamsGroupDescribeResponse['groups'][number] & { readonly coordinator: Node };
+export type Subtopology = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
+
+/** Describes streams groups (KIP-1071); results by group id. Their offsets use the calls for consumer groups. */
+export function describeStreamsGroups(
+  client: KafkaClient,
+  groupIds: readonly string[],
+  options: CallOptions & { readonly includeTopologyDescription?: boolean } = {},
+): Promise<Results<string, StreamsGroupDescription>> {
+  const { includeTopologyDescription = false } = options;
+  return describeBy<StreamsGroupDescription>(
+    client,
+    'describeStreamsGroups',
+    'STREAMS_GROUP_DESCRIBE',
+    groupIds,
+    options,
+    async (connection, ids, timeoutMs) => {
+      const body = { groupIds: ids, includeTopologyDescription };
+      const { groups } = await connection.send(streamsGroupDescribeRequest, streamsGroupDescribeResponse, body, {
+        timeoutMs,
+      });
+      return new Map(
+        groups.map((group) => [
+          group.groupId,
+          errorOf(group.errorCode, group.errorMessage) ?? { ...group, coordinator: connection.node },
+        ]),
+      );
+    },
+  );
+}
+
+export function subtopologiesOf(group: StreamsGroupDescription): readonly Subtopology[] {
+  return group.topology?.subtopologies ?? [];
+}
+
+/** The source and repartition topics that a subtopology reads. */
+export function topicsReadBy({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
+  return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)];
+}
+
+/** The partitions that a member's active tasks read. Some may not exist: the topics of a subtopology can have different sizes. */
+export function activePartitionsOf(
+  group: StreamsGroupDescription,
+  { activeTasks }: StreamsGroupDescription['members'][number]['assignment'],
+): TopicPartition[] {
+  return activeTasks.flatMap(({ subtopologyId, partitions }) =>
+    subtopologiesOf(group)
+      .filter((subtopology) => subtopology.subtopologyId === subtopologyId)
+      .flatMap(topicsReadBy)
+      .flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
+  );
+}

@@ -1,0 +1,196 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { errorOf, namedError } from '../../../network/errors.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../../protocol/messages/20-delete-topics.ts';
+import { createPartitionsRequest, createPartitionsResponse } from '../../../protocol/messages/37-create-partitions.ts';
+import type { KafkaClient } from '../../client.ts';
+import type { CallOptions, Results, Uuid } from '../../types.ts';
+import { requestOfController } from '../controller-call.ts';
+
+const FIRST_VERSION_WITH_TOPIC_IDS = 6;
+
+export interface NewTopic {
+  readonly name: string;
+  /** undefined = the broker's default. */
+  readonly numPartitions?: number | undefined;
+  /** undefined = the broker's default. */
+  readonly replicationFactor?: number | undefined;
+  /** Partition -> replicas; cannot be combined with the two fields above. */
+  readonly replicaAssignments?: ReadonlyMap<number, readonly number[]> | undefined;
+  readonly configs?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface CreatedTopic {
+  readonly topicId: Uuid;
+  readonly numPartitions: number;
+  readonly replicationFactor: number;
+}
+
+export interface NewPartitions {
+  readonly totalCount: number;
+  /** Replicas of each added partition; undefined = the controller chooses them. */
+  readonly newAssignments?: readonly (readonly number[])[] | undefined;
+}
+
+export interface TopicChangeOptions extends CallOptions {
+  /** False when THROTTLING_QUOTA_EXCEEDED is a result. By default the change is tried again until the call's time is over. */
+  readonly retryOnQuotaViolation?: boolean;
+}
+
+type CreationOptions = TopicChangeOptions & { readonly validateOnly?: boolean };
+
+/** Repeats a change for the topics that the controller refuses because of `controller_mutation_rate` (KIP-599). */
+async function withQuotaRetries<T>(
+  client: KafkaClient,
+  options: CreationOptions,
+  change: (isDue: (name: string) => boolean, options: CreationOptions) => Promise<Results<string, T>>,
+): Promise<Results<string, T>> {
+  const { clock } = client.environment;
+  const deadlineMs = clock.nowMs() + (options.timeoutMs ?? client.config.defaultApiTimeoutMs);
+  const results = await change(() => true, options);
+  const isThrottled = (name: string): boolean => isError(results.get(name), 'THROTTLING_QUOTA_EXCEEDED');
+  while (options.retryOnQuotaViolation !== false && [...results.keys()].some(isThrottled)) {
+    // The call itself waits for the pause that the response has named.
+    await client.sleep(client.config.retryBackoffMs);
+    const timeoutMs = deadlineMs - clock.nowMs();
+    if (timeoutMs <= 0) break;
+    try {
+      for (const [name, result] of await change(isThrottled, { ...options, timeoutMs })) results.set(name, result);
+    } catch (error) {
+      if (isError(error, 'REQUEST_TIMED_OUT')) break;
+      throw error;
+    }
+  }
+  return results;
+}
+
+function isError(result: unknown, errorName: string): boolean {
+  return result instanceof KafkaError && result.errorName === errorName;
+}
+
+/** Creates topics; each has its own result. */
+export function createTopics(
+  client: KafkaClient,
+  topics: readonly NewTopic[],
+  options: CreationOptions = {},
+): Promise<Results<string, CreatedTopic>> {
+  return withQuotaRetries(client, options, (isDue, attempt) =>
+    requestTopics(
+      client,
+      topics.filter(({ name }) => isDue(name)),
+      attempt,
+    ),
+  );
+}
+
+async function requestTopics(
+  client: KafkaClient,
+  topics: readonly NewTopic[],
+  options: CreationOptions,
+): Promise<Results<string, CreatedTopic>> {
+  const response = await requestOfController(client, {
+    name: 'createTopics',
+    timeoutMs: options.timeoutMs,
+    request: createTopicsRequest,
+    response: createTopicsResponse,
+    body: (timeoutMs) => ({
+      topics: topics.map(creatableTopic),
+      timeoutMs,
+      validateOnly: options.validateOnly ?? false,
+    }),
+    errorCodes: (answer) => answer.topics.map((topic) => topic.errorCode),
+  });
+  const results = missingTopics<CreatedTopic>(topics.map((topic) => topic.name));
+  for (const { name, errorCode, errorMessage, topicId, numPartitions, replicationFactor } of response.topics) {
+    results.set(name, errorOf(errorCode, errorMessage) ?? { topicId, numPartitions, replicationFactor });
+  }
+  return results;
+}
+
+function creatableTopic(topic: NewTopic) {
+  const assignments = [...(topic.replicaAssignments ?? [])];
+  return {
+    name: topic.name,
+    numPartitions: topic.numPartitions ?? -1,
+    replicationFactor: topic.replicationFactor ?? -1,
+    assignments: assignments.map(([partitionIndex, brokerIds]) => ({ partitionIndex, brokerIds })),
+    configs: [...(topic.configs ?? [])].map(([name, value]) => ({ name, value })),
+  };
+}
+
+// The results for topics that are missing in the response.
+function missingTopics<T>(names: readonly string[]): Results<string, T> {
+  const text = 'The server response did not contain a result for the topic.';
+  return new Map(names.map((name) => [name, namedError('UNKNOWN_SERVER_ERROR', text)]));
+}
+
+/** Deletes topics by name; success is undefined. */
+export function deleteTopics(
+  client: KafkaClient,
+  topics: readonly string[],
+  options: TopicChangeOptions = {},
+): Promise<Results<string, undefined>> {
+  return withQuotaRetries(client, options, (isDue, attempt) => requestDeletion(client, topics.filter(isDue), attempt));
+}
+
+async function requestDeletion(
+  client: KafkaClient,
+  topics: readonly string[],
+  options: CallOptions,
+): Promise<Results<string, undefined>> {
+  const response = await requestOfController(client, {
+    name: 'deleteTopics',
+    timeoutMs: options.timeoutMs,
+    request: deleteTopicsRequest,
+    response: deleteTopicsResponse,
+    body: (timeoutMs, version) =>
+      version >= FIRST_VERSION_WITH_TOPIC_IDS
+        ? { topics: topics.map((name) => ({ name })), timeoutMs }
+        : { topicNames: topics, timeoutMs },
+    errorCodes: (answer) => answer.responses.map((topic) => topic.errorCode),
+  });
+  const results = missingTopics<undefined>(topics);
+  for (const { name, errorCode, errorMessage } of response.responses) {
+    results.set(name ?? '', errorOf(errorCode, errorMessage));
+  }
+  return results;
+}
+
+/** Increases the number of partitions of topics; success is undefined. */
+export function createPartitions(
+  client: KafkaClient,
+  topics: ReadonlyMap<string, NewPartitions>,
+  options: CreationOptions = {},
+): Promise<Results<string, undefined>> {
+  return withQuotaRetries(client, options, (isDue, attempt) =>
+    requestPartitions(client, new Map([...topics].filter(([name]) => isDue(name))), attempt),
+  );
+}
+
+async function requestPartitions(
+  client: KafkaClient,
+  topics: ReadonlyMap<string, NewPartitions>,
+  options: CreationOptions,
+): Promise<Results<string, undefined>> {
+  const response = await requestOfController(client, {
+    name: 'createPartitions',
+    timeoutMs: options.timeoutMs,
+    request: createPartitionsRequest,
+    response: createPartitionsResponse,
+    body: (timeoutMs) => ({
+      topics: [...topics].map(([name, { totalCount, newAssignments }]) => ({
+        name,
+        count: totalCount,
+        assignments: newAssignments?.map((brokerIds) => ({ brokerIds })) ?? null,
+      })),
+      timeoutMs,
+      validateOnly: options.validateOnly ?? false,
+    }),
+    errorCodes: (answer) => answer.results.map((topic) => topic.errorCode),
+  });
+  const results = missingTopics<undefined>([...topics.keys()]);
+  for (const { name, errorCode, errorMessage } of response.results) {
+    results.set(name, errorOf(errorCode, errorMessage));
+  }
+  return results;
+}

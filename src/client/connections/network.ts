@@ -1,0 +1,280 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { type Connection, type Node, silentPeer } from '../../network/connection.ts';
+import { closedError, disconnectError, finalError, PeerError } from '../../network/errors.ts';
+import { ExponentialBackoff } from '../backoff.ts';
+import type { ClientConfig } from '../client-config.ts';
+import type { ClientEnvironment, NodeNews } from '../environment.ts';
+import { type Attempt, openConnection } from './open-connection.ts';
+
+type Suspicion = 'TLS' | 'login' | 'certificate';
+
+/** A broker that does not trust a certificate may hang up without a TLS alert. One hang-up alone can have other reasons. */
+const HANG_UPS_FOR_CERTIFICATE = 3;
+/** A frozen broker accepts connections and never answers. After this time, a call that any broker can serve tries another one. */
+export const SLOW_CONNECTION_MS = 1000;
+
+/** The state of the connection to one node. */
+interface Link {
+  node: Node;
+  connection: Connection | undefined;
+  opening: Promise<Connection> | undefined;
+  /** Monotonic time from which the connection that is being opened counts as slow. */
+  slowFromMs?: number | undefined;
+  /** Number of failures since the last success. */
+  failures: number;
+  /** Monotonic time before which no new attempt is made. */
+  retryAtMs: number;
+  /** Monotonic time since which the node has accepted connections without answering a request. */
+  uselessSinceMs: number | undefined;
+  lastError: KafkaError | undefined;
+  /** True when the node has accepted the connection that is being opened. */
+  isAccepted: boolean;
+  /** The security setting that may be the reason why the node has hung up. The next attempt examines it. */
+  suspicion?: Suspicion | undefined;
+  /** The number of attempts that ended after the client had shown its certificate. */
+  hangUps?: number;
+}
+
+/** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
+export class Network {
+  /** Sees the responses on all connections that are opened afterwards. */
+  onResponse: Connection['onResponse'];
+  readonly #config: ClientConfig;
+  readonly #environment: ClientEnvironment;
+  readonly #reconnectBackoff: ExponentialBackoff;
+  readonly #setupTimeout: ExponentialBackoff;
+  readonly #links = new Map<number, Link>();
+  /** Running attempts to connect. */
+  readonly #attempts = new Set<AbortController>();
+  /** The suspicions that were wrong. Each is examined once; none is when a node has served the client. */
+  readonly #cleared = new Set<Suspicion>();
+  #isClosed = false;
+
+  constructor(config: ClientConfig, environment: ClientEnvironment) {
+    const { random } = environment;
+    this.#config = config;
+    this.#environment = environment;
+    this.#reconnectBackoff = new ExponentialBackoff(config.reconnectBackoffMs, config.reconnectBackoffMaxMs, random);
+    this.#setupTimeout = new ExponentialBackoff(
+      config.values.number('socket.connection.setup.timeout.ms'),
+      config.values.number('socket.connection.setup.timeout.max.ms'),
+      random,
+    );
+  }
+
+  /** The open connection to a node, if there is one. */
+  ready(node: Node): Connection | undefined {
+    const link = this.#links.get(node.id);
+    if (link === undefined || !isSamePlace(link.node, node)) return undefined;
+    return link.connection;
+  }
+
+  /** Time until the next attempt to connect to the node, in ms; 0 when it can be tried now. */
+  backoffMs(node: Node): number {
+    const link = this.#links.get(node.id);
+    if (link === undefined || link.connection !== undefined) return 0;
+    return Math.max(0, link.retryAtMs - this.#environment.clock.monotonicMs());
+  }
+
+  /**
+   * Returns the connection to a node and opens it if necessary. Rejects with KafkaError: an authentication failure, or
+   * a disconnection, after which the caller should wait for {@link backoffMs}.
+   */
+  connect(node: Node): Promise<Connection> {
+    if (this.#isClosed) return Promise.reject(closedError());
+    const link = this.#link(node);
+    if (link.connection !== undefined) return Promise.resolve(link.connection);
+    link.opening ??= this.#open(link);
+    return link.opening;
+  }
+
+  /** The node whose open connection has the fewest pending requests; else a random node that can be tried; else undefined. */
+  leastLoaded(nodes: readonly Node[]): Node | undefined {
+    let best: Node | undefined;
+    let fewest = Number.POSITIVE_INFINITY;
+    for (const node of nodes) {
+      const count = this.ready(node)?.inFlightCount ?? Number.POSITIVE_INFINITY;
+      if (count < fewest) [best, fewest] = [node, count];
+    }
+    if (best !== undefined) return best;
+    const triable = nodes.filter((node) => this.backoffMs(node) === 0);
+    const nowMs = this.#environment.clock.monotonicMs();
+    const quick = triable.filter(({ id }) => nowMs < (this.#links.get(id)?.slowFromMs ?? Number.POSITIVE_INFINITY));
+    const candidates = quick.length > 0 ? quick : triable;
+    return candidates[this.#environment.random.int(Math.max(candidates.length, 1))];
+  }
+
+  /** Assigns the connection of a bootstrap address to the broker that has this address. */
+  adopt(bootstrap: Node, node: Node): void {
+    const from = this.#links.get(bootstrap.id);
+    const connection = from?.connection;
+    if (from === undefined || connection === undefined || this.#links.get(node.id)?.connection !== undefined) return;
+    this.#links.delete(bootstrap.id);
+    const link: Link = { ...from, node };
+    this.#links.set(node.id, link);
+    connection.node = node;
+    connection.onClose = (error) => this.#lost(link, connection, error);
+  }
+
+  close(): void {
+    if (!this.#isClosed) this.#environment.logger.closed?.();
+    this.#isClosed = true;
+    for (const attempt of this.#attempts) attempt.abort();
+    for (const link of this.#links.values()) link.connection?.close(closedError());
+    this.#links.clear();
+  }
+
+  #link(node: Node): Link {
+    const known = this.#links.get(node.id);
+    if (known !== undefined) {
+      if (isSamePlace(known.node, node)) return known;
+      known.connection?.close(disconnectError(`node ${node.id} moved to ${node.host}:${node.port}`));
+    }
+    const link: Link = {
+      node,
+      connection: undefined,
+      opening: undefined,
+      failures: 0,
+      retryAtMs: 0,
+      uselessSinceMs: undefined,
+      lastError: undefined,
+      isAccepted: false,
+    };
+    this.#links.set(node.id, link);
+    return link;
+  }
+
+  /**
+   * The reason to give up a node: it gave a wrong answer, or it has accepted connections but answered no request for as
+   * long as a request may take (with `isOver`, for any time). Undefined when another attempt makes sense. A node that
+   * cannot be reached gets more attempts, because it may be starting.
+   */
+  hopelessness(node: Node, isOver: boolean): KafkaError | undefined {
+    const link = this.#links.get(node.id);
+    if (link === undefined || link.connection !== undefined) return undefined;
+    const { uselessSinceMs, lastError, slowFromMs = 0 } = link;
+    // An attempt that has only begun says less about the node than the one that failed before it.
+    const knowsMore = lastError instanceof PeerError && this.#environment.clock.monotonicMs() < slowFromMs;
+    if (isOver && link.isAccepted) return finalError(knowsMore ? lastError : silentPeer(node));
+    if (uselessSinceMs === undefined || !(lastError instanceof PeerError)) return undefined;
+    // The request timeout of kafka-console-producer is only 1.5 s; a broker may need more time to start.
+    const setupTimeoutMs = this.#config.values.number('socket.connection.setup.timeout.ms');
+    const patienceMs = Math.max(this.#config.requestTimeoutMs, setupTimeoutMs);
+    const hasWaited = this.#environment.clock.monotonicMs() - uselessSinceMs >= patienceMs;
+    return isOver || hasWaited || lastError.kind === 'wrong answer' ? finalError(lastError) : undefined;
+  }
+
+  async #open(link: Link): Promise<Connection> {
+    const startedMs = this.#environment.clock.monotonicMs();
+    const abort = new AbortController();
+    this.#attempts.add(abort);
+    link.slowFromMs = startedMs + SLOW_CONNECTION_MS;
+    this.#report(link.node, 'connecting');
+    try {
+      const setupTimeoutMs = this.#setupTimeout.delayMs(link.failures);
+      const onTaken = (): void => {
+        link.isAccepted = true;
+        this.#report(link.node, 'accepted');
+      };
+      const attempt = { setupTimeoutMs, onTaken, signal: abort.signal };
+      if (link.suspicion !== undefined) await unlessAborted(abort.signal, this.#examine(link, link.suspicion, attempt));
+      const connection = await unlessAborted(
+        abort.signal,
+        openConnection(link.node, this.#config, this.#environment, attempt),
+      );
+      connection.onResponse = this.onResponse;
+      link.failures = 0;
+      link.connection = connection;
+      link.uselessSinceMs ??= startedMs;
+      connection.onClose = (error) => this.#lost(link, connection, error);
+      // With SASL the node has already answered requests.
+      if (connection.hasServed) this.#report(link.node, 'serving');
+      else connection.onServed = () => this.#report(link.node, 'serving');
+      return connection;
+    } catch (error) {
+      this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
+      link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
+      // With TLS 1.2, a broker hangs up on a certificate before the client's handshake is done.
+      const usesTls = this.#config.securityProtocol.endsWith('SSL');
+      const agreesOnTls =
+        (usesTls && link.isAccepted) || (isLostHandshake(error) && /^the TLS server/.test(error.message));
+      if (agreesOnTls && this.#config.showsCertificate) {
+        link.hangUps = (link.hangUps ?? 0) + 1;
+        if (link.hangUps >= HANG_UPS_FOR_CERTIFICATE) this.#suspect(link, 'certificate', error);
+      } else if (!agreesOnTls && (link.isAccepted || isLostHandshake(error))) this.#suspect(link, 'TLS', error);
+      this.#backOff(link, error);
+      throw error instanceof KafkaError ? error : disconnectError(String(error), error);
+    } finally {
+      this.#attempts.delete(abort);
+      link.opening = undefined;
+      link.slowFromMs = undefined;
+      link.isAccepted = false;
+    }
+  }
+
+  #lost(link: Link, connection: Connection, error: KafkaError): void {
+    if (link.connection !== connection) return;
+    link.connection = undefined;
+    if (connection.hasServed) link.uselessSinceMs = undefined;
+    else {
+      this.#report(link.node, 'failed', { error, isBroker: true });
+      this.#suspect(link, 'login', error);
+    }
+    this.#backOff(link, error);
+  }
+
+  #suspect(link: Link, suspicion: Suspicion, error: unknown): void {
+    const hasHungUp = error instanceof PeerError ? error.kind === 'gone' : isLostHandshake(error);
+    if (hasHungUp && link.node.id < 0 && !this.#cleared.has(suspicion)) link.suspicion = suspicion;
+  }
+
+  /** Rejects when the listener has another security protocol than the client. */
+  async #examine(link: Link, suspicion: Suspicion, attempt: Attempt): Promise<void> {
+    const { missingLogin, tlsMismatch } = await import('../refusals/listener-probe.ts');
+    if (attempt.signal.aborted) return;
+    link.suspicion = undefined;
+    if (suspicion === 'certificate') {
+      const text = 'hangs up after the TLS handshake; it may not trust the certificate of this client';
+      throw new PeerError(`${link.node.host}:${link.node.port} ${text}`, 'wrong answer');
+    }
+    const [config, environment] = [this.#config, this.#environment];
+    const error =
+      suspicion === 'TLS'
+        ? await tlsMismatch(link.node, config, environment, attempt.signal)
+        : await missingLogin(await openConnection(link.node, config, environment, attempt), config, attempt.signal);
+    if (error === undefined) this.#cleared.add(suspicion);
+    else {
+      link.suspicion = suspicion;
+      throw error;
+    }
+  }
+
+  #report({ id, host, port }: Node, state: NodeNews['state'], more: Partial<NodeNews> = {}): void {
+    if (this.#isClosed) return;
+    if (state === 'serving') this.#cleared.add('TLS').add('login').add('certificate');
+    const isTls = this.#config.securityProtocol.endsWith('SSL');
+    this.#environment.logger.nodeNews?.({ host, port, isTls, isBootstrap: id < 0, state, ...more });
+  }
+
+  #backOff(link: Link, error: unknown): void {
+    link.lastError = error instanceof KafkaError ? error : undefined;
+    link.retryAtMs = this.#environment.clock.monotonicMs() + this.#reconnectBackoff.delayMs(link.failures);
+    link.failures++;
+  }
+}
+
+/** Resolves like `work`. Rejects at once when `signal` is aborted, because a name lookup cannot be stopped. */
+function unlessAborted<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener('abort', () => reject(closedError()), { once: true });
+    work.then(resolve, reject);
+  });
+}
+
+function isLostHandshake(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && error.message.endsWith('during the TLS handshake');
+}
+
+function isSamePlace(a: Node, b: Node): boolean {
+  return a.host === b.host && a.port === b.port;
+}

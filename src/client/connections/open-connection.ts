@@ -1,0 +1,176 @@
+import { connect as connectTcp, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { Connection, type Node } from '../../network/connection.ts';
+import { closedError, disconnectError, isRetriable } from '../../network/errors.ts';
+import { negotiateVersions } from '../../network/negotiation.ts';
+import type { ClientConfig } from '../client-config.ts';
+import type { ClientEnvironment } from '../environment.ts';
+import { addressText, resolveHost } from './bootstrap.ts';
+
+/** True for a failure that a retry cannot fix: a wrong password, an unknown certificate, a mechanism that is not enabled. */
+export function isAuthenticationFailure(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && AUTHENTICATION_FAILURES.has(error.errorName);
+}
+
+const AUTHENTICATION_FAILURES = new Set([
+  'SASL_AUTHENTICATION_FAILED',
+  'UNSUPPORTED_SASL_MECHANISM',
+  'ILLEGAL_SASL_STATE',
+]);
+
+/** One attempt to connect to a node. */
+export interface Attempt {
+  readonly setupTimeoutMs: number;
+  /** Aborts the attempt. */
+  readonly signal: AbortSignal;
+  /** Called when the node has accepted the connection. */
+  readonly onTaken: () => void;
+}
+
+/**
+ * Connects to a node with TCP, TLS and SASL as configured, and asks for its API versions. Tries all addresses of the
+ * host (KIP-602). Logs like Kafka's clients. Rejects with KafkaError (an authentication failure or a disconnection).
+ */
+export async function openConnection(
+  node: Node,
+  config: ClientConfig,
+  environment: ClientEnvironment,
+  attempt: Attempt,
+): Promise<Connection> {
+  const { host } = environment;
+  const isHost = host !== undefined && (node.id < 0 || node.id === host.nodeId);
+  const opened = isHost
+    ? { socket: host.connect(), address: 'this broker' }
+    : await connectToAny(node, config, environment, attempt);
+  const ownLogin = config.securityProtocol.startsWith('SASL') ? config.values : undefined;
+  const login = isHost ? undefined : (host?.route.login ?? ownLogin);
+  attempt.onTaken();
+  const connection = new Connection({
+    node,
+    clientId: config.clientId,
+    environment,
+    open: (receive) => opened.socket.on('data', receive),
+  });
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const { requestTimeoutMs } = config;
+      negotiateVersions(connection, requestTimeoutMs, (error) => (error === undefined ? resolve() : reject(error)));
+    });
+    if (login !== undefined) {
+      const { authenticate } = await import('../../network/sasl.ts');
+      await authenticate(connection, login, config.requestTimeoutMs, environment);
+    }
+  } catch (error) {
+    if (attempt.signal.aborted) connection.close(closedError());
+    let failure = error instanceof KafkaError ? error : disconnectError(String(error), error);
+    if (config.securityProtocol.endsWith('SSL')) {
+      failure = (await import('../../network/tls.ts')).lateHandshakeError(failure) ?? failure;
+    }
+    if (attempt.signal.aborted) throw failure;
+    if (isAuthenticationFailure(failure)) logFailedAuthentication(node, opened.address, failure, config, environment);
+    else if (config.securityProtocol !== 'PLAINTEXT') warnOfTermination(node, opened.address, config, environment);
+    connection.close(failure);
+    throw failure;
+  }
+  return connection;
+}
+
+function logFailedAuthentication(
+  node: Node,
+  address: string,
+  failure: KafkaError,
+  config: ClientConfig,
+  environment: ClientEnvironment,
+): void {
+  environment.logger.error(
+    `${config.logPrefix}Connection to node ${node.id} (${address}) failed authentication due to: ${failure.message}`,
+  );
+}
+
+function warnOfTermination(node: Node, address: string, config: ClientConfig, environment: ClientEnvironment): void {
+  environment.logger.warn(
+    `${config.logPrefix}Connection to node ${node.id} (${address}) terminated during authentication. This may happen due to any of the following reasons: (1) Firewall blocking Kafka TLS traffic (eg it may only allow HTTPS traffic), (2) Transient network issue.`,
+  );
+}
+
+interface OpenedSocket {
+  readonly socket: Duplex;
+  /** The address as Java prints it. */
+  readonly address: string;
+}
+
+async function connectToAny(
+  node: Node,
+  config: ClientConfig,
+  environment: ClientEnvironment,
+  { signal, setupTimeoutMs }: Attempt,
+): Promise<OpenedSocket> {
+  const { host: name, port } = environment.addressOf?.(node) ?? node;
+  if (environment.connector !== undefined) return { socket: environment.connector(name, port), address: name };
+  const addresses = await resolve(name);
+  let last: KafkaError = disconnectError(`${name} has no address`);
+  for (const host of addresses) {
+    const address = addressText(name, host, port);
+    let socket: Socket | undefined;
+    try {
+      socket = await connectTo({ host, port, signal }, config, environment, setupTimeoutMs);
+      const connected = socket;
+      const withTls = environment.host?.route.withTls;
+      if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
+      if (!config.securityProtocol.endsWith('SSL')) return { socket, address };
+      const { startTls } = await import('../../network/tls.ts');
+      const secure = await startTls(socket, node.host, config.values, setupTimeoutMs, environment.clock);
+      if (config.showsCertificate) config.ownCertificate ??= secure.getX509Certificate();
+      return { socket: secure, address };
+    } catch (error) {
+      if (signal.aborted) throw closedError();
+      if (isAuthenticationFailure(error)) logFailedAuthentication(node, address, error, config, environment);
+      if (!(error instanceof KafkaError) || !isRetriable(error)) throw error;
+      last = error;
+      if (socket !== undefined) warnOfTermination(node, address, config, environment);
+      else {
+        environment.logger.warn(
+          `${config.logPrefix}Connection to node ${node.id} (${address}) could not be established. Node may not be available.`,
+        );
+      }
+    }
+  }
+  throw last;
+}
+
+async function resolve(host: string): Promise<string[]> {
+  try {
+    return await resolveHost(host);
+  } catch (error) {
+    throw disconnectError(`${host} does not resolve`, error);
+  }
+}
+
+function connectTo(
+  address: { readonly host: string; readonly port: number; readonly signal: AbortSignal },
+  config: ClientConfig,
+  environment: ClientEnvironment,
+  setupTimeoutMs: number,
+): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const socket = connectTcp({ ...address, noDelay: true, keepAlive: true });
+    if (environment.isInBackground === true) socket.unref();
+    const fail = (error: Error): void => {
+      timer.cancel();
+      socket.destroy();
+      reject(disconnectError(`${address.host}:${address.port} cannot be reached: ${error.message}`, error));
+    };
+    const timer = environment.clock.schedule(setupTimeoutMs, () => {
+      const text = `Disconnecting from node due to socket connection setup timeout. The timeout value is ${setupTimeoutMs} ms.`;
+      environment.logger.info(`${config.logPrefix}${text}`);
+      fail(new Error(`no connection within ${setupTimeoutMs} ms`));
+    });
+    socket.once('error', fail);
+    socket.once('connect', () => {
+      timer.cancel();
+      socket.removeListener('error', fail);
+      resolve(socket);
+    });
+  });
+}

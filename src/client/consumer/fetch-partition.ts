@@ -1,0 +1,276 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Uuid } from '../../base/uuid.ts';
+import type { FetchTarget } from '../../network/fetch-session.ts';
+import { hasLegacyMessages, withoutLegacyMessages } from '../../records/legacy-messages.ts';
+import * as batch from '../../records/record-batch.ts';
+import { RecordCursor } from '../../records/record-cursor.ts';
+import { partitionName, type TopicPartition } from '../types.ts';
+
+/** Called for each record; the result false stops the delivery. */
+export type RecordVisitor = (cursor: RecordCursor, topic: string, partition: number) => unknown;
+
+/** The position at which reading starts. */
+export type StartOffset = number | 'earliest' | 'latest';
+
+/** One chunk that is being delivered, and one that was fetched ahead. */
+const MAX_CHUNKS = 2;
+
+/** An assigned partition: its position, its fetched records, and the reasons not to fetch it. */
+export class FetchPartition implements TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly name: string;
+  /** Offset of the next record to deliver; undefined until it is known. */
+  position: number | undefined;
+  /** Leader epoch of the last batch before the position; -1 when not known. */
+  positionEpoch = -1;
+  /** Offset of the next fetch, after all fetched records. */
+  fetchOffset = 0;
+  /** The start position to look up while `position` is not known. */
+  resetTo: 'earliest' | 'latest' | 'policy' | undefined;
+  isPaused = false;
+  isFetching = false;
+  /** Number of fetched chunks that were not delivered completely. */
+  chunkCount = 0;
+  /** Increases when running requests for this partition become obsolete. */
+  generation = 0;
+  /** Monotonic time before which the partition is not fetched again. */
+  retryAtMs = 0;
+  /** The replica from which the leader told the client to read, and the end of that period (KIP-392). */
+  preferredReplica = -1;
+  preferredUntilMs = 0;
+  highWatermark = -1;
+  lastStableOffset = -1;
+  logStartOffset = -1;
+  #target: FetchTarget | undefined;
+
+  constructor(topic: string, partition: number) {
+    this.topic = topic;
+    this.partition = partition;
+    this.name = partitionName(topic, partition);
+  }
+
+  isFetchable(nowMs: number): boolean {
+    const isReady = this.position !== undefined && !this.isPaused && !this.isFetching;
+    return isReady && this.chunkCount < MAX_CHUNKS && this.retryAtMs <= nowMs;
+  }
+
+  /** Stores the log offsets of a response; -1 means that the response does not have them. */
+  noteOffsets(answer: Pick<FetchPartition, 'highWatermark' | 'lastStableOffset' | 'logStartOffset'>): void {
+    if (answer.highWatermark >= 0) this.highWatermark = answer.highWatermark;
+    if (answer.lastStableOffset >= 0) this.lastStableOffset = answer.lastStableOffset;
+    if (answer.logStartOffset >= 0) this.logStartOffset = answer.logStartOffset;
+  }
+
+  /** The key of the partition in fetch sessions. It changes when the topic was created again. */
+  targetWith(topicId: Uuid): FetchTarget {
+    if (this.#target?.topicId !== topicId) this.#target = { topic: this.topic, topicId, partition: this.partition };
+    return this.#target;
+  }
+
+  /** Discards the fetched records and continues at `start`. */
+  seek(start: StartOffset | 'policy', leaderEpoch = -1): void {
+    this.positionEpoch = leaderEpoch;
+    this.generation++;
+    this.chunkCount = 0;
+    this.retryAtMs = 0;
+    this.preferredReplica = -1;
+    if (typeof start === 'number') {
+      this.position = start;
+      this.fetchOffset = start;
+      this.resetTo = undefined;
+    } else {
+      this.position = undefined;
+      this.resetTo = start;
+    }
+  }
+}
+
+/** A partition to read and its start position; auto.offset.reset decides when `offset` is missing. */
+export type Assignment = TopicPartition & { readonly offset?: StartOffset | undefined; readonly leaderEpoch?: number };
+
+interface AbortedTransaction {
+  readonly producerId: number;
+  readonly firstOffset: number;
+}
+
+const ABORT_MARKER = 0;
+
+/** The record batches of one partition from one response. They are delivered record by record. */
+export class FetchChunk {
+  readonly partition: FetchPartition;
+  /** True when all records were delivered. */
+  isDone = false;
+  /** True when the last `deliver` ended because `visit` returned false. */
+  wasStopped = false;
+  readonly #records: Buffer;
+  readonly #generation: number;
+  readonly #checkCrcs: boolean;
+  /** Sorted by offset; undefined when aborted records are delivered, too. */
+  readonly #aborted: AbortedTransaction[] | undefined;
+  readonly #abortedProducers = new Set<number>();
+  readonly #cursor = new RecordCursor();
+  #at = 0;
+  #isInBatch = false;
+  #nextBatchOffset = 0;
+
+  constructor(
+    partition: FetchPartition,
+    records: Buffer,
+    checkCrcs: boolean,
+    aborted: readonly AbortedTransaction[] | undefined,
+  ) {
+    this.partition = partition;
+    this.#records = records;
+    this.#generation = partition.generation;
+    this.#checkCrcs = checkCrcs;
+    this.#aborted = aborted?.toSorted((a, b) => a.firstOffset - b.firstOffset);
+  }
+
+  /** True when the partition has moved to another position since the fetch. */
+  get isStale(): boolean {
+    return this.#generation !== this.partition.generation;
+  }
+
+  /** True when more than markers is left. */
+  get hasRecordsLeft(): boolean {
+    if (this.#isInBatch && (this.partition.position ?? 0) < this.#nextBatchOffset) return true;
+    const records = this.#records;
+    for (let at = this.#at; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
+      if (!batch.isControl(records, at)) return true;
+      at += Math.max(batch.BATCH_HEADER_SIZE, batch.batchSizeBytes(records, at));
+    }
+    return false;
+  }
+
+  /**
+   * Delivers at most `limit` records from the partition's position on, until `visit` returns false. Returns their
+   * number. `isDone` tells when the chunk is used up. Throws CORRUPT_MESSAGE or INVALID_RECORD.
+   */
+  deliver(visit: RecordVisitor, limit: number): number {
+    const { partition } = this;
+    const cursor = this.#cursor;
+    const { topic, partition: number } = partition;
+    let count = 0;
+    this.wasStopped = false;
+    while (count < limit) {
+      if (!this.#isInBatch && !this.#openBatch()) return count;
+      let position = partition.position ?? 0;
+      while (cursor.next()) {
+        if (cursor.offset < position) continue;
+        position = cursor.offset + 1;
+        partition.position = position;
+        count++;
+        if (visit(cursor, topic, number) === false) {
+          this.wasStopped = true;
+          return count;
+        }
+        if (count >= limit || this.isStale) return count;
+      }
+      this.#leaveBatch();
+    }
+    return count;
+  }
+
+  /** Opens the next batch with records to deliver. Returns false when there is none. */
+  #openBatch(): boolean {
+    const records = this.#records;
+    while (this.#at + batch.BATCH_HEADER_SIZE <= records.length) {
+      const at = this.#at;
+      const size = batch.batchSizeBytes(records, at);
+      if (at + size > records.length) break;
+      checkBatch(this.partition.name, records, at, this.#checkCrcs);
+      this.#at = at + size;
+      const lastOffset = batch.lastOffset(records, at);
+      this.#nextBatchOffset = lastOffset + 1;
+      if (lastOffset < (this.partition.position ?? 0)) continue;
+      this.partition.positionEpoch = batch.partitionLeaderEpoch(records, at);
+      if (this.#hasVisibleRecords(at, lastOffset)) {
+        this.#cursor.open(records, at);
+        this.#isInBatch = true;
+        return true;
+      }
+      this.partition.position = this.#nextBatchOffset;
+    }
+    this.isDone = true;
+    return false;
+  }
+
+  #leaveBatch(): void {
+    this.#isInBatch = false;
+    const { partition } = this;
+    // Compaction may have removed the last records of a batch.
+    if (!this.isStale && (partition.position ?? 0) < this.#nextBatchOffset) partition.position = this.#nextBatchOffset;
+  }
+
+  #hasVisibleRecords(at: number, lastOffset: number): boolean {
+    const records = this.#records;
+    const isControl = batch.isControl(records, at);
+    if (this.#aborted !== undefined && batch.hasProducerId(records, at)) {
+      const producerId = batch.producerId(records, at);
+      while ((this.#aborted[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {
+        this.#abortedProducers.add(this.#aborted.shift()?.producerId ?? -1);
+      }
+      if (isControl) {
+        if (this.#isAbortMarker(at)) this.#abortedProducers.delete(producerId);
+      } else if (batch.isTransactional(records, at) && this.#abortedProducers.has(producerId)) return false;
+    }
+    return !isControl;
+  }
+
+  #isAbortMarker(at: number): boolean {
+    this.#cursor.open(this.#records, at);
+    if (!this.#cursor.next()) return false;
+    const key = this.#cursor.key();
+    return key !== null && key.length >= 4 && key.readInt16BE(2) === ABORT_MARKER;
+  }
+}
+
+/** Returns fetched records as batches of the present format with the offset after them, or the error CORRUPT_MESSAGE. */
+export function wholeBatches(
+  { name, fetchOffset }: FetchPartition,
+  fetched: Buffer,
+  checkCrcs: boolean,
+): { readonly records: Buffer; readonly nextOffset: number } | KafkaError {
+  try {
+    const records = hasLegacyMessages(fetched) ? withoutLegacyMessages(name, fetched, checkCrcs) : fetched;
+    const nextOffset = nextOffsetAfter(records);
+    if (nextOffset !== undefined) return { records, nextOffset };
+  } catch (error) {
+    if (error instanceof KafkaError) return error;
+    throw error;
+  }
+  const text = `Failed to make progress reading messages at ${name}=${fetchOffset}. Received a non-empty fetch response from the server, but no complete records were found.`;
+  return new KafkaError('CORRUPT_MESSAGE', text);
+}
+
+/** The offset after the last complete batch of `records`; undefined when there is none. */
+function nextOffsetAfter(records: Buffer): number | undefined {
+  let next: number | undefined;
+  for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
+    const size = batch.batchSizeBytes(records, at);
+    if (size < batch.BATCH_HEADER_SIZE || at + size > records.length) break;
+    next = batch.lastOffset(records, at) + 1;
+    at += size;
+  }
+  return next;
+}
+
+/** Throws when a fetched batch of the partition `name` has an old format or is damaged. */
+export function checkBatch(name: string, records: Buffer, at: number, checkCrcs: boolean): void {
+  const size = batch.batchSizeBytes(records, at);
+  const magic = batch.magic(records, at);
+  if (magic !== batch.CURRENT_MAGIC) {
+    throw new KafkaError(
+      'UNSUPPORTED_FOR_MESSAGE_FORMAT',
+      `${name} has records in message format ${magic}; ottla knows only the formats up to 2`,
+    );
+  }
+  if (!checkCrcs || (size >= batch.BATCH_HEADER_SIZE && batch.hasValidCrc(records, at))) return;
+  const stored = batch.storedCrc(records, at);
+  const offset = batch.baseOffset(records, at);
+  throw new KafkaError(
+    'CORRUPT_MESSAGE',
+    `Record batch for partition ${name} at offset ${offset} is invalid, cause: Record is corrupt (stored crc = ${stored}, computed crc = ${batch.computeCrc(records, at)})`,
+  );
+}

@@ -1,0 +1,448 @@
+import type { Timer } from '../../base/clock.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ZERO_UUID } from '../../base/uuid.ts';
+import type { Connection, Node } from '../../network/connection.ts';
+import { ClientError, errorOf, isRetriable } from '../../network/errors.ts';
+import { type FetchPosition, FetchSession, type FetchTarget } from '../../network/fetch-session.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
+import { KafkaClient } from '../client.ts';
+import { checkTopicsAllowed, topicsDenied } from '../refusals/denials.ts';
+import type { TopicPartition } from '../types.ts';
+import {
+  type Assignment,
+  FetchChunk,
+  FetchPartition,
+  type RecordVisitor,
+  type StartOffset,
+  wholeBatches,
+} from './fetch-partition.ts';
+import { type FetcherConfig, type FetcherOptions, fetcherConfig, fetcherDefinitions } from './fetcher-config.ts';
+import { PositionLookup } from './position-lookup.ts';
+
+export type { RecordCursor } from '../../records/record-cursor.ts';
+
+type PartitionData = FetchResponse['responses'][number]['partitions'][number];
+
+const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
+
+const LAST_VERSION_WITH_NAMES = 12;
+/** Fields of a position that only replicas use. */
+const CONSUMER_POSITION = { logStartOffset: -1, lastFetchedEpoch: -1 };
+
+/**
+ * Fetches assigned partitions from their leaders, or from the replica that the leader prefers for `client.rack`
+ * (KIP-392), with fetch sessions (KIP-227). Uses these settings of Kafka's consumer: fetch.min.bytes, fetch.max.bytes,
+ * fetch.max.wait.ms, max.partition.fetch.bytes, isolation.level, auto.offset.reset, check.crcs, client.rack. Fetches at
+ * most one response ahead of the polled records.
+ */
+export class Fetcher {
+  /** The underlying client, for example for metadata and admin calls. */
+  readonly client: KafkaClient;
+  readonly config: FetcherConfig;
+  #partitions = new Map<string, FetchPartition>();
+  readonly #sessions = new Map<number, FetchSession<FetchTarget>>();
+  /** Ids of brokers with a pending request. */
+  readonly #busy = new Set<number>();
+  readonly #positions: PositionLookup;
+  #chunks: FetchChunk[] = [];
+  #error: KafkaError | undefined;
+  #wake: () => void = () => {};
+  #dueTimer: Timer | undefined;
+  #isRefreshing = false;
+  #refreshFailures = 0;
+  #refreshedAtMs = 0;
+
+  /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
+  static async create(properties: ReadonlyMap<string, string>, options: FetcherOptions = {}): Promise<Fetcher> {
+    const client = await KafkaClient.create('consumer', properties, options.environment, fetcherDefinitions);
+    return new Fetcher(client);
+  }
+
+  /** @param client a client that was created with `fetcherDefinitions`; the fetcher closes it */
+  constructor(client: KafkaClient) {
+    this.client = client;
+    this.config = fetcherConfig(client.config.values);
+    this.#positions = new PositionLookup(client, this.config, (error) => {
+      if (error !== undefined) this.#fail(error);
+      this.#fetch();
+    });
+  }
+
+  #monotonicMs(): number {
+    return this.client.environment.clock.monotonicMs();
+  }
+
+  /** Replaces the assignment. Partitions that stay assigned keep their position, unless they have a new offset. */
+  assign(partitions: readonly Assignment[]): void {
+    const before = this.#partitions;
+    this.#partitions = new Map();
+    for (const { topic, partition, offset, leaderEpoch } of partitions) {
+      const fresh = new FetchPartition(topic, partition);
+      const known = before.get(fresh.name);
+      const kept = known ?? fresh;
+      if (known === undefined || offset !== undefined) kept.seek(offset ?? 'policy', leaderEpoch);
+      this.#partitions.set(kept.name, kept);
+    }
+    for (const [name, removed] of before) {
+      if (!this.#partitions.has(name)) removed.generation++;
+    }
+    this.#dropStale();
+  }
+
+  get assignment(): readonly TopicPartition[] {
+    return [...this.#partitions.values()];
+  }
+
+  #get(topic: string, partition: number): FetchPartition {
+    const known = this.#partitions.get(`${topic}-${partition}`);
+    if (known === undefined) throw new RangeError(`No current assignment for partition ${topic}-${partition}`);
+    return known;
+  }
+
+  /** Offset of the next record to poll; undefined until it is known. */
+  position(topic: string, partition: number): number | undefined {
+    return this.#get(topic, partition).position;
+  }
+
+  /** Leader epoch of the last record before the position; -1 when not known. */
+  positionEpoch(topic: string, partition: number): number {
+    return this.#get(topic, partition).positionEpoch;
+  }
+
+  /** The high watermark of the last response; -1 when there was none. */
+  highWatermark(topic: string, partition: number): number {
+    return this.#get(topic, partition).highWatermark;
+  }
+
+  seek(topic: string, partition: number, offset: StartOffset): void {
+    this.#get(topic, partition).seek(offset);
+    this.#dropStale();
+  }
+
+  /** Gives back the records that are fetched and not polled. As after every seek, the leader epoch is forgotten there. */
+  seekToUnread(): void {
+    for (const { partition, hasRecordsLeft } of this.#chunks) {
+      if (hasRecordsLeft && partition.position !== undefined) partition.seek(partition.position);
+    }
+    this.#dropStale();
+  }
+
+  pause(partitions: readonly TopicPartition[]): void {
+    for (const { topic, partition } of partitions) this.#get(topic, partition).isPaused = true;
+  }
+
+  resume(partitions: readonly TopicPartition[]): void {
+    for (const { topic, partition } of partitions) this.#get(topic, partition).isPaused = false;
+  }
+
+  #dropStale(): void {
+    this.#chunks = this.#chunks.filter((chunk) => !chunk.isStale);
+  }
+
+  /**
+   * Calls `visit` for each available record and resolves to their number. Waits up to `timeoutMs` for the first record.
+   * Skips control records and, with read_committed, aborted records. When `visit` returns false, the poll ends after
+   * that record; the next poll delivers the rest. The cursor is always the same object.
+   *
+   * Rejects with KafkaError: OFFSET_OUT_OF_RANGE when auto.offset.reset=none, TOPIC_AUTHORIZATION_FAILED,
+   * CORRUPT_MESSAGE, INVALID_RECORD, an authentication failure.
+   */
+  async poll(timeoutMs: number, visit: RecordVisitor, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
+    const deadlineMs = this.#monotonicMs() + timeoutMs;
+    for (;;) {
+      this.#fetch();
+      this.#throwError();
+      const count = this.#deliver(visit, maxRecords);
+      if (count > 0) {
+        this.#fetch();
+        return count;
+      }
+      const leftMs = deadlineMs - this.#monotonicMs();
+      if (leftMs <= 0 || this.client.isClosed) return 0;
+      await this.#waitForData(leftMs);
+    }
+  }
+
+  #throwError(): void {
+    const error = this.#error;
+    this.#error = undefined;
+    if (error !== undefined) throw error;
+  }
+
+  #deliver(visit: RecordVisitor, maxRecords: number): number {
+    let count = 0;
+    for (let i = 0; i < this.#chunks.length && count < maxRecords; ) {
+      const chunk = this.#chunks[i];
+      if (chunk === undefined) break;
+      if (chunk.partition.isPaused && !chunk.isStale) {
+        i++;
+        continue;
+      }
+      if (!chunk.isStale) count += chunk.deliver(visit, maxRecords - count);
+      if (chunk.isDone || chunk.isStale) {
+        if (!chunk.isStale) chunk.partition.chunkCount--;
+        this.#chunks.splice(this.#chunks.indexOf(chunk), 1);
+        this.#fetch();
+      }
+      if (chunk.wasStopped) break;
+    }
+    return count;
+  }
+
+  /** Resolves when a response or an error has arrived, or after `timeoutMs`. */
+  #waitForData(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.client.environment.clock.schedule(timeoutMs, () => this.#wake());
+      this.#wake = () => {
+        this.#wake = () => {};
+        timer.cancel();
+        resolve();
+      };
+    });
+  }
+
+  #fail(error: unknown): void {
+    if (this.client.isClosed) return;
+    this.#error ??= error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error));
+    this.#wake();
+  }
+
+  // Each fetch calls this again for partitions that are not due yet, because a timer may fire a little early.
+  #fetchWhenDue(delayMs: number): void {
+    this.#dueTimer ??= this.client.schedule(Math.max(1, Math.ceil(delayMs)), () => {
+      this.#dueTimer = undefined;
+      this.#fetch();
+    });
+  }
+
+  /** Sends a request to every broker that leads fetchable partitions and has no pending request. */
+  #fetch(): void {
+    if (this.client.isClosed || this.#partitions.size === 0) return;
+    if (this.#refreshedAtMs === 0 || this.#monotonicMs() - this.#refreshedAtMs > this.client.config.metadataMaxAgeMs) {
+      this.#refreshMetadata();
+    }
+    this.#positions.lookUp(this.#partitions.values());
+    for (const [node, partitions] of this.#byNode()) {
+      if (this.#busy.has(node.id)) continue;
+      const connection = this.client.network.ready(node);
+      if (connection === undefined) this.#connect(node);
+      else this.#send(connection, node, partitions);
+    }
+  }
+
+  #byNode(): Map<Node, FetchPartition[]> {
+    const nodes = new Map<Node, FetchPartition[]>();
+    const nowMs = this.#monotonicMs();
+    for (const partition of this.#partitions.values()) {
+      if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
+      if (!partition.isFetchable(nowMs)) continue;
+      const node = this.#nodeFor(partition, nowMs);
+      if (node === undefined) this.#refreshMetadata();
+      else getOrInsert(nodes, node, () => []).push(partition);
+    }
+    return nodes;
+  }
+
+  #nodeFor(partition: FetchPartition, nowMs: number): Node | undefined {
+    const { metadata } = this.client;
+    if (partition.preferredReplica >= 0 && partition.preferredUntilMs > nowMs) {
+      const replica = metadata.brokers.get(partition.preferredReplica);
+      if (replica !== undefined) return replica;
+    }
+    partition.preferredReplica = -1;
+    return metadata.leader(partition.topic, partition.partition);
+  }
+
+  #connect(node: Node): void {
+    const backoffMs = this.client.network.backoffMs(node);
+    this.#busy.add(node.id);
+    const again = (delayMs: number): void => {
+      this.client.schedule(delayMs, () => {
+        this.#busy.delete(node.id);
+        this.#fetch();
+      });
+    };
+    if (backoffMs > 0) {
+      again(backoffMs);
+      return;
+    }
+    this.client.network.connect(node).then(
+      () => {
+        this.#busy.delete(node.id);
+        this.#fetch();
+      },
+      (error) => {
+        if (!isRetriable(error)) this.#fail(error);
+        this.#refreshMetadata();
+        again(Math.max(1, this.client.network.backoffMs(node)));
+      },
+    );
+  }
+
+  #send(connection: Connection, node: Node, partitions: readonly FetchPartition[]): void {
+    const { metadata } = this.client;
+    const positions = new Map<FetchTarget, FetchPosition>();
+    const generations = new Map<string, number>();
+    for (const target of partitions) {
+      const { name, topic, partition, fetchOffset } = target;
+      const currentLeaderEpoch = metadata.partition(topic, partition)?.leaderEpoch ?? -1;
+      const sessionKey = target.targetWith(metadata.topics.get(topic)?.topicId ?? ZERO_UUID);
+      positions.set(sessionKey, { ...CONSUMER_POSITION, fetchOffset, currentLeaderEpoch });
+      generations.set(name, target.generation);
+      target.isFetching = true;
+    }
+    const hasIds = [...positions.keys()].every((target) => target.topicId !== ZERO_UUID);
+    const version = connection.versions.choose(fetchRequest, hasIds ? {} : { maxVersion: LAST_VERSION_WITH_NAMES });
+    const session = this.#sessions.get(node.id) ?? new FetchSession<FetchTarget>();
+    this.#sessions.set(node.id, session);
+    const body = { ...this.#limits(), ...session.next(positions, this.config.maxPartitionBytes) };
+    const timeoutMs = this.client.config.requestTimeoutMs;
+    this.#busy.add(node.id);
+    connection.request(fetchRequest, fetchResponse, version, body, timeoutMs, (error, response) => {
+      this.#busy.delete(node.id);
+      for (const target of partitions) target.isFetching = false;
+      if (response === undefined) {
+        session.failed(false);
+        for (const target of partitions) this.#backOff(target);
+        if (error !== undefined && !isRetriable(error)) this.#fail(error);
+        this.#refreshMetadata();
+      } else if (response.errorCode !== ErrorCode.NONE) {
+        session.failed(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+      } else {
+        session.succeeded(response.sessionId);
+        this.#storeResponse(response, generations);
+      }
+      this.#fetch();
+      this.#wake();
+    });
+  }
+
+  #limits() {
+    const { maxWaitMs, minBytes, maxBytes, isReadCommitted, rackId } = this.config;
+    return { maxWaitMs, minBytes, maxBytes, isolationLevel: isReadCommitted ? 1 : 0, rackId };
+  }
+
+  #storeResponse(response: FetchResponse, generations: ReadonlyMap<string, number>): void {
+    const { metadata } = this.client;
+    const endpoints = new Map(response.nodeEndpoints.map(({ nodeId, ...node }) => [nodeId, { id: nodeId, ...node }]));
+    for (const { topic: name, topicId, partitions } of response.responses) {
+      const topic = name === '' ? metadata.topicName(topicId) : name;
+      for (const data of partitions) {
+        const partition = this.#partitions.get(`${topic}-${data.partitionIndex}`);
+        if (partition === undefined || generations.get(partition.name) !== partition.generation) continue;
+        const { leaderId, leaderEpoch } = data.currentLeader;
+        if (leaderId >= 0) {
+          metadata.updateLeader(partition.topic, partition.partition, leaderId, leaderEpoch, endpoints.get(leaderId));
+        }
+        this.#storePartition(partition, data);
+      }
+    }
+  }
+
+  #storePartition(partition: FetchPartition, data: PartitionData): void {
+    const error = errorOf(data.errorCode);
+    if (error !== undefined) {
+      this.#partitionFailed(partition, error);
+      return;
+    }
+    partition.noteOffsets(data);
+    if (data.preferredReadReplica >= 0) {
+      partition.preferredReplica = data.preferredReadReplica;
+      partition.preferredUntilMs = this.#monotonicMs() + this.client.config.metadataMaxAgeMs;
+    }
+    if (data.records === null || data.records.length === 0) return;
+    const fetched = wholeBatches(partition, data.records, this.config.checkCrcs);
+    if (fetched instanceof KafkaError) {
+      this.#fail(fetched);
+      return;
+    }
+    const { records, nextOffset: next } = fetched;
+    partition.fetchOffset = Math.max(next, partition.fetchOffset);
+    partition.chunkCount++;
+    const aborted = this.config.isReadCommitted ? (data.abortedTransactions ?? []) : undefined;
+    this.#chunks.push(new FetchChunk(partition, records, this.config.checkCrcs, aborted));
+  }
+
+  #partitionFailed(partition: FetchPartition, error: KafkaError): void {
+    const { config, environment } = this.client;
+    switch (error.errorName) {
+      case 'OFFSET_OUT_OF_RANGE':
+        this.#outOfRange(partition);
+        return;
+      case 'TOPIC_AUTHORIZATION_FAILED':
+        environment.logger.warn(`${config.logPrefix}Not authorized to read from partition ${partition.name}.`);
+        this.#fail(topicsDenied([partition.topic]));
+        break;
+      case 'UNKNOWN_TOPIC_OR_PARTITION': {
+        const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
+        environment.logger.warn(config.logPrefix + text);
+        break;
+      }
+      case 'CORRUPT_MESSAGE': {
+        const text = `Encountered corrupt message when fetching offset ${partition.fetchOffset} for topic-partition ${partition.name}`;
+        this.#fail(new KafkaError(error.errorName, text));
+        break;
+      }
+    }
+    partition.preferredReplica = -1;
+    this.#backOff(partition);
+    this.#refreshMetadata();
+  }
+
+  #outOfRange(partition: FetchPartition): void {
+    if (partition.preferredReplica >= 0) {
+      // The replica may lag or be truncated, so the next fetch goes to the leader.
+      partition.preferredReplica = -1;
+      return;
+    }
+    // The records that were fetched before are delivered first, because they change the position.
+    if (partition.chunkCount > 0) {
+      this.#backOff(partition);
+      return;
+    }
+    if (this.config.offsetReset === 'none') {
+      const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}`;
+      this.#backOff(partition);
+      this.#fail(new ClientError(OUT_OF_RANGE, 'OFFSET_OUT_OF_RANGE', text));
+      return;
+    }
+    const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}, resetting offset`;
+    this.client.environment.logger.info(this.client.config.logPrefix + text);
+    partition.seek('policy');
+  }
+
+  #backOff(partition: FetchPartition): void {
+    const backoffMs = this.client.config.retryBackoffMs;
+    partition.retryAtMs = this.#monotonicMs() + backoffMs;
+    this.#fetchWhenDue(backoffMs);
+  }
+
+  #refreshMetadata(): void {
+    if (this.#isRefreshing || this.client.isClosed) return;
+    this.#isRefreshing = true;
+    const { client, config } = this;
+    const topics = [...new Set([...this.#partitions.values()].map(({ topic }) => topic))];
+    const deadlineMs = client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs;
+    const done = (error: unknown): void => {
+      if (error !== undefined && !isRetriable(error)) this.#fail(error);
+      this.#refreshedAtMs = this.#monotonicMs();
+      const partitions = [...this.#partitions.values()];
+      const isLed = partitions.every(({ topic, partition }) => client.metadata.leader(topic, partition));
+      this.#refreshFailures = error === undefined && isLed ? 0 : this.#refreshFailures + 1;
+      const waitMs = this.#refreshFailures === 0 ? 0 : client.retryBackoffMs(this.#refreshFailures - 1);
+      client.schedule(waitMs, () => {
+        this.#isRefreshing = false;
+        this.#fetch();
+      });
+    };
+    client.fetchMetadata(topics, deadlineMs, config.allowAutoCreateTopics).then(checkTopicsAllowed).then(done, done);
+  }
+
+  /** Closes the connections. A running poll returns. */
+  close(): void {
+    this.client.close();
+    this.#wake();
+  }
+}

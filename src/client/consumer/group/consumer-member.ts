@@ -1,0 +1,251 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { randomUuid } from '../../../base/random.ts';
+import { isRetriable, namedError } from '../../../network/errors.ts';
+import { ErrorCode } from '../../../protocol/error-codes.ts';
+import {
+  type ConsumerGroupHeartbeatRequestInput,
+  type ConsumerGroupHeartbeatResponse,
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../../protocol/messages/68-consumer-group-heartbeat.ts';
+import type { KafkaClient } from '../../client.ts';
+import type { TopicPartition } from '../../types.ts';
+import type { Coordinator } from './coordinator.ts';
+import { type Membership, type MembershipListener, type MembershipSettings, Pause, without } from './membership.ts';
+import { type Generation, isFenced } from './offsets.ts';
+import type { Subscription } from './subscription.ts';
+
+const JOIN_EPOCH = 0;
+const LEAVE_EPOCH = -1;
+/** The epoch of a static member that leaves and will return. */
+const LEAVE_STATIC_EPOCH = -2;
+const MISSING_TOPIC_REFRESH_MS = 500;
+
+type Target = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
+
+/** The heartbeats of a kind of group. Those of share groups have a part of the same fields. */
+export interface HeartbeatProtocol {
+  /** Kafka's text for a cluster without this protocol. */
+  readonly unsupportedText: string;
+  send(
+    coordinator: Coordinator,
+    body: ConsumerGroupHeartbeatRequestInput,
+    options?: { readonly timeoutMs: number },
+  ): Promise<ConsumerGroupHeartbeatResponse>;
+}
+
+const CONSUMER_PROTOCOL: HeartbeatProtocol = {
+  unsupportedText:
+    'The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the consumer configs to ' +
+    'revert to the CLASSIC protocol until the cluster is upgraded.',
+  send: (coordinator, body, options) =>
+    coordinator.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, body, options),
+};
+
+type Settings = Omit<MembershipSettings, 'sessionTimeoutMs' | 'heartbeatIntervalMs' | 'assignmentStrategies'>;
+
+/** A member of a consumer group (KIP-848) or a share group. The broker assigns partitions; heartbeats carry all data. */
+export class ConsumerMember implements Membership {
+  readonly #client: KafkaClient;
+  readonly #coordinator: Coordinator;
+  readonly #subscription: Subscription;
+  readonly #settings: Settings;
+  readonly #protocol: HeartbeatProtocol;
+  readonly #listener: MembershipListener;
+  readonly #pause: Pause;
+  readonly #memberId: string;
+  #epoch = JOIN_EPOCH;
+  #owned: readonly TopicPartition[] = [];
+  /** The last assignment from the broker, until this member owns all of it. */
+  #target: Target | undefined;
+  #sentTopics = '';
+  #intervalMs = 0;
+  #isLeaving = false;
+  #refreshedAtMs = 0;
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(
+    client: KafkaClient,
+    coordinator: Coordinator,
+    subscription: Subscription,
+    settings: Settings,
+    listener: MembershipListener,
+    protocol = CONSUMER_PROTOCOL,
+  ) {
+    this.#client = client;
+    this.#coordinator = coordinator;
+    this.#subscription = subscription;
+    this.#settings = settings;
+    this.#listener = listener;
+    this.#protocol = protocol;
+    this.#memberId = randomUuid(client.environment.random);
+    this.#pause = new Pause(client.environment.clock);
+  }
+
+  get generation(): Generation {
+    const { groupInstanceId } = this.#settings;
+    return { memberId: this.#memberId, generationId: this.#epoch, groupInstanceId };
+  }
+
+  get owned(): readonly TopicPartition[] {
+    return this.#owned;
+  }
+
+  start(): void {
+    this.#running = this.#run();
+  }
+
+  async leave(): Promise<void> {
+    this.#isLeaving = true;
+    this.#pause.wake();
+    if (!this.#coordinator.isKnown) return;
+    // A running heartbeat may be the one that joins.
+    await this.#running;
+    if (this.#epoch <= 0 || !this.#coordinator.isKnown) return;
+    const epoch = this.#settings.groupInstanceId === null ? LEAVE_EPOCH : LEAVE_STATIC_EPOCH;
+    const groupId = this.#coordinator.key;
+    const body = {
+      groupId,
+      memberId: this.#memberId,
+      memberEpoch: epoch,
+      instanceId: this.#settings.groupInstanceId,
+    };
+    const timeoutMs = Math.min(5000, this.#client.config.requestTimeoutMs);
+    await this.#protocol.send(this.#coordinator, body, { timeoutMs }).catch(() => {});
+  }
+
+  async #run(): Promise<void> {
+    for (let failures = 0; !this.#isLeaving; ) {
+      try {
+        if (this.#epoch === JOIN_EPOCH) await this.#refresh();
+        await this.#heartbeat();
+        failures = 0;
+        await this.#wait();
+      } catch (error) {
+        if (this.#isLeaving || this.#client.isClosed) return;
+        if (!this.#recover(error)) {
+          this.#listener.failed(unsupported(error, this.#protocol));
+          return;
+        }
+        await this.#pause.wait(this.#client.retryBackoffMs(failures++));
+      }
+    }
+  }
+
+  #recover(error: unknown): boolean {
+    // A lost response may have had an assignment. A share group repeats it when a heartbeat names the topics.
+    this.#sentTopics = '';
+    if (isFenced(error)) {
+      const lost = this.#owned;
+      this.#epoch = JOIN_EPOCH;
+      this.#owned = [];
+      this.#target = undefined;
+      if (lost.length > 0) this.#listener.lost(lost);
+      return true;
+    }
+    if (!(error instanceof KafkaError)) return false;
+    const isMoved = error.errorName === 'NOT_COORDINATOR' || error.errorName === 'COORDINATOR_NOT_AVAILABLE';
+    if (isMoved) this.#coordinator.forget();
+    return isMoved || isRetriable(error);
+  }
+
+  async #refresh(): Promise<void> {
+    this.#refreshedAtMs = this.#client.environment.clock.monotonicMs();
+    await this.#subscription.refresh();
+  }
+
+  // Waits until the next heartbeat. Topics that do not exist yet are looked up in the meantime.
+  async #wait(): Promise<void> {
+    const { clock } = this.#client.environment;
+    const endMs = clock.monotonicMs() + this.#intervalMs;
+    const isDue = () => this.#isLeaving || clock.monotonicMs() >= endMs || this.#isSubscriptionChanged();
+    while (!isDue()) {
+      const refreshMs = this.#subscription.isIncomplete ? MISSING_TOPIC_REFRESH_MS : this.#settings.metadataMaxAgeMs;
+      const nextMs = Math.min(endMs, this.#refreshedAtMs + refreshMs);
+      await this.#pause.wait(Math.max(1, nextMs - clock.monotonicMs()));
+      if (!this.#isLeaving && clock.monotonicMs() >= this.#refreshedAtMs + refreshMs) await this.#refresh();
+    }
+  }
+
+  #isSubscriptionChanged(): boolean {
+    return this.#subscribedTopics().join() !== this.#sentTopics;
+  }
+
+  #subscribedTopics(): string[] {
+    return this.#subscription.topics.toSorted();
+  }
+
+  async #heartbeat(): Promise<void> {
+    const topics = this.#subscribedTopics();
+    const isJoining = this.#epoch === JOIN_EPOCH;
+    const mustSendTopics = isJoining || topics.join() !== this.#sentTopics;
+    await this.#send(mustSendTopics ? topics : null, isJoining);
+    while (this.#target !== undefined && !this.#isLeaving) {
+      const isSettled = await this.#reconcile(this.#target);
+      if (!isSettled) return;
+      // The broker learns at once what this member owns, so that others can get the partitions that it gave up.
+      await this.#send(null, true);
+    }
+  }
+
+  async #send(topics: string[] | null, withOwned: boolean): Promise<void> {
+    const { groupInstanceId, clientRack, rebalanceTimeoutMs, remoteAssignor } = this.#settings;
+    const isJoining = this.#epoch === JOIN_EPOCH;
+    const response = await this.#protocol.send(this.#coordinator, {
+      groupId: this.#coordinator.key,
+      memberId: this.#memberId,
+      memberEpoch: this.#epoch,
+      instanceId: groupInstanceId,
+      rackId: isJoining ? clientRack : null,
+      rebalanceTimeoutMs: isJoining ? rebalanceTimeoutMs : -1,
+      subscribedTopicNames: topics,
+      serverAssignor: isJoining ? remoteAssignor : null,
+      topicPartitions: withOwned ? this.#ownedByTopicId() : null,
+    });
+    if (response.errorCode !== ErrorCode.NONE)
+      throw this.#coordinator.errorFor(response.errorCode, response.errorMessage);
+    if (topics !== null) this.#sentTopics = topics.join();
+    this.#epoch = response.memberEpoch;
+    this.#intervalMs = response.heartbeatIntervalMs;
+    this.#target = response.assignment?.topicPartitions ?? this.#target;
+  }
+
+  #ownedByTopicId(): Target {
+    const topics = new Map<string, number[]>();
+    for (const { topic, partition } of this.#owned) {
+      const topicId = this.#client.metadata.topics.get(topic)?.topicId;
+      if (topicId === undefined) continue;
+      getOrInsert(topics, topicId, () => []).push(partition);
+    }
+    return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }));
+  }
+
+  /** Gives up partitions that are not in the target, then takes the new ones. Returns false while a topic is not known. */
+  async #reconcile(target: Target): Promise<boolean> {
+    const assigned = await this.#withTopicNames(target);
+    if (assigned === undefined) return false;
+    this.#target = undefined;
+    const revoked = without(this.#owned, assigned);
+    if (revoked.length > 0) await this.#listener.revoking(revoked);
+    const added = without(assigned, this.#owned);
+    this.#owned = assigned;
+    await this.#listener.assigned(assigned, added);
+    return true;
+  }
+
+  async #withTopicNames(target: Target): Promise<TopicPartition[] | undefined> {
+    const isKnown = () => target.every(({ topicId }) => this.#client.metadata.topicName(topicId) !== undefined);
+    if (!isKnown()) await this.#refresh();
+    if (!isKnown()) return undefined;
+    return target.flatMap(({ topicId, partitions }) => {
+      const topic = this.#client.metadata.topicName(topicId) ?? '';
+      return partitions.map((partition) => ({ topic, partition }));
+    });
+  }
+}
+
+function unsupported(error: unknown, { unsupportedText }: HeartbeatProtocol): unknown {
+  const isUnsupported = error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION';
+  return isUnsupported ? namedError('UNSUPPORTED_VERSION', unsupportedText) : error;
+}

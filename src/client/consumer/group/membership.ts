@@ -1,0 +1,80 @@
+import type { Clock } from '../../../base/clock.ts';
+import type { TopicPartition } from '../../types.ts';
+import type { Generation } from './offsets.ts';
+
+/** Maximum time that Kafka's consumer takes to close. */
+export const CLOSE_TIMEOUT_MS = 30_000;
+
+/** Events of a membership, for the consumer that uses it. */
+export interface MembershipListener {
+  /** The member now owns exactly `partitions`; `added` are the new ones. Resolves when reading can start. */
+  assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void>;
+  /** The member will give up partitions. This is the last moment to commit their offsets. */
+  revoking(partitions: readonly TopicPartition[]): Promise<void>;
+  /** The group took partitions away. Others may already read them, so their offsets cannot be committed. */
+  lost(partitions: readonly TopicPartition[]): void;
+  /** The membership ended permanently. */
+  failed(error: unknown): void;
+}
+
+/** Membership in a consumer group. Both protocols maintain it in the background. */
+export interface Membership {
+  readonly generation: Generation;
+  readonly owned: readonly TopicPartition[];
+  start(): void;
+  /**
+   * Leaves the group; a static member only stops. Resolves when the coordinator has answered, when no coordinator is
+   * known, or when the client is closed.
+   */
+  leave(): Promise<void>;
+}
+
+/** Settings for both protocols. Times are in ms. */
+export interface MembershipSettings {
+  readonly groupInstanceId: string | null;
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  readonly rebalanceTimeoutMs: number;
+  readonly metadataMaxAgeMs: number;
+  readonly clientRack: string | null;
+  /** The class names in partition.assignment.strategy, for the classic protocol. */
+  readonly assignmentStrategies: readonly string[];
+  /** group.remote.assignor, for the consumer protocol; null = the broker chooses. */
+  readonly remoteAssignor: string | null;
+}
+
+/** A pause that can be ended early. Its timer ends with it. */
+export class Pause {
+  readonly #clock: Clock;
+  #wake: (() => void) | undefined;
+  #isWoken = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Waits `delayMs`, or until {@link wake} is called. Returns at once when it was called before. */
+  async wait(delayMs: number): Promise<void> {
+    if (!this.#isWoken) {
+      await new Promise<void>((resolve) => {
+        const timer = this.#clock.schedule(delayMs, resolve);
+        this.#wake = () => {
+          timer.cancel();
+          resolve();
+        };
+      });
+    }
+    this.#isWoken = false;
+    this.#wake = undefined;
+  }
+
+  wake(): void {
+    this.#isWoken = true;
+    this.#wake?.();
+  }
+}
+
+/** Partitions of `a` that are not in `b`. */
+export function without(a: readonly TopicPartition[], b: readonly TopicPartition[]): TopicPartition[] {
+  return a.filter((one) => !b.some((other) => other.topic === one.topic && other.partition === one.partition));
+}

@@ -1,0 +1,143 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { serverError } from '../../../network/errors.ts';
+import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/messages/08-offset-commit.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../../protocol/messages/09-offset-fetch.ts';
+import type { KafkaClient } from '../../client.ts';
+import { withDeniedTopic } from '../../refusals/denials.ts';
+import { partitionName, type TopicPartition } from '../../types.ts';
+import type { Coordinator } from './coordinator.ts';
+
+/** The membership with which offsets are read and committed. */
+export interface Generation {
+  readonly memberId: string;
+  /** Generation of the classic protocol or member epoch of the consumer protocol; -1 outside a group. */
+  readonly generationId: number;
+  readonly groupInstanceId: string | null;
+}
+
+export type PartitionOffset = TopicPartition & {
+  readonly offset: number;
+  /** The leader epoch of the last record before the offset (KIP-320); missing or -1 when not known. */
+  readonly leaderEpoch?: number;
+};
+
+// Version 10 uses topic ids instead of names, which has no advantage here.
+const NAMES_ONLY = { maxVersion: 9 };
+const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
+const FIRST_VERSION_WITH_SEVERAL_GROUPS = 8;
+const FIRST_VERSION_WITH_MEMBER_EPOCH = 9;
+
+function byTopic<T extends TopicPartition, R>(items: readonly T[], make: (item: T) => R): Map<string, R[]> {
+  const topics = new Map<string, R[]>();
+  for (const item of items) {
+    getOrInsert(topics, item.topic, () => []).push(make(item));
+  }
+  return topics;
+}
+
+/** Reads and writes the committed offsets of a group that this client is a member of. */
+export class GroupOffsets {
+  readonly #client: KafkaClient;
+  readonly #coordinator: Coordinator;
+
+  constructor(client: KafkaClient, coordinator: Coordinator) {
+    this.#client = client;
+    this.#coordinator = coordinator;
+  }
+
+  /** Commits offsets, with retries for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
+  async commit(offsets: readonly PartitionOffset[], generation: Generation, timeoutMs: number): Promise<void> {
+    if (offsets.length === 0) return;
+    await this.#coordinator.retry(timeoutMs, async () => {
+      const topics = byTopic(offsets, ({ partition, offset, leaderEpoch = -1 }) => ({
+        partitionIndex: partition,
+        committedOffset: offset,
+        committedLeaderEpoch: leaderEpoch,
+        committedMetadata: '',
+      }));
+      const response = await this.#coordinator.send(
+        offsetCommitRequest,
+        offsetCommitResponse,
+        {
+          groupId: this.#coordinator.key,
+          generationIdOrMemberEpoch: generation.generationId,
+          memberId: generation.memberId,
+          groupInstanceId: generation.groupInstanceId,
+          topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
+        },
+        NAMES_ONLY,
+      );
+      for (const topic of response.topics) {
+        for (const { errorCode } of topic.partitions) {
+          if (errorCode !== ErrorCode.NONE) throw withDeniedTopic(this.#coordinator.errorFor(errorCode), topic.name);
+        }
+      }
+    });
+  }
+
+  /** The committed offsets by `topic-partition`; partitions without an offset are missing. */
+  async committed(
+    partitions: readonly TopicPartition[],
+    generation: Generation,
+  ): Promise<Map<string, PartitionOffset>> {
+    const committed = new Map<string, PartitionOffset>();
+    if (partitions.length === 0) return committed;
+    const topics = [...byTopic(partitions, ({ partition }) => partition)].map(([name, partitionIndexes]) => ({
+      name,
+      partitionIndexes,
+    }));
+    await this.#coordinator.retry(this.#client.config.defaultApiTimeoutMs, async () => {
+      const groupId = this.#coordinator.key;
+      const version = await this.#fetchVersion();
+      const { memberId, generationId } = generation;
+      const isMember = version >= FIRST_VERSION_WITH_MEMBER_EPOCH && generationId >= 0;
+      const member = isMember ? { memberId, memberEpoch: generationId } : {};
+      const body =
+        version >= FIRST_VERSION_WITH_SEVERAL_GROUPS
+          ? { groups: [{ groupId, topics, ...member }] }
+          : { groupId, topics };
+      const bounds = { minVersion: version, maxVersion: version };
+      // A transaction may be about to commit newer offsets (KIP-447).
+      const requireStable = version >= FIRST_VERSION_WITH_REQUIRE_STABLE;
+      const response = await this.#coordinator.send(
+        offsetFetchRequest,
+        offsetFetchResponse,
+        { ...body, requireStable },
+        bounds,
+      );
+      const group = response.groups[0] ?? response;
+      if (group.errorCode !== ErrorCode.NONE) throw this.#coordinator.errorFor(group.errorCode);
+      for (const topic of group.topics) {
+        for (const { partitionIndex: partition, committedOffset: offset, ...rest } of topic.partitions) {
+          if (rest.errorCode !== ErrorCode.NONE) throw withDeniedTopic(serverError(rest.errorCode), topic.name);
+          const position = { topic: topic.name, partition, offset, leaderEpoch: rest.committedLeaderEpoch };
+          if (offset >= 0) committed.set(partitionName(topic.name, partition), position);
+        }
+      }
+    });
+    return committed;
+  }
+
+  // The fields of the request depend on its version, so the version must be known first.
+  async #fetchVersion(): Promise<number> {
+    const node = await this.#coordinator.find();
+    const connection = await this.#client.network.connect(node);
+    return connection.versions.choose(offsetFetchRequest, NAMES_ONLY);
+  }
+}
+
+/** True when the error means that the group no longer accepts this member. */
+export function isFenced(error: unknown): boolean {
+  return error instanceof KafkaError && FENCED.has(error.errorName);
+}
+
+const FENCED = new Set(
+  [
+    ErrorCode.UNKNOWN_MEMBER_ID,
+    ErrorCode.ILLEGAL_GENERATION,
+    ErrorCode.FENCED_MEMBER_EPOCH,
+    ErrorCode.STALE_MEMBER_EPOCH,
+  ].map((code): string => errorNameOf(code)),
+);

@@ -1,0 +1,243 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import type { KafkaError } from '../../../base/kafka-error.ts';
+import { isRetriable } from '../../../network/errors.ts';
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../../../protocol/messages/76-share-group-heartbeat.ts';
+import type { RecordCursor } from '../../../records/record-cursor.ts';
+import { KafkaClient } from '../../client.ts';
+import type { ClientEnvironment } from '../../environment.ts';
+import type { TopicPartition } from '../../types.ts';
+import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member.ts';
+import { Coordinator } from '../group/coordinator.ts';
+import { CLOSE_TIMEOUT_MS, type MembershipListener, Pause, without } from '../group/membership.ts';
+import { Subscription } from '../group/subscription.ts';
+import type { AcknowledgeType, AcquiredRecords, SharePartition } from './acquired-records.ts';
+import { type ShareConfig, shareConfig } from './share-config.ts';
+import { type AcknowledgeResult, type SessionOwner, ShareSession } from './share-session.ts';
+
+export type { AcknowledgeResult, AcknowledgeType };
+
+/** Called for each record; the result false stops the poll after it. */
+export type VisitDelivery = (cursor: RecordCursor, topic: string, partition: number, deliveryCount: number) => unknown;
+
+export interface ShareConsumerOptions {
+  readonly environment?: Partial<ClientEnvironment>;
+  /** Called with all partitions of the member, when it has joined and when they change. */
+  readonly onAssigned?: (partitions: readonly TopicPartition[]) => void;
+  /** Called once for every acknowledgement, also when it could not be sent. */
+  readonly onAcknowledged?: (result: AcknowledgeResult) => void;
+}
+
+const FIRST_HEARTBEAT_INTERVAL_MS = 50;
+const INTERVAL_GROWTH = 1.4;
+
+/**
+ * A new share group assigns no partitions until their state is written. That takes a moment, but the next regular heartbeat is five
+ * seconds away. So the heartbeats start fast and slow down, until the member has partitions.
+ */
+function shareProtocol(): HeartbeatProtocol {
+  let intervalMs = FIRST_HEARTBEAT_INTERVAL_MS;
+  return {
+    unsupportedText:
+      'The cluster does not support the share group protocol. To use share groups, the cluster must have the share group protocol enabled.',
+    async send(coordinator, body, options) {
+      const response = await coordinator.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, body, options);
+      const hasPartitions = (response.assignment?.topicPartitions.length ?? 0) > 0;
+      intervalMs = hasPartitions ? Number.POSITIVE_INFINITY : Math.ceil(intervalMs * INTERVAL_GROWTH);
+      return { ...response, heartbeatIntervalMs: Math.min(intervalMs, response.heartbeatIntervalMs) };
+    },
+  };
+}
+
+/**
+ * A member of a share group (KIP-932), like Java's KafkaShareConsumer with explicit acknowledgement.
+ *
+ *     await consumer.poll(1000, (cursor) => {
+ *       work(cursor.value());
+ *       consumer.acknowledge('ACCEPT');
+ *     });
+ *
+ * Acknowledgements are sent by the next {@link poll}, {@link commit} or {@link close}. A record without one stays locked until its
+ * lock runs out or the consumer closes.
+ */
+export class ShareConsumer {
+  readonly client: KafkaClient;
+  readonly #subscription: Subscription;
+  readonly #member: ConsumerMember;
+  readonly #sessionOwner: SessionOwner;
+  readonly #sessions = new Map<number, ShareSession>();
+  readonly #news: Pause;
+  #assigned: readonly TopicPartition[] = [];
+  /** The records whose current one is being visited and has no acknowledgement yet. */
+  #visited: AcquiredRecords | undefined;
+  #isRefreshing = false;
+  #failure: { readonly error: unknown } | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** Rejects with KafkaError when a setting is invalid; `group.id` is required. */
+  static async create(
+    properties: ReadonlyMap<string, string>,
+    topics: readonly string[],
+    options: ShareConsumerOptions = {},
+  ): Promise<ShareConsumer> {
+    const config = shareConfig(properties);
+    const client = await KafkaClient.create('consumer', properties, options.environment);
+    return new ShareConsumer(client, config, topics, options);
+  }
+
+  private constructor(
+    client: KafkaClient,
+    config: ShareConfig,
+    topics: readonly string[],
+    options: ShareConsumerOptions,
+  ) {
+    this.client = client;
+    this.#news = new Pause(client.environment.clock);
+    this.#subscription = new Subscription(client, { topics }, config.allowAutoCreateTopics);
+    const settings = {
+      clientRack: config.clientRack,
+      metadataMaxAgeMs: client.config.metadataMaxAgeMs,
+      groupInstanceId: null,
+      remoteAssignor: null,
+      rebalanceTimeoutMs: -1,
+    };
+    const coordinator = new Coordinator(client, config.groupId);
+    const listener = this.#membershipListener(options);
+    this.#member = new ConsumerMember(client, coordinator, this.#subscription, settings, listener, shareProtocol());
+    this.#sessionOwner = {
+      client,
+      config,
+      memberId: this.#member.generation.memberId,
+      acknowledged: (result) => options.onAcknowledged?.(result),
+      failed: (error) => (mayPass(error) ? void this.#refreshMetadata() : this.#fail(error)),
+      wake: () => this.#news.wake(),
+    };
+    this.#member.start();
+  }
+
+  /**
+   * Calls `visit` for each available record and resolves to their number. Waits up to `timeoutMs` for the first record. Rejects
+   * with KafkaError when the membership or a fetch has failed.
+   */
+  async poll(timeoutMs: number, visit: VisitDelivery, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
+    const { clock } = this.client.environment;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    while (this.#closing === undefined) {
+      if (this.#failure !== undefined) throw this.#failure.error;
+      this.#advanceSessions();
+      const count = this.#deliver(visit, maxRecords);
+      const leftMs = deadlineMs - clock.monotonicMs();
+      if (count > 0 || leftMs <= 0) return count;
+      // The delivery may have found only gaps.
+      this.#advanceSessions();
+      await this.#news.wait(leftMs);
+    }
+    return 0;
+  }
+
+  /** Gives the record that is being visited its outcome. After RENEW a later poll delivers it again, with a fresh lock. */
+  acknowledge(type: AcknowledgeType): void {
+    if (this.#visited === undefined) throw new RangeError('a record is acknowledged once, while it is visited');
+    this.#visited.acknowledge(type);
+    this.#visited = undefined;
+  }
+
+  /** Takes back the acknowledgements that were not sent yet. */
+  discardAcknowledgements(): void {
+    for (const { acquired } of this.#sessions.values())
+      for (const records of acquired) records.acknowledgements.length = 0;
+  }
+
+  /** Sends the acknowledgements. Resolves when `onAcknowledged` has got their results. */
+  async commit(): Promise<void> {
+    await Promise.all([...this.#sessions.values()].map((session) => session.commit()));
+  }
+
+  /**
+   * Sends the acknowledgements, releases all other records and leaves the group. A running poll returns. Gives up after
+   * `timeoutMs`. Can be called again with less time.
+   */
+  close(timeoutMs = CLOSE_TIMEOUT_MS): Promise<void> {
+    this.#news.wake();
+    // Locks do not depend on the membership, so a slow leader need not delay the leaving.
+    this.#closing ??= Promise.all([
+      ...[...this.#sessions.values()].map((session) => session.close()),
+      this.#member.leave(),
+    ]).then(() => this.client.close());
+    if (timeoutMs <= 0) this.client.close();
+    else this.client.schedule(timeoutMs, () => this.client.close());
+    return this.#closing;
+  }
+
+  #membershipListener({ onAssigned }: ShareConsumerOptions): MembershipListener {
+    const remove = (partitions: readonly TopicPartition[]): void => {
+      this.#assigned = without(this.#assigned, partitions);
+    };
+    return {
+      assigned: async (partitions) => {
+        this.#assigned = partitions;
+        onAssigned?.(partitions);
+        this.#news.wake();
+      },
+      revoking: async (partitions) => remove(partitions),
+      lost: remove,
+      failed: (error) => this.#fail(error),
+    };
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.#news.wake();
+  }
+
+  #advanceSessions(): void {
+    const { metadata } = this.client;
+    const bySession = new Map<ShareSession, SharePartition[]>();
+    for (const { topic, partition } of this.#assigned) {
+      const leader = metadata.leader(topic, partition);
+      const topicId = metadata.topics.get(topic)?.topicId;
+      if (leader === undefined || topicId === undefined) {
+        void this.#refreshMetadata();
+        continue;
+      }
+      const session = getOrInsert(this.#sessions, leader.id, () => new ShareSession(this.#sessionOwner, leader));
+      getOrInsert(bySession, session, () => []).push({ topic, topicId, partition });
+    }
+    for (const session of this.#sessions.values()) session.advance(bySession.get(session) ?? []);
+  }
+
+  #deliver(visit: VisitDelivery, maxRecords: number): number {
+    let count = 0;
+    for (const records of [...this.#sessions.values()].flatMap(({ acquired }) => acquired)) {
+      const { topic, partition } = records.partition;
+      while (count < maxRecords && records.next()) {
+        count++;
+        this.#visited = records;
+        const result = visit(records.cursor, topic, partition, records.deliveryCount);
+        this.#visited = undefined;
+        if (result === false) return count;
+      }
+    }
+    return count;
+  }
+
+  async #refreshMetadata(): Promise<void> {
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    try {
+      await this.#subscription.refresh();
+      await this.client.sleep(this.client.config.retryBackoffMs);
+    } catch (error) {
+      this.#fail(error);
+    }
+    this.#isRefreshing = false;
+    this.#news.wake();
+  }
+}
+
+// Kafka's share consumer also goes on after an unknown error of the broker (ShareFetchCollector.handleInitializeErrors).
+function mayPass(error: KafkaError): boolean {
+  return error.errorName === 'UNKNOWN_SERVER_ERROR' || (isRetriable(error) && error.errorName !== 'CORRUPT_MESSAGE');
+}

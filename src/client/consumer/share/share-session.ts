@@ -1,0 +1,248 @@
+import { EMPTY_BUFFER } from '../../../base/bytes.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import type { Uuid } from '../../../base/uuid.ts';
+import type { Connection, Node } from '../../../network/connection.ts';
+import { closedError, errorOf, namedError, serverError } from '../../../network/errors.ts';
+import { ErrorCode } from '../../../protocol/error-codes.ts';
+import { shareFetchRequest, shareFetchResponse } from '../../../protocol/messages/78-share-fetch.ts';
+import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../../protocol/messages/79-share-acknowledge.ts';
+import type { KafkaClient } from '../../client.ts';
+import { withDeniedGroup, withDeniedTopic } from '../../refusals/denials.ts';
+import type { TopicPartition } from '../../types.ts';
+import { type Acknowledgement, AcknowledgeType, AcquiredRecords, type SharePartition } from './acquired-records.ts';
+import type { ShareConfig } from './share-config.ts';
+
+const OPEN_EPOCH = 0;
+const CLOSE_EPOCH = -1;
+const MAX_EPOCH = 0x7fffffff;
+
+/** The answer of a broker to the acknowledgements of one partition. */
+export interface AcknowledgeResult extends TopicPartition {
+  readonly acknowledgements: readonly Acknowledgement[];
+  /** With an error the records may be delivered again. */
+  readonly error: KafkaError | undefined;
+}
+
+/** The consumer, as its sessions see it. */
+export interface SessionOwner {
+  readonly client: KafkaClient;
+  readonly config: ShareConfig;
+  readonly memberId: string;
+  acknowledged(result: AcknowledgeResult): void;
+  /** A request or one of its partitions has failed. */
+  failed(error: KafkaError): void;
+  /** The session is ready for its next request. */
+  wake(): void;
+}
+
+type PartitionResponse = { readonly partitionIndex: number };
+type TopicResponses<P> = readonly { readonly topicId: Uuid; readonly partitions: readonly P[] }[];
+
+function keyOf({ topicId, partition }: SharePartition): string {
+  return `${topicId}:${partition}`;
+}
+
+function responseOf<P extends PartitionResponse>(
+  responses: TopicResponses<P>,
+  { topicId, partition }: SharePartition,
+): P | undefined {
+  return responses
+    .find((topic) => topic.topicId === topicId)
+    ?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
+}
+
+function byTopicId<T>(partitions: Iterable<SharePartition>, entryOf: (partition: SharePartition) => T) {
+  const topics = new Map<Uuid, T[]>();
+  for (const partition of partitions) getOrInsert(topics, partition.topicId, () => []).push(entryOf(partition));
+  return [...topics].map(([topicId, entries]) => ({ topicId, partitions: entries }));
+}
+
+const isRenewal = ({ type }: Acknowledgement): boolean => type === 'RENEW';
+
+/**
+ * The share session with one broker. It has one request at a time. Locks belong to the session: when it is lost, its records
+ * cannot be acknowledged any more, and the broker delivers them again.
+ */
+export class ShareSession {
+  /** Records that are not delivered or whose acknowledgements are not sent. */
+  acquired: AcquiredRecords[] = [];
+  readonly #owner: SessionOwner;
+  readonly #node: Node;
+  #epoch = OPEN_EPOCH;
+  /** The partitions that the broker has in the session. */
+  #partitions = new Map<string, SharePartition>();
+  /** The acknowledgements of the running request. */
+  readonly #sent = new Map<AcquiredRecords, Acknowledgement[]>();
+  #running: Promise<void> | undefined;
+  #isBackingOff = false;
+
+  constructor(owner: SessionOwner, node: Node) {
+    this.#owner = owner;
+    this.#node = node;
+  }
+
+  /**
+   * Sends the next request, if one is needed. Nothing is fetched ahead: locks would run out, and other members could do the work.
+   * @param partitions the assigned partitions that this broker leads
+   */
+  advance(partitions: readonly SharePartition[]): void {
+    if (this.#running !== undefined || this.#isBackingOff) return;
+    const assigned = new Map(partitions.map((partition) => [keyOf(partition), partition]));
+    // A fetch cannot renew locks, and it would read from each partition that it acknowledges.
+    const mayFetch = this.acquired.every(
+      ({ isDone, acknowledgements, partition }) =>
+        isDone &&
+        !acknowledgements.some(isRenewal) &&
+        (acknowledgements.length === 0 || assigned.has(keyOf(partition))),
+    );
+    if (!mayFetch) {
+      if (this.#hasUnsent) this.#start((connection) => this.#acknowledge(connection, this.#epoch));
+    } else if (assigned.size > 0) this.#start((connection) => this.#fetch(connection, assigned));
+    else if (this.#epoch !== OPEN_EPOCH) void this.close();
+  }
+
+  /** Resolves when all acknowledgements so far have their results. */
+  async commit(): Promise<void> {
+    while (this.#hasUnsent || this.#sent.size > 0) {
+      if (this.#running === undefined) this.#start((connection) => this.#acknowledge(connection, this.#epoch));
+      await this.#running;
+    }
+  }
+
+  /** Sends the last acknowledgements. The broker releases all other records. */
+  async close(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+    if (this.#epoch !== OPEN_EPOCH) this.#start((connection) => this.#acknowledge(connection, CLOSE_EPOCH));
+    await this.#running;
+  }
+
+  get #hasUnsent(): boolean {
+    return this.acquired.some(({ acknowledgements }) => acknowledgements.length > 0);
+  }
+
+  #start(exchange: (connection: Connection) => Promise<void>): void {
+    const { client } = this.#owner;
+    this.#takeAcknowledgements();
+    this.#running = client.network
+      .connect(client.metadata.brokers.get(this.#node.id) ?? this.#node)
+      .then(exchange)
+      .catch((thrown: unknown) => {
+        const error = thrown instanceof KafkaError ? thrown : namedError('UNKNOWN_SERVER_ERROR', String(thrown));
+        this.#end(error);
+        this.#backOff(error);
+      })
+      .then(() => {
+        this.#running = undefined;
+        this.#owner.wake();
+      });
+  }
+
+  #takeAcknowledgements(): void {
+    for (const records of this.acquired) {
+      if (records.acknowledgements.length > 0) this.#sent.set(records, records.acknowledgements.splice(0));
+    }
+    this.acquired = this.acquired.filter(({ isDone }) => !isDone);
+  }
+
+  /** The fields that both requests have. The topics are those with acknowledgements and those of `added`. */
+  #body(shareSessionEpoch: number, added: readonly SharePartition[]) {
+    const partitions = new Map(added.map((partition) => [keyOf(partition), partition]));
+    const batches = new Map<string, Acknowledgement[]>();
+    for (const [{ partition }, acknowledgements] of this.#sent) {
+      const key = keyOf(partition);
+      partitions.set(key, partition);
+      batches.set(key, acknowledgements.concat(batches.get(key) ?? []));
+    }
+    const topics = byTopicId(partitions.values(), (partition) => ({
+      partitionIndex: partition.partition,
+      acknowledgementBatches: (batches.get(keyOf(partition)) ?? [])
+        .sort((a, b) => a.firstOffset - b.firstOffset)
+        .map(({ firstOffset, lastOffset, type }) => ({
+          firstOffset,
+          lastOffset,
+          acknowledgeTypes: [AcknowledgeType[type]],
+        })),
+    }));
+    return { groupId: this.#owner.config.groupId, memberId: this.#owner.memberId, shareSessionEpoch, topics };
+  }
+
+  async #fetch(connection: Connection, assigned: Map<string, SharePartition>): Promise<void> {
+    const { client, config } = this.#owner;
+    const added = [...assigned.values()].filter((partition) => !this.#partitions.has(keyOf(partition)));
+    const removed = [...this.#partitions.values()].filter((partition) => !assigned.has(keyOf(partition)));
+    const forgottenTopicsData = byTopicId(removed, ({ partition }) => partition);
+    const body = { ...this.#body(this.#epoch, added), ...config.limits, forgottenTopicsData };
+    const timeoutMs = client.config.requestTimeoutMs;
+    const response = await connection.send(shareFetchRequest, shareFetchResponse, body, { timeoutMs });
+    this.#countResponse(response);
+    this.#partitions = assigned;
+    this.#reportSent((partition) => {
+      const data = responseOf(response.responses, partition);
+      return errorOf(data?.acknowledgeErrorCode ?? ErrorCode.INVALID_RECORD_STATE, data?.acknowledgeErrorMessage);
+    });
+    for (const partition of assigned.values()) {
+      const data = responseOf(response.responses, partition);
+      if (data === undefined) continue;
+      if (data.errorCode !== ErrorCode.NONE) {
+        this.#backOff(withDeniedTopic(serverError(data.errorCode, data.errorMessage), partition.topic));
+      } else if (data.acquiredRecords.length > 0) {
+        this.acquired.push(
+          new AcquiredRecords(partition, data.records ?? EMPTY_BUFFER, data.acquiredRecords, config.checkCrcs),
+        );
+      }
+    }
+  }
+
+  async #acknowledge(connection: Connection, epoch: number): Promise<void> {
+    const isRenewAck = [...this.#sent.values()].some((acknowledgements) => acknowledgements.some(isRenewal));
+    const body = { ...this.#body(epoch, []), isRenewAck };
+    const timeoutMs = this.#owner.client.config.requestTimeoutMs;
+    const response = await connection.send(shareAcknowledgeRequest, shareAcknowledgeResponse, body, { timeoutMs });
+    this.#countResponse(response);
+    this.#reportSent((partition) => {
+      const data = responseOf(response.responses, partition);
+      return errorOf(data?.errorCode ?? ErrorCode.INVALID_RECORD_STATE, data?.errorMessage);
+    });
+    if (epoch === CLOSE_EPOCH) this.#end(closedError());
+  }
+
+  #countResponse({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void {
+    if (errorCode !== ErrorCode.NONE) {
+      throw withDeniedGroup(serverError(errorCode, errorMessage), this.#owner.config.groupId);
+    }
+    this.#epoch = (this.#epoch % MAX_EPOCH) + 1;
+  }
+
+  #reportSent(errorFor: (partition: SharePartition) => KafkaError | undefined): void {
+    for (const [records, acknowledgements] of this.#sent) {
+      this.#sent.delete(records);
+      const { topic, partition } = records.partition;
+      const error = errorFor(records.partition);
+      const renewed = acknowledgements.filter(isRenewal);
+      if (error === undefined && renewed.length > 0) this.acquired.push(records.part(renewed));
+      this.#owner.acknowledged({ topic, partition, acknowledgements, error });
+    }
+  }
+
+  /** Forgets the session. Acknowledgements that are on their way or not sent yet fail with `error`. */
+  #end(error: KafkaError): void {
+    this.#reportSent(() => error);
+    this.#takeAcknowledgements();
+    this.#reportSent(() => error);
+    this.acquired = [];
+    this.#partitions = new Map();
+    this.#epoch = OPEN_EPOCH;
+  }
+
+  #backOff(error: KafkaError): void {
+    const { client } = this.#owner;
+    this.#owner.failed(error);
+    if (this.#isBackingOff) return;
+    this.#isBackingOff = true;
+    client.schedule(Math.max(client.config.retryBackoffMs, client.network.backoffMs(this.#node)), () => {
+      this.#isBackingOff = false;
+      this.#owner.wake();
+    });
+  }
+}

@@ -1,0 +1,147 @@
+import type { BatchBuilder } from '../../records/batch-builder.ts';
+import { setProducer, writeCrc } from '../../records/record-batch.ts';
+import { RecordCursor } from '../../records/record-cursor.ts';
+import type { ProducerConfig } from './config.ts';
+
+/** The identity of an idempotent producer (KIP-98). */
+export interface ProducerIdentity {
+  readonly producerId: number;
+  readonly epoch: number;
+}
+
+/** A batch of records for one partition. */
+export class ProducerBatch {
+  readonly queue: PartitionQueue;
+  readonly createdAtMs: number;
+  readonly builder: BatchBuilder;
+  /** Position among the batches of its partition. */
+  readonly order: number;
+  recordCount = 0;
+  /** Bytes of keys and values. */
+  payloadBytes = 0;
+  /** Bytes that the batch uses of buffer.memory. */
+  reservedBytes = 0;
+  /** Number of times that the batch was sent. */
+  attempts = 0;
+  /** Wall time before which the batch is not sent again. */
+  retryAtMs = 0;
+  /** Sequence number of the first record; -1 until the batch is first sent. */
+  baseSequence = -1;
+  /** The identity that is written in the batch. */
+  identity: ProducerIdentity | undefined;
+  #bytes: Buffer | undefined;
+
+  constructor(queue: PartitionQueue, builder: BatchBuilder, createdAtMs: number) {
+    this.queue = queue;
+    this.builder = builder;
+    this.createdAtMs = createdAtMs;
+    this.order = queue.takeOrder();
+  }
+
+  /** The encoded batch. It is encoded when it is first sent, so that sequence numbers follow the order of sending. */
+  bytesFor(config: ProducerConfig, identity: ProducerIdentity | undefined): Buffer {
+    if (this.#bytes === undefined) {
+      this.identity = identity;
+      this.recordCount = this.builder.recordCount;
+      if (identity !== undefined) this.baseSequence = this.queue.takeSequence(this.recordCount);
+      this.#bytes = this.builder.finish({
+        codec: config.codec,
+        level: config.compressionLevel,
+        isTransactional: config.transactionalId !== undefined,
+        ...(identity === undefined
+          ? {}
+          : { producerId: identity.producerId, producerEpoch: identity.epoch, baseSequence: this.baseSequence }),
+      });
+    } else if (identity !== undefined && identity !== this.identity) {
+      // The epoch changed after a failure, so the sequence numbers start again.
+      this.identity = identity;
+      this.baseSequence = this.queue.takeSequence(this.recordCount);
+      setProducer(this.#bytes, 0, identity.producerId, identity.epoch, this.baseSequence);
+      writeCrc(this.#bytes, 0);
+    }
+    return this.#bytes;
+  }
+
+  /** Calls `visit` for all records in order, with the same cursor. Decompresses the batch if necessary. */
+  forEachRecord(visit: (cursor: RecordCursor) => void): void {
+    if (this.#bytes === undefined && this.builder.recordCount === 0) return;
+    this.#bytes ??= this.builder.finish();
+    const cursor = new RecordCursor();
+    cursor.open(this.#bytes, 0);
+    while (cursor.next()) visit(cursor);
+  }
+
+  /** Size of the encoded batch; an estimate until it is first sent. */
+  get sizeBytes(): number {
+    return this.#bytes?.length ?? this.builder.sizeBytes;
+  }
+}
+
+/** The batches of one partition: an open batch that accepts records, and closed ones in the order of their records. */
+export class PartitionQueue {
+  readonly topic: string;
+  readonly partition: number;
+  open: ProducerBatch | undefined;
+  readonly closed: ProducerBatch[] = [];
+  readonly inFlight: ProducerBatch[] = [];
+  /** The identity for the next batches; undefined without idempotence. */
+  identity: ProducerIdentity | undefined;
+  #nextSequence = 0;
+  #nextOrder = 0;
+
+  constructor(topic: string, partition: number) {
+    this.topic = topic;
+    this.partition = partition;
+  }
+
+  /** Reserves `count` sequence numbers and returns the first. After the largest int32 they continue with 0. */
+  takeSequence(count: number): number {
+    const sequence = this.#nextSequence;
+    this.#nextSequence = (sequence + count) % 0x8000_0000;
+    return sequence;
+  }
+
+  takeOrder(): number {
+    return this.#nextOrder++;
+  }
+
+  /** Changes the identity when no batch with the old one is in flight. Sequence numbers then start at 0 (KIP-360). */
+  adopt(identity: ProducerIdentity | undefined): void {
+    if (this.identity === identity || this.inFlight.length > 0) return;
+    this.identity = identity;
+    this.#nextSequence = 0;
+  }
+
+  /**
+   * True when the first closed batch may be sent. With idempotence a retried batch is sent alone, so that later batches
+   * do not arrive out of sequence.
+   */
+  mayDrain(nowMs: number, isIdempotent: boolean): boolean {
+    const head = this.closed[0];
+    if (head === undefined || head.retryAtMs > nowMs) return false;
+    if (!isIdempotent || this.inFlight.length === 0) return true;
+    return this.identity !== undefined && head.attempts === 0 && this.inFlight.every((batch) => batch.attempts === 1);
+  }
+
+  /** True when no earlier batch waits for its acknowledgement. */
+  isFirst(batch: ProducerBatch): boolean {
+    const isEarlier = (other: ProducerBatch): boolean => other.order < batch.order;
+    return !this.closed.some(isEarlier) && !this.inFlight.some(isEarlier);
+  }
+
+  close(): void {
+    if (this.open === undefined) return;
+    this.closed.push(this.open);
+    this.open = undefined;
+  }
+
+  /** Returns a failed batch to its position among the others. */
+  putBack(batch: ProducerBatch): void {
+    const at = this.closed.findIndex((other) => other.order > batch.order);
+    this.closed.splice(at < 0 ? this.closed.length : at, 0, batch);
+  }
+
+  get isEmpty(): boolean {
+    return this.open === undefined && this.closed.length === 0 && this.inFlight.length === 0;
+  }
+}

@@ -1,0 +1,79 @@
+import type { Random } from '../../base/random.ts';
+
+/**
+ * Kafka's murmur2 hash of `bytes` from `start` to `end`, as a signed 32-bit number. It decides the partition of a key,
+ * so it must be the same in all clients.
+ */
+export function murmur2(bytes: Uint8Array, start = 0, end = bytes.length): number {
+  const length = end - start;
+  let hash = 0x9747b28c ^ length;
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    let k =
+      (bytes[at] as number) |
+      ((bytes[at + 1] as number) << 8) |
+      ((bytes[at + 2] as number) << 16) |
+      ((bytes[at + 3] as number) << 24);
+    k = Math.imul(k, M);
+    k ^= k >>> 24;
+    hash = Math.imul(hash, M) ^ Math.imul(k, M);
+  }
+  const left = end - at;
+  if (left === 3) hash ^= (bytes[at + 2] as number) << 16;
+  if (left >= 2) hash ^= (bytes[at + 1] as number) << 8;
+  if (left >= 1) hash = Math.imul(hash ^ (bytes[at] as number), M);
+  hash ^= hash >>> 13;
+  hash = Math.imul(hash, M);
+  return hash ^ (hash >>> 15);
+}
+
+const M = 0x5bd1e995;
+
+/** The partition of a key in a topic with `partitionCount` partitions. */
+export function partitionOfKey(bytes: Uint8Array, start: number, end: number, partitionCount: number): number {
+  return (murmur2(bytes, start, end) & 0x7fffffff) % partitionCount;
+}
+
+/** Chooses partitions of one topic for records without a key. Skips partitions without a leader while others have one. */
+export class KeylessPartitioner {
+  readonly #batchSizeBytes: number;
+  readonly #random: Random;
+  readonly #hasLeader: (partition: number) => boolean;
+  #sticky = -1;
+  #stickyBytes = 0;
+  #next = 0;
+
+  constructor(batchSizeBytes: number, random: Random, hasLeader: (partition: number) => boolean) {
+    this.#batchSizeBytes = batchSizeBytes;
+    this.#random = random;
+    this.#hasLeader = hasLeader;
+  }
+
+  /** Stays with one partition until it got `batch.size` bytes, then chooses another one (KIP-480). */
+  sticky(partitionCount: number, sizeBytes: number): number {
+    if (this.#sticky < 0 || this.#stickyBytes >= this.#batchSizeBytes) {
+      this.#sticky = this.#firstFrom(this.#random.int(partitionCount), partitionCount, this.#sticky);
+      this.#stickyBytes = 0;
+    }
+    this.#stickyBytes += sizeBytes;
+    return this.#sticky;
+  }
+
+  /** Chooses one partition after another, like Kafka's RoundRobinPartitioner. */
+  inTurn(partitionCount: number): number {
+    const partition = this.#firstFrom(this.#next % partitionCount, partitionCount, -1);
+    this.#next = partition + 1;
+    return partition;
+  }
+
+  #firstFrom(start: number, partitionCount: number, except: number): number {
+    let fallback = start;
+    for (let i = 0; i < partitionCount; i++) {
+      const partition = (start + i) % partitionCount;
+      if (!this.#hasLeader(partition)) continue;
+      if (partition !== except) return partition;
+      fallback = partition;
+    }
+    return fallback;
+  }
+}

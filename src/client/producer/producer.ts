@@ -1,0 +1,444 @@
+import type { Timer } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { errorOf, isRetriable, namedError, timeoutError } from '../../network/errors.ts';
+import { BatchBuilder, type HeaderToWrite } from '../../records/batch-builder.ts';
+import { BATCH_HEADER_SIZE } from '../../records/record-batch.ts';
+import type { RecordCursor } from '../../records/record-cursor.ts';
+import { sizeOfVarint } from '../../records/varint.ts';
+import { KafkaClient } from '../client.ts';
+import type { ClientEnvironment } from '../environment.ts';
+import { withDeniedTopic } from '../refusals/denials.ts';
+import { PartitionQueue, ProducerBatch } from './batch.ts';
+import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
+import { KeylessPartitioner, partitionOfKey } from './partitioner.ts';
+import { closedForcefully, type Delivery, ProducerSender } from './sender.ts';
+import { ProducerTransactions } from './transactions.ts';
+
+/** The result of one batch; all its records share it. */
+export interface BatchResult {
+  readonly topic: string;
+  readonly partition: number;
+  readonly recordCount: number;
+  /** undefined when the broker acknowledged the batch. */
+  readonly error: KafkaError | undefined;
+  /** Offset of the first record; -1 when not known (acks=0, errors). */
+  readonly baseOffset: number;
+  /** In ms; -1 unless the topic uses the log append time. */
+  readonly logAppendTimeMs: number;
+  /** Bytes of keys and values. */
+  readonly sizeBytes: number;
+  /** Wall time in ms when the first record of the batch was added. */
+  readonly createdAtMs: number;
+  /** Calls `visit` for all records in order, with the same cursor. Can only be used during the `onBatch` call. */
+  readonly forEachRecord: (visit: (cursor: RecordCursor) => void) => void;
+}
+
+export interface ProducerOptions {
+  /** Called once for every batch, in the order of the responses. */
+  readonly onBatch?: ((result: BatchResult) => void) | undefined;
+  readonly environment?: Partial<ClientEnvironment>;
+}
+
+/** A record in whole buffers. */
+export interface ProducerRecord {
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers?: readonly HeaderToWrite[];
+  /** Missing or -1: by key; without a key sticky. */
+  readonly partition?: number | undefined;
+  /** Missing or -1: the current time. */
+  readonly timestampMs?: number | undefined;
+}
+
+interface TopicQueues {
+  readonly name: string;
+  queues: PartitionQueue[];
+  readonly keyless: KeylessPartitioner;
+}
+
+const HEADER_OVERHEAD = 20;
+const RECORDS_A_CLOCK_READING = 64;
+const NO_HEADERS: readonly HeaderToWrite[] = [];
+/** Size that Kafka's producer adds for length, attributes, timestamp and offset of a record at their longest. */
+const RECORD_OVERHEAD = 21;
+
+function sizeOfPart(length: number): number {
+  return sizeOfVarint(length) + Math.max(length, 0);
+}
+
+/** The size that Kafka's producer compares with its limits: the largest size of a batch with only this record. */
+function largestSize(keyLength: number, valueLength: number, headers: readonly HeaderToWrite[]): number {
+  let size = BATCH_HEADER_SIZE + RECORD_OVERHEAD + sizeOfPart(keyLength) + sizeOfPart(valueLength);
+  size += sizeOfVarint(headers.length);
+  for (const { key, value } of headers) size += sizeOfPart(Buffer.byteLength(key)) + sizeOfPart(value?.length ?? -1);
+  return size;
+}
+
+/**
+ * A batching producer with Kafka's settings: acks, linger.ms, batch.size, compression.type, enable.idempotence,
+ * max.in.flight.requests.per.connection, retries, delivery.timeout.ms, buffer.memory, max.block.ms, max.request.size.
+ *
+ *     const producer = await Producer.create(properties, { onBatch: (batch) => … });
+ *     await producer.connectTopic('orders');          // metadata, or the error after max.block.ms
+ *     if (!producer.sendSlice('orders', -1, -1, source, 0, -1, start, length)) await producer.drained();
+ *     await producer.flush();
+ *     await producer.close();
+ *
+ * Records are copied when they are added; `source` can be reused immediately.
+ */
+export class Producer {
+  readonly client: KafkaClient;
+  readonly config: ProducerConfig;
+  /** undefined without a `transactional.id`. With one, records can only be added while a transaction is open. */
+  readonly transactions: ProducerTransactions | undefined;
+  /**
+   * A batch may grow beyond `batch.size` to this size while earlier batches of its partition wait to be sent; 0 =
+   * never. Must be below max.request.size and the topic's max.message.bytes.
+   */
+  backlogBatchBytes = 0;
+  /** True when records without a key go to the partitions in turn, instead of `batch.size` bytes to one partition. */
+  takesTurns: boolean;
+  readonly #onBatch: (result: BatchResult) => void;
+  readonly #sender: ProducerSender;
+  readonly #topics = new Map<string, TopicQueues>();
+  /** The topic of the last record, because most producers have only one topic. */
+  #lastTopic: TopicQueues | undefined;
+  #usedBytes = 0;
+  #unfinishedBatches = 0;
+  /** Wall time for the records of this turn of the event loop; 0 = read the clock again. */
+  #turnMs = 0;
+  #turnUses = 0;
+  #lingerTimer: Timer | undefined;
+  #expiryTimer: Timer | undefined;
+  #drainWaiters: (() => void)[] = [];
+  #flushWaiters: (() => void)[] = [];
+  readonly #freeBuilders: BatchBuilder[] = [];
+
+  /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
+  static async create(properties: ReadonlyMap<string, string>, options: ProducerOptions = {}): Promise<Producer> {
+    const client = await KafkaClient.create('producer', properties, options.environment, producerDefinitions);
+    return new Producer(client, producerConfig(client.config.values), options.onBatch ?? (() => {}));
+  }
+
+  constructor(client: KafkaClient, config: ProducerConfig, onBatch: (result: BatchResult) => void) {
+    this.client = client;
+    this.config = config;
+    this.takesTurns = config.isRoundRobin;
+    this.#onBatch = onBatch;
+    if (config.transactionalId !== undefined) {
+      const batches = { flush: () => this.flush(), pump: () => this.#sender.pump() };
+      this.transactions = new ProducerTransactions(client, config, config.transactionalId, batches);
+    }
+    this.#sender = new ProducerSender(client, config, this.transactions, this.#delivered.bind(this));
+  }
+
+  #nowMs(): number {
+    return this.client.environment.clock.nowMs();
+  }
+
+  /** The time for a record. Reading the clock takes as long as adding a record, so some records share the time. */
+  #recordTimeMs(): number {
+    if (this.#turnMs !== 0 && ++this.#turnUses < RECORDS_A_CLOCK_READING) return this.#turnMs;
+    if (this.#turnMs === 0) {
+      this.client.environment.clock.schedule(0, () => {
+        this.#turnMs = 0;
+      });
+    }
+    this.#turnUses = 0;
+    this.#turnMs = this.#nowMs();
+    return this.#turnMs;
+  }
+
+  /**
+   * Loads the partitions of a topic and resolves to their number. Must have resolved before records for the topic are
+   * added. Creates the topic if the broker allows it. Rejects with REQUEST_TIMED_OUT and Kafka's text (`Topic x not
+   * present in metadata after 60000 ms.`), INVALID_TOPIC_EXCEPTION, TOPIC_AUTHORIZATION_FAILED.
+   */
+  async connectTopic(topic: string): Promise<number> {
+    const { maxBlockMs } = this.config;
+    const deadlineMs = this.#nowMs() + maxBlockMs;
+    for (let tries = 0; ; tries++) {
+      const count = await this.#partitionCount(topic, deadlineMs);
+      if (count > 0) return count;
+      const leftMs = deadlineMs - this.#nowMs();
+      if (leftMs <= 0) throw timeoutError(`Topic ${topic} not present in metadata after ${maxBlockMs} ms.`);
+      await this.client.sleep(Math.min(this.client.retryBackoffMs(tries), leftMs));
+    }
+  }
+
+  async #partitionCount(topic: string, deadlineMs: number): Promise<number> {
+    try {
+      await this.client.fetchMetadata([topic], deadlineMs, true);
+    } catch (error) {
+      if (!isRetriable(error)) throw error;
+      return 0;
+    }
+    const known = this.client.metadata.topics.get(topic);
+    const error = errorOf(known?.errorCode ?? 0, known === undefined ? undefined : `Topic not present: ${topic}`);
+    if (error !== undefined && !isRetriable(error)) throw topicError(error, topic);
+    if (error !== undefined || known === undefined) return 0;
+    this.#topicOf(topic, known.partitions.length);
+    return known.partitions.length;
+  }
+
+  #topicOf(name: string, partitionCount: number): TopicQueues {
+    let topic = this.#topics.get(name);
+    if (topic === undefined) {
+      const hasLeader = (partition: number): boolean => this.client.metadata.leader(name, partition) !== undefined;
+      const keyless = new KeylessPartitioner(this.config.batchSize, this.client.environment.random, hasLeader);
+      topic = { name, queues: [], keyless };
+      this.#topics.set(name, topic);
+    }
+    while (topic.queues.length < partitionCount) topic.queues.push(new PartitionQueue(name, topic.queues.length));
+    return topic;
+  }
+
+  #connectedTopic(name: string): TopicQueues {
+    if (this.#lastTopic?.name === name) return this.#lastTopic;
+    const topic = this.#topics.get(name);
+    if (topic === undefined)
+      throw new RangeError(`connectTopic('${name}') must have resolved before records are added`);
+    this.#lastTopic = topic;
+    return topic;
+  }
+
+  /**
+   * Adds a record from `source`. Never waits. Returns false when `buffer.memory` is full: this record was accepted, but
+   * the caller must wait for {@link drained} before the next one.
+   * @param partition -1 = by key (murmur2); without a key sticky
+   * @param timestampMs -1 = now
+   * @param keyLength -1 = no key
+   * @param valueLength -1 = null
+   * @throws KafkaError MESSAGE_TOO_LARGE when the record is larger than max.request.size or buffer.memory
+   */
+  sendSlice(
+    topic: string,
+    partition: number,
+    timestampMs: number,
+    source: Buffer,
+    keyStart: number,
+    keyLength: number,
+    valueStart: number,
+    valueLength: number,
+  ): boolean {
+    const queues = this.#connectedTopic(topic);
+    const size = BatchBuilder.upperBound(Math.max(keyLength, 0), Math.max(valueLength, 0));
+    let chosen = partition;
+    if (chosen < 0) {
+      const isKeyed = keyLength >= 0 && !this.config.ignoreKeys;
+      chosen = isKeyed
+        ? partitionOfKey(source, keyStart, keyStart + keyLength, queues.queues.length)
+        : this.#partitionWithoutKey(queues, size);
+    }
+    const batch = this.#batchFor(queues, chosen, size, keyLength, valueLength, NO_HEADERS);
+    const before = batch.builder.sizeBytes;
+    const timestamp = timestampMs < 0 ? this.#recordTimeMs() : timestampMs;
+    batch.builder.appendKeyedSlice(timestamp, source, keyStart, keyLength, valueStart, valueLength);
+    return this.#added(batch, batch.builder.sizeBytes - before, Math.max(keyLength, 0) + Math.max(valueLength, 0));
+  }
+
+  /** Like {@link sendSlice}, for a record in whole buffers and with headers. */
+  send(topic: string, record: ProducerRecord): boolean {
+    const queues = this.#connectedTopic(topic);
+    const { key, value, headers = [] } = record;
+    const payloadBytes = (key?.length ?? 0) + (value?.length ?? 0);
+    let size = BatchBuilder.upperBound(key?.length ?? 0, value?.length ?? 0);
+    for (const header of headers) size += HEADER_OVERHEAD + header.key.length + (header.value?.length ?? 0);
+    let chosen = record.partition ?? -1;
+    if (chosen < 0) {
+      const isKeyed = key !== null && !this.config.ignoreKeys;
+      chosen = isKeyed
+        ? partitionOfKey(key, 0, key.length, queues.queues.length)
+        : this.#partitionWithoutKey(queues, size);
+    }
+    const batch = this.#batchFor(queues, chosen, size, key?.length ?? -1, value?.length ?? -1, headers);
+    const before = batch.builder.sizeBytes;
+    const timestampMs = record.timestampMs ?? -1;
+    batch.builder.append(timestampMs < 0 ? this.#nowMs() : timestampMs, key, value, headers);
+    return this.#added(batch, batch.builder.sizeBytes - before, payloadBytes);
+  }
+
+  #partitionWithoutKey({ keyless, queues }: TopicQueues, size: number): number {
+    return this.takesTurns ? keyless.inTurn(queues.length) : keyless.sticky(queues.length, size);
+  }
+
+  #batchFor(
+    topic: TopicQueues,
+    partition: number,
+    size: number,
+    keyLength: number,
+    valueLength: number,
+    headers: readonly HeaderToWrite[],
+  ): ProducerBatch {
+    const queue = topic.queues[partition];
+    if (queue === undefined) {
+      throw timeoutError(
+        `Partition ${partition} of topic ${topic.name} with partition count ${topic.queues.length} is not present in metadata after ${this.config.maxBlockMs} ms.`,
+      );
+    }
+    const { open } = queue;
+    const { batchSize } = this.config;
+    if (open !== undefined) {
+      const limit = queue.closed.length > 0 ? Math.max(this.backlogBatchBytes, batchSize) : batchSize;
+      if (open.builder.sizeBytes + size <= limit) return open;
+      queue.close();
+      this.#sender.add(queue);
+      this.#sender.pump();
+    }
+    try {
+      this.#checkSize(largestSize(keyLength, valueLength, headers));
+    } catch (error) {
+      // A transaction must not be committed without one of its records.
+      if (error instanceof KafkaError) this.transactions?.fail(error);
+      throw error;
+    }
+    this.transactions?.include(queue);
+    const nowMs = this.#nowMs();
+    const builder = this.#freeBuilders.pop() ?? new BatchBuilder(this.config.batchSize);
+    const batch = new ProducerBatch(queue, builder, nowMs);
+    queue.open = batch;
+    this.#unfinishedBatches++;
+    this.#scheduleLinger();
+    this.#expiryTimer ??= this.#scheduleExpiry(nowMs + this.config.deliveryTimeoutMs);
+    return batch;
+  }
+
+  #checkSize(size: number): void {
+    const { fatalError } = this.#sender;
+    if (fatalError !== undefined) throw fatalError;
+    const { maxRequestSize, bufferMemory } = this.config;
+    if (size > maxRequestSize) {
+      throw namedError(
+        'MESSAGE_TOO_LARGE',
+        `The message is ${size} bytes when serialized which is larger than ${maxRequestSize}, which is the value of the max.request.size configuration.`,
+      );
+    }
+    if (size > bufferMemory) {
+      throw namedError(
+        'MESSAGE_TOO_LARGE',
+        `The message is ${size} bytes when serialized which is larger than the total memory buffer you have configured with the buffer.memory configuration.`,
+      );
+    }
+  }
+
+  #added(batch: ProducerBatch, addedBytes: number, payloadBytes: number): boolean {
+    batch.payloadBytes += payloadBytes;
+    batch.reservedBytes += addedBytes;
+    this.#usedBytes += addedBytes;
+    return this.#usedBytes < this.config.bufferMemory;
+  }
+
+  #scheduleLinger(): void {
+    this.#lingerTimer ??= this.client.environment.clock.schedule(this.config.lingerMs, () => {
+      this.#lingerTimer = undefined;
+      this.#closeLingering();
+    });
+  }
+
+  #closeLingering(): void {
+    const latest = this.#nowMs() - this.config.lingerMs;
+    let isAnyOpen = false;
+    for (const topic of this.#topics.values()) {
+      for (const queue of topic.queues) {
+        if (queue.open === undefined) continue;
+        if (queue.open.createdAtMs > latest) {
+          isAnyOpen = true;
+          continue;
+        }
+        queue.close();
+        this.#sender.add(queue);
+      }
+    }
+    if (isAnyOpen) this.#scheduleLinger();
+    this.#sender.pump();
+  }
+
+  #scheduleExpiry(atMs: number): Timer {
+    return this.client.environment.clock.schedule(Math.max(1, atMs - this.#nowMs()), () => {
+      this.#expiryTimer = undefined;
+      this.#sender.expire(this.#allQueues());
+      const oldest = Math.min(...this.#allQueues().map((queue) => queue.closed[0]?.createdAtMs ?? this.#nowMs()));
+      if (this.#unfinishedBatches > 0) this.#expiryTimer = this.#scheduleExpiry(oldest + this.config.deliveryTimeoutMs);
+    });
+  }
+
+  #allQueues(): PartitionQueue[] {
+    return [...this.#topics.values()].flatMap((topic) => topic.queues);
+  }
+
+  #delivered(batch: ProducerBatch, delivery: Delivery): void {
+    const { builder, queue } = batch;
+    const recordCount = batch.recordCount === 0 ? builder.recordCount : batch.recordCount;
+    this.#usedBytes -= batch.reservedBytes;
+    this.#unfinishedBatches--;
+    if (delivery.error !== undefined) this.transactions?.fail(delivery.error);
+    this.#onBatch({
+      topic: queue.topic,
+      partition: queue.partition,
+      recordCount,
+      error: delivery.error,
+      baseOffset: delivery.baseOffset,
+      logAppendTimeMs: delivery.logAppendTimeMs,
+      sizeBytes: batch.payloadBytes,
+      createdAtMs: batch.createdAtMs,
+      forEachRecord: (visit) => batch.forEachRecord(visit),
+    });
+    if (this.#freeBuilders.length < this.config.maxInFlight) {
+      builder.reset();
+      this.#freeBuilders.push(builder);
+    }
+    if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.config.bufferMemory / 2) wake(this.#drainWaiters);
+    if (this.#unfinishedBatches === 0) {
+      this.#expiryTimer?.cancel();
+      this.#expiryTimer = undefined;
+      wake(this.#flushWaiters);
+    }
+  }
+
+  /** Resolves when records may be added again. */
+  drained(): Promise<void> {
+    if (this.#usedBytes < this.config.bufferMemory) return Promise.resolve();
+    return new Promise((resolve) => this.#drainWaiters.push(resolve));
+  }
+
+  /** Sends all open batches and resolves when every batch has its result. */
+  flush(): Promise<void> {
+    for (const queue of this.#allQueues()) {
+      if (queue.open === undefined) continue;
+      queue.close();
+      this.#sender.add(queue);
+    }
+    this.#lingerTimer?.cancel();
+    this.#lingerTimer = undefined;
+    this.#sender.pump();
+    if (this.#unfinishedBatches === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#flushWaiters.push(resolve));
+  }
+
+  /** Flushes, then closes the connections. Unfinished batches fail after `timeoutMs`. Can be called again with less time. */
+  async close(timeoutMs = Number.POSITIVE_INFINITY): Promise<void> {
+    const flushed = this.flush();
+    if (timeoutMs <= 0) this.#abandon();
+    else if (Number.isFinite(timeoutMs)) this.client.schedule(timeoutMs, () => this.#abandon());
+    await flushed;
+    this.#expiryTimer?.cancel();
+    this.client.close();
+  }
+
+  #abandon(): void {
+    // This also gives the open batches to the sender.
+    void this.flush();
+    this.#sender.failAll(closedForcefully());
+    this.client.close();
+  }
+}
+
+function wake(waiters: (() => void)[]): void {
+  for (const resolve of waiters.splice(0)) resolve();
+}
+
+function topicError(error: KafkaError, topic: string): KafkaError {
+  if (error.errorName === 'INVALID_TOPIC_EXCEPTION')
+    return namedError('INVALID_TOPIC_EXCEPTION', `Invalid topics: [${topic}]`);
+  return withDeniedTopic(error, topic);
+}

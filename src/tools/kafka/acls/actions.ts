@@ -1,0 +1,179 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import {
+  type Acl,
+  type AclFilter,
+  AclOperation,
+  AclPattern,
+  AclPermission,
+  AclResource,
+  createAcls,
+  deleteAcls,
+  describeAcls,
+} from '../../../client/admin/security/acls.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { asExecution } from '../../shared/connection/admin-session.ts';
+import { executionException, JavaException } from '../../shared/java/errors.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { askBeforeDeletion, canAsk, draw } from '../../shared/terminal/terminal.ts';
+import { printLine, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { aclTable } from './acl-table.ts';
+import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
+import type { AclsLine } from './command.ts';
+import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
+import { slipsIn } from './slips.ts';
+
+interface Run {
+  readonly admin: KafkaClient;
+  readonly line: AclsLine;
+  readonly io: ToolIo;
+}
+
+const ANY_ENTRY = { principal: null, host: null, operation: AclOperation.ANY, permissionType: AclPermission.ANY };
+const ANY_RESOURCE = { resourceType: AclResource.ANY, resourceName: null, patternType: AclPattern.ANY };
+
+function throwFirst(errors: readonly (KafkaError | undefined)[]): void {
+  for (const error of errors) if (error !== undefined) throw executionException(error);
+}
+
+/** The ACLs that match one of the filters, each once. */
+async function matchingAcls(admin: KafkaClient, filters: readonly AclFilter[]): Promise<Acl[]> {
+  const found = new Map<string, Acl>();
+  for (const filter of filters) {
+    for (const acl of await asExecution(describeAcls(admin, filter))) found.set(aclKey(acl), acl);
+  }
+  return [...found.values()];
+}
+
+/** Prints a heading and a table for a person at a terminal; nothing without ACLs. */
+async function printTable(io: ToolIo, heading: string, acls: readonly Acl[]): Promise<void> {
+  if (acls.length > 0) draw(io, `${heading}\n${await aclTable(acls, io.columns)}`);
+}
+
+function entryLines(acls: readonly Acl[]): string {
+  return acls.map((acl) => `\t${entryText(acl)}`).join('\n');
+}
+
+/** Runs `--add`: creates the ACLs that do not exist yet. */
+export async function addAcls({ admin, line, io }: Run): Promise<void> {
+  const pattern = patternTypeName(line);
+  if (pattern === 'ANY' || pattern === 'MATCH') {
+    line.refuse(`A '--resource-pattern-type' value of '${pattern}' is not valid when adding acls.`);
+  }
+  const requested = requestedAcls(line);
+  if (requested.some(({ entries }) => entries.length === 0)) {
+    line.refuse('You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.');
+  }
+  const printForScripts = (text: string): void => {
+    if (line.output === 'text' && !io.terminal.stdout) io.stdout.write(text);
+  };
+  const added: Acl[] = [];
+  const unchanged: Acl[] = [];
+  try {
+    for (const { resource, entries } of requested) {
+      const existing = new Set((await matchingAcls(admin, [{ ...resource, ...ANY_ENTRY }])).map(aclKey));
+      const acls = entries.map((entry) => ({ ...resource, ...entry }));
+      for (const acl of acls.filter((candidate) => existing.has(aclKey(candidate)))) {
+        printForScripts(`Acl (pattern=${patternText(acl)}, entry=${entryText(acl)}) already exists.\n`);
+        unchanged.push(acl);
+      }
+      const missing = acls.filter((acl) => !existing.has(aclKey(acl)));
+      if (missing.length === 0) continue;
+      printForScripts(`Adding ACLs for resource \`${patternText(resource)}\`: \n ${entryLines(missing)}\n\n`);
+      const errors = await asExecution(createAcls(admin, missing));
+      added.push(...missing.filter((_, i) => errors[i] === undefined));
+      throwFirst(errors);
+    }
+  } finally {
+    // After a failure, too, a person must see what has changed.
+    if (line.output === 'text' && io.terminal.stdout) {
+      await printTable(io, 'There already:', unchanged);
+      await printTable(io, 'Added:', added);
+    }
+  }
+  if (io.terminal.stderr) {
+    await io.stdout.drained();
+    for (const slip of slipsIn(requested)) printLine(io, `${io.calledAs}: ${slip}`, 'stderr');
+  }
+  if (line.output === 'json') printJson(io, { added: added.map(aclJson) });
+}
+
+function filtersOf({ resource, entries }: ResourceEntries): AclFilter[] {
+  return (entries.length === 0 ? [ANY_ENTRY] : entries).map((entry) => ({ ...resource, ...entry }));
+}
+
+/** Ends like Kafka's tool when it has no console for its question. */
+function failWithoutConsole({ resource, entries }: ResourceEntries, io: ToolIo): never {
+  const where = `resource filter \`${patternText(resource)}\``;
+  const acls = entries.map((entry) => ({ ...resource, ...entry }));
+  const what =
+    acls.length === 0 ? `delete all ACLs for ${where}` : `remove ACLs: \n ${entryLines(acls)}\n from ${where}`;
+  if (io.terminal.stderr) throw new ToolExit(1, { reason: 'nobody can confirm the removal here; add --force' });
+  io.stdout.write(`Are you sure you want to ${what}? (y/n)\n`);
+  throw new JavaException(
+    'java.lang.NullPointerException',
+    'Cannot invoke "java.io.Console.readLine()" because the return value of "java.lang.System.console()" is null',
+  );
+}
+
+/** Shows the ACLs that would be removed, and asks. Returns those ACLs: one that is added meanwhile must stay. */
+async function confirmedFilters({ admin, io }: Run, filters: readonly AclFilter[]): Promise<readonly AclFilter[]> {
+  const acls = await matchingAcls(admin, filters);
+  if (acls.length === 0) return [];
+  draw(io, await aclTable(acls, io.columns));
+  await askBeforeDeletion(io, 'Remove these ACLs?');
+  return acls;
+}
+
+/** Runs `--remove`: asks for confirmation unless `--force` is given. */
+export async function removeAcls(run: Run): Promise<void> {
+  const { admin, line, io } = run;
+  const requested = requestedAcls(line);
+  const isForced = line.has('force');
+  if (!isForced && !canAsk(io) && requested[0] !== undefined) failWithoutConsole(requested[0], io);
+  const filters = isForced ? requested.flatMap(filtersOf) : await confirmedFilters(run, requested.flatMap(filtersOf));
+  const removed = new Map<string, Acl>();
+  for (const result of filters.length === 0 ? [] : await asExecution(deleteAcls(admin, filters))) {
+    if (result instanceof KafkaError) throw executionException(result);
+    throwFirst(result.map(({ error }) => error));
+    for (const { acl } of result) removed.set(aclKey(acl), acl);
+  }
+  if (line.output === 'json') printJson(io, { removed: [...removed.values()].map(aclJson) });
+  else if (!io.terminal.stdout) return;
+  else if (removed.size === 0) io.stdout.write('No ACL matches, so nothing was removed.\n');
+  else if (isForced) await printTable(io, 'Removed:', [...removed.values()]);
+  else io.stdout.write('Removed.\n');
+}
+
+function printBlocks(acls: readonly Acl[], io: ToolIo): void {
+  const blocks = new Map<string, Acl[]>();
+  for (const acl of acls) getOrInsert(blocks, patternText(acl), () => []).push(acl);
+  for (const [pattern, block] of blocks) {
+    io.stdout.write(`Current ACLs for resource \`${pattern}\`:\n${entryLines(block)}\n\n`);
+  }
+}
+
+/** Runs `--list`. */
+export async function listAcls({ admin, line, io }: Run): Promise<void> {
+  const resources = resourcesOf(line);
+  const principals = principalsOf(line, 'principal');
+  const filters = (resources.length === 0 ? [ANY_RESOURCE] : resources).map((resource) => ({
+    ...resource,
+    ...ANY_ENTRY,
+  }));
+  const all = await matchingAcls(admin, filters);
+  const acls = all.filter(({ principal }) => principals.length === 0 || principals.includes(principal));
+  if (line.output === 'json') printJson(io, acls.map(aclJson));
+  else if (io.terminal.stdout) {
+    draw(io, acls.length === 0 ? 'There are no such ACLs.\n' : await aclTable(acls, io.columns));
+  } else if (principals.length === 0) printBlocks(acls, io);
+  else {
+    for (const principal of principals) {
+      printLine(io, `ACLs for principal \`${principal}\``);
+      printBlocks(
+        acls.filter((acl) => acl.principal === principal),
+        io,
+      );
+    }
+  }
+}

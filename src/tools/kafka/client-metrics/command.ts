@@ -1,0 +1,195 @@
+import { inHashMapOrder } from '../../../base/java/hash.ts';
+import { randomUuid } from '../../../base/random.ts';
+import {
+  AlterConfigOpType,
+  ConfigResourceType,
+  describeConfigs,
+  incrementalAlterConfigs,
+  listConfigResources,
+} from '../../../client/admin/configs.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { illegalArgument } from '../../shared/java/errors.ts';
+import { commandFailed } from '../../shared/java/log-line.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { printLine } from '../../shared/tool.ts';
+import { CLIENT_METRICS_OPTIONS } from './options.ts';
+
+type MetricsLine = CommandLine<typeof CLIENT_METRICS_OPTIONS>;
+
+const SPEC: CommandLineSpec<typeof CLIENT_METRICS_OPTIONS> = {
+  name: 'kafka-client-metrics',
+  options: CLIENT_METRICS_OPTIONS,
+  helpSentence: 'This tool helps to manipulate and describe client metrics configurations.',
+  parserErrors: 'message and usage',
+  examples: [
+    {
+      does: 'ask consumers for their metrics every 30 s',
+      line: '--bootstrap-server localhost:9092 --alter --name consumers --metrics org.apache.kafka.consumer. --interval 30000',
+    },
+    { does: 'see which metrics are requested', line: '--bootstrap-server localhost:9092 --describe' },
+  ],
+};
+
+const ACTIONS = ['alter', 'delete', 'describe', 'list'] as const;
+const MAX_WAIT_MS = 30_000;
+
+interface Run {
+  readonly admin: KafkaClient;
+  readonly line: MetricsLine;
+  readonly io: ToolIo;
+}
+
+function check(line: MetricsLine): void {
+  const actions = line.count(...ACTIONS);
+  const exactlyOne = 'Command must include exactly one action: --alter, --delete, --describe or --list.';
+  if (actions === 0) line.refuseOrAsk(exactlyOne, ACTIONS);
+  if (actions > 1) line.refuse(exactlyOne);
+  if (!line.has('bootstrap-server')) throw illegalArgument('--bootstrap-server must be specified.');
+  line.forbidWith('delete', 'generate-name', 'interval', 'match', 'metrics');
+  line.forbidWith('describe', 'generate-name', 'interval', 'match', 'metrics');
+  line.forbidWith('list', 'name', 'generate-name', 'interval', 'match', 'metrics');
+  if (line.has('alter')) {
+    if (line.count('name', 'generate-name') !== 1) {
+      throw illegalArgument('One of --name or --generate-name must be specified with --alter.');
+    }
+    const interval = line.valueOf('interval') ?? '';
+    if (interval !== '' && !/^[+-]?\d+$/.test(interval)) {
+      throw illegalArgument('Invalid interval value. Enter an integer, or leave empty to reset.');
+    }
+  }
+  if (line.has('delete') && !line.has('name')) {
+    throw illegalArgument('A client metrics resource name must be specified with --delete.');
+  }
+}
+
+function timeoutOf(admin: KafkaClient): number {
+  return Math.min(MAX_WAIT_MS, admin.config.defaultApiTimeoutMs);
+}
+
+async function subscriptions(admin: KafkaClient): Promise<string[]> {
+  const resources = await listConfigResources(admin, [ConfigResourceType.CLIENT_METRICS], {
+    timeoutMs: timeoutOf(admin),
+  });
+  return resources.map(({ name }) => name);
+}
+
+async function configsOf(admin: KafkaClient, name: string): Promise<{ name: string; value: string | null }[]> {
+  const resource = { type: ConfigResourceType.CLIENT_METRICS, name };
+  const [described] = await describeConfigs(admin, [resource], { timeoutMs: timeoutOf(admin) });
+  if (described?.error !== undefined) throw described.error;
+  return inHashMapOrder(described?.entries ?? [], (entry) => entry.name).map((entry) => ({
+    name: entry.name,
+    value: entry.value,
+  }));
+}
+
+async function change(
+  { admin }: Run,
+  name: string,
+  ops: readonly { name: string; op: number; value: string | null }[],
+): Promise<void> {
+  const resource = { type: ConfigResourceType.CLIENT_METRICS, name };
+  const [error] = await incrementalAlterConfigs(admin, [{ resource, ops }], { timeoutMs: timeoutOf(admin) });
+  if (error !== undefined) throw error;
+}
+
+async function alter(run: Run): Promise<void> {
+  const { line, io } = run;
+  const name = line.has('generate-name') ? randomUuid(io.random) : (line.valueOf('name') ?? '');
+  const ops = [
+    ['interval.ms', line.has('interval') ? line.valueOf('interval') : undefined],
+    ['metrics', line.has('metrics') ? line.valuesGiven('metrics').join(',') : undefined],
+    ['match', line.has('match') ? line.valuesGiven('match').join(',') : undefined],
+  ].flatMap(([config, value]) => {
+    if (config === undefined || value === undefined) return [];
+    return [{ name: config, op: value === '' ? AlterConfigOpType.DELETE : AlterConfigOpType.SET, value }];
+  });
+  await change(run, name, ops);
+  if (line.output === 'json')
+    printJson(io, { name, changed: ops.map(({ name: config, value }) => ({ config, value })) });
+  else printLine(io, `Altered client metrics config for ${name}.`);
+}
+
+async function remove(run: Run): Promise<void> {
+  const name = run.line.valueOf('name') ?? '';
+  const configs = await configsOf(run.admin, name);
+  await change(
+    run,
+    name,
+    configs.map((config) => ({ ...config, op: AlterConfigOpType.DELETE })),
+  );
+  if (run.line.output === 'json') printJson(run.io, { deleted: name });
+  else printLine(run.io, `Deleted client metrics config for ${name}.`);
+}
+
+async function describe({ admin, line, io }: Run): Promise<void> {
+  const requestedName = line.valueOf('name');
+  const all = await subscriptions(admin);
+  if (requestedName !== undefined && !all.includes(requestedName)) {
+    if (line.output === 'json') printJson(io, []);
+    else printLine(io, `The client metric resource ${requestedName} doesn't exist and doesn't have dynamic config.`);
+    return;
+  }
+  const documents: unknown[] = [];
+  for (const name of requestedName === undefined ? all : [requestedName]) {
+    const configs = await configsOf(admin, name);
+    if (line.output === 'json') {
+      documents.push({ name, configs: Object.fromEntries(configs.map((config) => [config.name, config.value])) });
+      continue;
+    }
+    printLine(io, `Client metrics configs for ${name} are:`);
+    if (io.terminal.stdout) {
+      draw(
+        io,
+        await terminalTable(
+          ['Config', 'Value'],
+          configs.map((config) => [config.name, config.value ?? '']),
+          io.columns,
+        ),
+      );
+    } else for (const config of configs) printLine(io, `  ${config.name}=${config.value}`);
+  }
+  if (line.output === 'json') printJson(io, documents);
+}
+
+async function list({ admin, line, io }: Run): Promise<void> {
+  const names = await subscriptions(admin);
+  if (line.output === 'json') printJson(io, names);
+  else if (names.length === 0 && io.terminal.stdout) io.stdout.write('No metrics are requested from clients.\n');
+  else for (const name of names.length === 0 ? [''] : names) printLine(io, name);
+}
+
+const RUN = { alter, delete: remove, describe, list };
+
+export const tool: Tool = {
+  name: 'kafka-client-metrics',
+  summary: 'say which metrics clients should send',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    try {
+      check(line);
+    } catch (error) {
+      throw messageAndTrace(error);
+    }
+    const address = {
+      bootstrapServer: line.valueOf('bootstrap-server'),
+      commandConfig: line.valueOf('command-config'),
+    };
+    const admin = await openAdmin(io, address).catch((error: unknown) => {
+      throw messageAndTrace(error);
+    });
+    try {
+      await RUN[ACTIONS.find((action) => line.has(action)) ?? 'list']({ admin, line, io });
+      return 0;
+    } catch (error) {
+      return commandFailed(io, 'client metrics command', error, 'org.apache.kafka.tools.ClientMetricsCommand');
+    } finally {
+      admin.close();
+    }
+  },
+};

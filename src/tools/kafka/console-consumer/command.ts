@@ -1,0 +1,109 @@
+import { Fetcher } from '../../../client/consumer/fetcher.ts';
+import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
+import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { formatterOf } from '../../shared/formatters/formatters.ts';
+import { constructionFailure, illegalArgument, type JavaException } from '../../shared/java/errors.ts';
+import { javaRegex } from '../../shared/java/regex.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/records/console-run.ts';
+import { watchOpenTransactions } from '../../shared/records/open-transactions.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { RecordSource } from './consuming.ts';
+import { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
+import { type ConsumerSettings, readSettings } from './settings.ts';
+
+const SPEC: CommandLineSpec<typeof CONSOLE_CONSUMER_OPTIONS> = {
+  name: 'kafka-console-consumer',
+  options: CONSOLE_CONSUMER_OPTIONS,
+  helpSentence: 'This tool helps to read data from Kafka topics and outputs it to standard output.',
+  parserErrors: 'message and usage',
+  examples: [
+    { does: 'print a whole topic', line: '--bootstrap-server localhost:9092 --topic my-topic --from-beginning' },
+    {
+      does: 'print the key before each value',
+      line: '--bootstrap-server localhost:9092 --topic t --formatter-property print.key=true',
+    },
+  ],
+};
+
+const PROTOCOL_NOTICE =
+  'The consumer rebalance protocol (KIP-848) is production-ready! Set group.protocol=consumer to try it out. ' +
+  'See https://kafka.apache.org/documentation/#consumer_rebalance_protocol\n';
+const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleConsumer';
+const DEFAULT_PROTOCOL = 'classic';
+
+/** Opens the consumer. Throws the same errors as Kafka's tool. */
+async function openConstructed(settings: ConsumerSettings, io: ToolIo): Promise<RecordSource> {
+  try {
+    return await openSource(settings, io);
+  } catch (error) {
+    throw constructionFailure('consumer', error);
+  }
+}
+
+async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<RecordSource> {
+  const { properties, topic, include, partition, offset } = settings;
+  const isForPerson = io.terminal.stderr;
+  const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
+  const environment = { clock: io.clock, random: io.random, logger: clientLogger(io) };
+  if (partition !== undefined && topic !== undefined) {
+    const fetcher = await Fetcher.create(properties, { environment });
+    if (topic === '') throw illegalArgument('Topic partitions to assign to cannot have null or empty topic');
+    fetcher.assign([{ topic, partition, offset }]);
+    if (explainsWaits) void watchOpenTransactions(fetcher.client.apart, () => fetcher.assignment, io);
+    return {
+      poll: (timeoutMs, visit, maxRecords) => fetcher.poll(timeoutMs, visit, maxRecords),
+      close: async () => {
+        fetcher.close();
+        return true;
+      },
+    };
+  }
+  const excludeInternal = properties.get('exclude.internal.topics')?.trim().toLowerCase() !== 'false';
+  const protocol = properties.get('group.protocol') ?? DEFAULT_PROTOCOL;
+  // This notice is for people who configure clients, not for a person who just reads records.
+  const notice = protocol.toLowerCase() === DEFAULT_PROTOCOL && !io.terminal.stderr ? PROTOCOL_NOTICE : '';
+  const refuse = (error: JavaException): never => {
+    io.stderr.write(notice);
+    throw error;
+  };
+  if (topic === '') refuse(illegalArgument(EMPTY_TOPIC));
+  if (include === '') refuse(illegalArgument('Topic pattern to subscribe to cannot be empty'));
+  if (isForPerson && topic !== undefined) void noteMissingTopic(topic, properties, io);
+  const request = topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
+  const source = await GroupConsumer.create(properties, request, {
+    environment,
+    mayCommit: () => io.stdout.failure === undefined,
+  });
+  io.stderr.write(notice);
+  if (explainsWaits) void watchOpenTransactions(source.client.apart, () => source.owned, io);
+  return {
+    poll: (...args) => source.poll(...args),
+    close(timeoutMs) {
+      // Kafka's tool gives back the records that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
+      source.seekToUnread();
+      return source.close(timeoutMs);
+    },
+  };
+}
+
+/** kafka-console-consumer. A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */
+export const tool: Tool = {
+  name: 'kafka-console-consumer',
+  summary: 'print the records of topics',
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    return runConsole(line, io, LOGGER, async () => {
+      const settings = readSettings(line, io);
+      const formatter = await formatterOf(line, io);
+      const { partition, properties, timeoutMs } = settings;
+      return async () => ({
+        source: await openConstructed(settings, io),
+        formatter,
+        timeoutMs,
+        onError: line.has('skip-message-on-error') ? 'skipping' : undefined,
+        commits: partition === undefined && properties.get('enable.auto.commit')?.trim().toLowerCase() !== 'false',
+      });
+    });
+  },
+};

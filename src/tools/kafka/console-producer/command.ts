@@ -1,0 +1,115 @@
+import { Producer } from '../../../client/producer/producer.ts';
+import { exceptionName } from '../../../network/errors.ts';
+import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { EndRequest } from '../../shared/end-request.ts';
+import { constructionFailure, illegalArgument, JavaException, javaTrace } from '../../shared/java/errors.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { JoptError } from '../../shared/options/jopt-error.ts';
+import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
+import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
+import { DeliveryReport, LineProducer } from './producing.ts';
+import { checkLine, hasBatchSize, type ProducerLine, producerProperties, readerProperties } from './settings.ts';
+
+const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
+  name: 'kafka-console-producer',
+  options: CONSOLE_PRODUCER_OPTIONS,
+  helpSentence: 'This tool helps to read data from standard input and publish it to Kafka.',
+  parserErrors: 'message and usage',
+  examples: [
+    { does: 'send each line that you type', line: '--bootstrap-server localhost:9092 --topic my-topic' },
+    {
+      does: 'send lines with a key, such as key:value',
+      line: '--bootstrap-server localhost:9092 --topic t --reader-property parse.key=true --reader-property key.separator=:',
+    },
+  ],
+};
+
+const KNOWN_READERS = ['org.apache.kafka.tools.LineMessageReader', 'LineMessageReader'];
+
+function readerOf(line: ProducerLine, io: ToolIo): LineMessageReader {
+  const className = line.valueOf('line-reader') ?? '';
+  if (/^java\./.test(className)) {
+    throw illegalArgument('The reader must implement org.apache.kafka.tools.api.RecordReader interface');
+  }
+  if (!KNOWN_READERS.includes(className)) throw new JavaException('java.lang.ClassNotFoundException', className);
+  return new LineMessageReader(readerProperties(line, io));
+}
+
+/** The first line of the stack trace that Kafka's tool prints before it ends. */
+function traceHead(error: unknown): string {
+  if (error instanceof LineFormatError) return `org.apache.kafka.common.KafkaException: ${error.message}`;
+  if (error instanceof SyntaxError) return `java.util.regex.PatternSyntaxException: ${error.message}`;
+  const exception = exceptionName(error);
+  const message = error instanceof Error ? error.message : String(error);
+  const failure = constructionFailure('producer', error);
+  if (failure !== error) return javaTrace(failure);
+  return exception === 'java.lang.RuntimeException' ? javaTrace(error) : `${exception}: ${message}`;
+}
+
+async function produce(line: ProducerLine, io: ToolIo): Promise<number> {
+  // A person who types lines sees the progress without a display.
+  const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
+  try {
+    return await produceWithProgress(progress, line, io);
+  } finally {
+    progress.stop();
+  }
+}
+
+async function produceWithProgress(progress: Progress, line: ProducerLine, io: ToolIo): Promise<number> {
+  const report = new DeliveryReport(io, progress);
+  const sync = line.has('sync');
+  const reader = readerOf(line, io);
+  const producer = await Producer.create(producerProperties(line, io), {
+    environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+    // Records that are lost because of a signal are counted but not listed.
+    onBatch: (result) => report.batchDone(result, !sync && !producer.client.isClosed),
+  });
+  // Buffered records are still sent after a signal, like in the shutdown hook of Kafka's tool.
+  const endRequest = new EndRequest(
+    io,
+    () => io.stdin.destroy(),
+    () => void producer.close(0),
+  );
+  let failure: unknown;
+  try {
+    await new LineProducer(producer, reader, report, io, { sync, hasBatchSize: hasBatchSize(line, io) }).run();
+  } catch (error) {
+    if (endRequest.exitCode === undefined) failure = error;
+  }
+  if (failure !== undefined) {
+    progress.makeRoom();
+    io.stderr.write(`${traceHead(failure)}\n`);
+  }
+  await producer.close();
+  endRequest.release();
+  progress.stop();
+  if (failure !== undefined) return 1;
+  if (report.lost === 0) return endRequest.exitCode ?? 0;
+  // Kafka's tool ends with 0 here. But a script that sends data through a pipe must notice when records are lost.
+  io.stderr.write(`${report.lost} of ${report.accepted} records were not delivered\n`);
+  return endRequest.exitCode ?? 1;
+}
+
+export const tool: Tool = {
+  name: 'kafka-console-producer',
+  summary: 'send each line of the input as a record',
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    try {
+      checkLine(line, io);
+      return await produce(line, io);
+    } catch (error) {
+      if (error instanceof JoptError) io.stderr.write(`${error.message}\n`);
+      else if (isExpected(error)) io.stderr.write(`${traceHead(error)}\n`);
+      else throw error;
+      return 1;
+    }
+  },
+};
+
+function isExpected(error: unknown): boolean {
+  return error instanceof Error && error.name !== 'ToolExit' && !(error instanceof TypeError);
+}

@@ -1,0 +1,242 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
+import { exceptionName } from '../../../network/errors.ts';
+import { JavaException } from '../../shared/java/errors.ts';
+import { logLine } from '../../shared/java/log-line.ts';
+import { allowLargeBatches } from '../../shared/records/large-batches.ts';
+import { LineError, LineScanner, maxLineBytes } from '../../shared/records/line-scanner.ts';
+import { printAdvice } from '../../shared/refusals/advice.ts';
+import type { Progress } from '../../shared/terminal/progress.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { LineMessageReader, LineRecord } from './line-message-reader.ts';
+
+const CALLBACK_LOGGER = 'org.apache.kafka.clients.producer.internals.ErrorLoggingCallback';
+
+function futureException(error: KafkaError): JavaException {
+  return new JavaException('java.util.concurrent.ExecutionException', `${exceptionName(error)}: ${error.message}`);
+}
+
+function sizeText(bytes: number): string {
+  return bytes < 0 ? 'null' : `${bytes} bytes`;
+}
+
+/**
+ * Sends lines as records. Most lines are copied from the input directly into the producer's batch. An object is only created for
+ * a line that must be parsed or that arrives before the topic is known.
+ */
+export class LineProducer {
+  readonly #producer: Producer;
+  readonly #reader: LineMessageReader;
+  readonly #report: DeliveryReport;
+  readonly #io: ToolIo;
+  readonly #sync: boolean;
+  readonly #hasBatchSize: boolean;
+  readonly #isTyped: boolean;
+  #isConnected = false;
+  #hasNoted = false;
+  #mustDrain = false;
+  /** The arrival time of the chunk; it is the timestamp of its records. */
+  #nowMs = -1;
+  /** Lines that cannot be sent immediately. */
+  #held: Buffer[] = [];
+
+  /** @param options hasBatchSize: true when the user chose batch.size; it is then never changed */
+  constructor(
+    producer: Producer,
+    reader: LineMessageReader,
+    report: DeliveryReport,
+    io: ToolIo,
+    options: { readonly sync: boolean; readonly hasBatchSize: boolean },
+  ) {
+    this.#producer = producer;
+    this.#reader = reader;
+    this.#report = report;
+    this.#io = io;
+    this.#sync = options.sync;
+    this.#hasBatchSize = options.hasBatchSize;
+    this.#isTyped = io.terminal.stdin && io.terminal.stdout;
+  }
+
+  /**
+   * Reads the whole input. Rejects with LineFormatError when a line is not a record. With `--sync` it also rejects with an
+   * ExecutionException when a record is not delivered.
+   */
+  async run(): Promise<void> {
+    if (this.#isTyped) return this.#runTyped();
+    const scanner = new LineScanner(
+      (source, start, end) => this.#sendOrHold(source, start, end),
+      false,
+      maxLineBytes(this.#producer.config.maxRequestSize),
+    );
+    for await (const chunk of this.#io.stdin) {
+      this.#nowMs = this.#io.clock.nowMs();
+      try {
+        scanner.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk)));
+      } catch (error) {
+        if (!(error instanceof LineError)) throw error;
+        await this.#sendHeld();
+        throw new JavaException('org.apache.kafka.common.errors.RecordTooLargeException', error.message);
+      }
+      await this.#sendHeld();
+    }
+    scanner.end();
+    await this.#sendHeld();
+  }
+
+  // Typed lines are sent as soon as Enter is pressed. Each goes to another partition, so that a person can see how work is
+  // distributed.
+  async #runTyped(): Promise<void> {
+    const { TypedLines } = await import('../../shared/records/typed-lines.ts');
+    this.#producer.takesTurns = true;
+    for await (const lines of new TypedLines(this.#io, '>').read()) {
+      this.#held.push(...lines.map((line) => Buffer.from(line)));
+      await this.#sendHeld();
+      void this.#producer.flush();
+    }
+  }
+
+  #sendOrHold(source: Buffer, start: number, end: number): void {
+    if (!this.#isConnected || this.#sync) {
+      this.#held.push(Buffer.from(source.subarray(start, end)));
+      return;
+    }
+    if (this.#reader.isPlain) {
+      this.#reader.skipLine();
+      this.#sendSlice(source, start, end);
+    } else {
+      this.#send(this.#reader.read(source.toString('utf8', start, end)));
+    }
+  }
+
+  async #sendHeld(): Promise<void> {
+    const lines = this.#held;
+    this.#held = [];
+    for (const line of lines) {
+      const record = this.#reader.read(line.toString());
+      if (await this.#connect(record)) {
+        this.#send(record);
+        if (this.#sync) await this.#waitForDelivery();
+      }
+    }
+    while (this.#mustDrain) {
+      this.#mustDrain = false;
+      await this.#producer.drained();
+    }
+  }
+
+  // Flushes at once: no other record can join the batch, so waiting for linger.ms is useless.
+  async #waitForDelivery(): Promise<void> {
+    await this.#producer.flush();
+    const error = this.#report.firstError;
+    if (error !== undefined) throw futureException(error);
+  }
+
+  // Kafka's send waits for the topic again with every record, and fails that record when the topic does not appear.
+  async #connect(record: LineRecord): Promise<boolean> {
+    if (this.#isConnected) return true;
+    try {
+      await this.#producer.connectTopic(this.#reader.topic);
+      this.#isConnected = true;
+      if (!this.#hasBatchSize && !this.#sync) void allowLargeBatches(this.#producer, this.#reader.topic);
+      return true;
+    } catch (error) {
+      this.#noteInvalidTopic(error);
+      this.#refused(error, record.key?.length ?? -1, record.value?.length ?? -1);
+      return false;
+    }
+  }
+
+  // Java's client logs this once, when it receives the metadata.
+  #noteInvalidTopic(error: unknown): void {
+    if (!(error instanceof KafkaError) || error.errorName !== 'INVALID_TOPIC_EXCEPTION' || this.#hasNoted) return;
+    this.#hasNoted = true;
+    const { logPrefix } = this.#producer.client.config;
+    const text = `Metadata response reported invalid topics [${this.#reader.topic}]`;
+    logLine(this.#io, 'ERROR', `${logPrefix}${text}`, 'org.apache.kafka.clients.Metadata');
+  }
+
+  #sendSlice(source: Buffer, start: number, end: number): void {
+    try {
+      if (!this.#producer.sendSlice(this.#reader.topic, -1, this.#nowMs, source, 0, -1, start, end - start)) {
+        this.#mustDrain = true;
+      }
+    } catch (error) {
+      this.#refused(error, -1, end - start);
+    }
+  }
+
+  #send(record: LineRecord): void {
+    try {
+      if (!this.#producer.send(this.#reader.topic, record)) this.#mustDrain = true;
+    } catch (error) {
+      this.#refused(error, record.key?.length ?? -1, record.value?.length ?? -1);
+    }
+  }
+
+  // Handles a record that could not be added to a batch.
+  #refused(error: unknown, keyBytes: number, valueBytes: number): void {
+    if (!(error instanceof KafkaError)) throw error;
+    if (this.#producer.client.isClosed) {
+      // The producer was closed after a signal.
+      this.#report.notSent();
+      return;
+    }
+    if (this.#sync) throw futureException(error);
+    logFailedRecord(this.#io, this.#reader.topic, keyBytes, valueBytes, error);
+  }
+}
+
+/** Logs the two lines of Kafka's tool for a record that was not delivered. A size of -1 means null. */
+function logFailedRecord(io: ToolIo, topic: string, keyBytes: number, valueBytes: number, error: KafkaError): void {
+  const sizes = `key: ${sizeText(keyBytes)}, value: ${sizeText(valueBytes)}`;
+  logLine(io, 'ERROR', `Error when sending message to topic ${topic} with ${sizes} with error:`, CALLBACK_LOGGER);
+  io.stderr.write(`${exceptionName(error)}: ${error.message}\n`);
+  printAdvice(io);
+}
+
+/** Counts the delivered and lost records, and logs the lost ones. */
+export class DeliveryReport {
+  readonly #io: ToolIo;
+  readonly #progress: Progress;
+  #lost = 0;
+  #accepted = 0;
+  #firstError: KafkaError | undefined;
+
+  constructor(io: ToolIo, progress: Progress) {
+    this.#io = io;
+    this.#progress = progress;
+  }
+
+  /** The number of accepted records that were not delivered. */
+  get lost(): number {
+    return this.#lost;
+  }
+
+  get accepted(): number {
+    return this.#accepted;
+  }
+
+  /** Counts a line that was not sent because the producer was already closed. */
+  notSent(): void {
+    this.#accepted++;
+    this.#lost++;
+  }
+
+  get firstError(): KafkaError | undefined {
+    return this.#firstError;
+  }
+
+  batchDone(result: BatchResult, isLogged: boolean): void {
+    this.#accepted += result.recordCount;
+    this.#progress.advanceTo(this.#accepted - this.#lost);
+    const { error } = result;
+    if (error === undefined) return;
+    this.#lost += result.recordCount;
+    this.#firstError ??= error;
+    if (!isLogged) return;
+    this.#progress.makeRoom();
+    result.forEachRecord(({ keyLength, valueLength }) => {
+      logFailedRecord(this.#io, result.topic, keyLength, valueLength, error);
+    });
+  }
+}

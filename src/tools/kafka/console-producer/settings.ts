@@ -1,0 +1,117 @@
+import { type Properties, parseKeyValues } from '../../../configs/properties.ts';
+import { bootstrapAddressProblem } from '../../shared/connection/bootstrap-address.ts';
+import { clusterNames } from '../../shared/names/cluster-names.ts';
+import { readCommandConfig, readSettingsFile } from '../../shared/options/command-config.ts';
+import type { CommandLine } from '../../shared/options/command-line.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
+
+export type ProducerLine = CommandLine<typeof CONSOLE_PRODUCER_OPTIONS>;
+type Name = keyof typeof CONSOLE_PRODUCER_OPTIONS & string;
+
+/** The current names of options, with their names before KIP-1147. */
+const RENAMED: readonly (readonly [current: Name, old: Name])[] = [
+  ['command-config', 'producer.config'],
+  ['command-property', 'producer-property'],
+  ['reader-property', 'property'],
+];
+
+/** Refuses contradictory options and warns about old names, before anything else happens, like Kafka's tool. */
+export function checkLine(line: ProducerLine, io: ToolIo): void {
+  // The list of topics to choose from comes from the broker, so its address is needed first.
+  if (line.count('topic', 'bootstrap-server') === 0) {
+    line.refuseOrAsk('Missing required argument "[topic]"', ['bootstrap-server']);
+  }
+  const commandConfig = line.valueOf('command-config') ?? line.valueOf('producer.config');
+  line.requireOrChoose(['topic'], clusterNames(io, line.valueOf('bootstrap-server'), commandConfig), {
+    acceptsOthers: true,
+  });
+  for (const [current, old] of RENAMED) {
+    if (line.has(current) && line.has(old)) {
+      line.refuse(`Options --${current} and --${old} cannot be specified together.`);
+    }
+  }
+  const warn = (old: Name, when: string, current: Name) => {
+    if (!line.has(old)) return;
+    io.stdout.write(`Warning: --${old} is deprecated and will be removed in ${when}. Use --${current} instead.\n`);
+  };
+  warn('producer-property', 'a future version', 'command-property');
+  warn('producer.config', 'a future version', 'command-config');
+  warn('property', 'a future version', 'reader-property');
+  warn('max-partition-memory-bytes', 'Apache Kafka 5.0', 'batch-size');
+  checkBootstrap(line);
+}
+
+function checkBootstrap(line: ProducerLine): void {
+  const text = line.valueOf('bootstrap-server') ?? '';
+  if (text.trim() === '') line.refuseOrAsk('Error while validating the bootstrap address\n', ['bootstrap-server']);
+  const problem = bootstrapAddressProblem(text);
+  if (problem !== undefined) line.refuse(problem);
+}
+
+function eitherName(line: ProducerLine, current: Name, old: Name): Name {
+  return line.has(old) ? old : current;
+}
+
+function fileOf(line: ProducerLine, name: Name, io: ToolIo): Properties {
+  const path = line.has(name) ? line.valueOf(name) : undefined;
+  return path === undefined ? new Map() : readSettingsFile(path, io);
+}
+
+/** The properties for the line reader. */
+export function readerProperties(line: ProducerLine, io: ToolIo): Properties {
+  const properties = fileOf(line, 'reader-config', io);
+  properties.set('topic', line.valueOf('topic') ?? '');
+  const given = parseKeyValues(line.valuesOf(eitherName(line, 'reader-property', 'property')));
+  for (const [name, value] of given) properties.set(name, value);
+  return properties;
+}
+
+/** Options that set a property. Typed options take precedence over files and properties; their defaults do not. */
+const SETTING_OPTIONS: readonly (readonly [setting: string, option: Name, type: 'string' | 'int' | 'long'])[] = [
+  ['linger.ms', 'timeout', 'long'],
+  ['acks', 'request-required-acks', 'string'],
+  ['request.timeout.ms', 'request-timeout-ms', 'int'],
+  ['retries', 'message-send-max-retries', 'int'],
+  ['retry.backoff.ms', 'retry-backoff-ms', 'long'],
+  ['send.buffer.bytes', 'socket-buffer-size', 'int'],
+  ['buffer.memory', 'max-memory-bytes', 'long'],
+  ['batch.size', 'batch-size', 'int'],
+  ['batch.size', 'max-partition-memory-bytes', 'int'],
+  ['metadata.max.age.ms', 'metadata-expiry-ms', 'long'],
+  ['max.block.ms', 'max-block-ms', 'long'],
+];
+
+// The option without a value means gzip. Properties cannot set the codec.
+function codecOf(line: ProducerLine): string {
+  if (!line.has('compression-codec')) return 'none';
+  const codec = line.valueOf('compression-codec');
+  return codec === undefined || codec === '' ? 'gzip' : codec;
+}
+
+function givenProperties(line: ProducerLine, io: ToolIo): Properties {
+  const properties = readCommandConfig(line.valueOf(eitherName(line, 'command-config', 'producer.config')), io);
+  const given = parseKeyValues(line.valuesOf(eitherName(line, 'command-property', 'producer-property')));
+  for (const [name, value] of given) properties.set(name, value);
+  return properties;
+}
+
+/** True when the user chose batch.size, by an option, a property or a file. */
+export function hasBatchSize(line: ProducerLine, io: ToolIo): boolean {
+  return line.count('batch-size', 'max-partition-memory-bytes') > 0 || givenProperties(line, io).has('batch.size');
+}
+
+/** The producer's settings, by Kafka's names. Throws JoptError, or Node's error when a file cannot be read. */
+export function producerProperties(line: ProducerLine, io: ToolIo): Properties {
+  const properties = givenProperties(line, io);
+  properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
+  properties.set('compression.type', codecOf(line));
+  if (!properties.has('client.id')) properties.set('client.id', 'console-producer');
+  for (const [setting, option, type] of SETTING_OPTIONS) {
+    if (!line.has(option) && properties.has(setting)) continue;
+    const number = { string: () => undefined, int: () => line.integerOf(option), long: () => line.longOf(option) };
+    const value = number[type]() ?? line.valueOf(option);
+    if (value !== undefined) properties.set(setting, String(value));
+  }
+  return properties;
+}

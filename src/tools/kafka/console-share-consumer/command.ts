@@ -1,0 +1,129 @@
+import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { clientLogger } from '../../shared/connection/client-logger.ts';
+import type { MessageFormatter } from '../../shared/formatters/formatter.ts';
+import { formatterOf } from '../../shared/formatters/formatters.ts';
+import { constructionFailure, illegalArgument } from '../../shared/java/errors.ts';
+import { clusterNames } from '../../shared/names/cluster-names.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type ConsoleRun, EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/records/console-run.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { givenProperties, timeoutOf } from '../console-consumer/settings.ts';
+import { ShareNotes } from './notes.ts';
+import { CONSOLE_SHARE_CONSUMER_OPTIONS } from './options.ts';
+
+type Line = CommandLine<typeof CONSOLE_SHARE_CONSUMER_OPTIONS>;
+
+const SPEC: CommandLineSpec<typeof CONSOLE_SHARE_CONSUMER_OPTIONS> = {
+  name: 'kafka-console-share-consumer',
+  options: CONSOLE_SHARE_CONSUMER_OPTIONS,
+  helpSentence: 'This tool helps to read data from Kafka topics using share groups and outputs it to standard output.',
+  parserErrors: 'message and usage',
+  examples: [
+    {
+      does: 'take new records from a queue; start it twice to share them',
+      line: '--bootstrap-server localhost:9092 --topic jobs --group workers',
+    },
+    {
+      does: 'give records back, and see them come again',
+      line: '--bootstrap-server localhost:9092 --topic jobs --release --formatter-property print.delivery=true',
+    },
+  ],
+};
+
+const DEFAULT_NAME = 'console-share-consumer';
+const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleShareConsumer';
+/** At the end, the reader of the output has this time to take the last records. */
+const LAST_OUTPUT_MS = 500;
+
+function propertiesOf(line: Line, io: ToolIo): Properties {
+  if (!line.has('topic')) {
+    const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+    const missing = line.has('bootstrap-server') ? 'topic' : 'bootstrap-server';
+    line.refuseOrAsk('--topic is a required argument', [missing], names, { acceptsOthers: true });
+  }
+  line.require('bootstrap-server');
+  if (line.count('reject', 'release') > 1) line.refuse('At most one of --reject and --release may be specified.');
+  return new Map([
+    ['client.id', DEFAULT_NAME],
+    ['group.id', DEFAULT_NAME],
+    ...givenProperties(line, io, 'consumer-config'),
+  ]);
+}
+
+/** Wraps a formatter, so that each record is acknowledged when it is formatted. */
+function acknowledging(
+  formatter: MessageFormatter,
+  consumer: ShareConsumer,
+  line: Line,
+  notes: ShareNotes,
+): MessageFormatter {
+  const outcome = line.has('reject') ? 'REJECT' : line.has('release') ? 'RELEASE' : 'ACCEPT';
+  return {
+    writeTo(record, origin, output) {
+      notes.delivered(record.offset, origin, output);
+      try {
+        formatter.writeTo(record, origin, output);
+      } catch (error) {
+        consumer.acknowledge(line.has('reject-message-on-error') ? 'REJECT' : 'RELEASE');
+        throw error;
+      }
+      consumer.acknowledge(outcome);
+    },
+  };
+}
+
+/** Resolves to true when all output has left this process. */
+function isPrinted({ stdout, clock }: ToolIo): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = clock.schedule(LAST_OUTPUT_MS, () => resolve(false));
+    void stdout.drained().then(() => {
+      timer.cancel();
+      resolve(!stdout.closed);
+    });
+  });
+}
+
+async function open(line: Line, properties: Properties, formatter: MessageFormatter, io: ToolIo): Promise<ConsoleRun> {
+  const topic = line.valueOf('topic') ?? '';
+  if (topic.trim() === '') throw illegalArgument(EMPTY_TOPIC);
+  const timeoutMs = timeoutOf(line.integerOf('timeout-ms'));
+  if (io.terminal.stderr) void noteMissingTopic(topic, properties, io);
+  const consumer = await ShareConsumer.create(properties, [topic], {
+    environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+    onAssigned: (partitions) => notes.assigned(partitions),
+    onAcknowledged: (result) => notes.acknowledged(result),
+  }).catch((error: unknown) => {
+    throw constructionFailure('share consumer', error);
+  });
+  const notes: ShareNotes = new ShareNotes(consumer.client, properties.get('group.id') ?? '', topic, io);
+  return {
+    source: {
+      poll: (pollMs, visit, maxRecords) => consumer.poll(pollMs, visit, maxRecords),
+      close: async (closeMs) => {
+        notes.end();
+        // Records that are accepted but never printed would be lost.
+        if (closeMs === 0 || !(await isPrinted(io))) consumer.discardAcknowledgements();
+        await consumer.close(closeMs);
+        return true;
+      },
+    },
+    formatter: acknowledging(formatter, consumer, line, notes),
+    timeoutMs,
+    onError: line.has('reject-message-on-error') ? 'rejecting' : undefined,
+    commits: true,
+  };
+}
+
+export const tool: Tool = {
+  name: 'kafka-console-share-consumer',
+  summary: 'print records as a member of a share group, like from a queue',
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    return runConsole(line, io, LOGGER, async () => {
+      const properties = propertiesOf(line, io);
+      const formatter = await formatterOf(line, io);
+      return () => open(line, properties, formatter, io);
+    });
+  },
+};

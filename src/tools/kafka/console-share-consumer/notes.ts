@@ -1,0 +1,142 @@
+import type { Timer } from '../../../base/clock.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { offeredCommand } from '../../../base/text/offered-command.ts';
+import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
+import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
+import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { counted, partitionsText } from '../../ottla/consume/introduction.ts';
+import { wholeRanges } from '../../ottla/consume/ranges.ts';
+import type { RecordOrigin } from '../../shared/formatters/formatter.ts';
+import { siblingTool } from '../../shared/groups/sibling-tools.ts';
+import { openTransactionsText } from '../../shared/records/open-transactions.ts';
+import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+/** The time without records after which a person is told why none come. */
+const PATIENCE_MS = 1500;
+
+/** Explains on stderr what a share group does. A pipe is only told about failed acknowledgements. */
+export class ShareNotes {
+  readonly #client: KafkaClient;
+  readonly #group: string;
+  readonly #topic: string;
+  readonly #io: ToolIo;
+  /** Texts that are said only once. */
+  readonly #said = new Set<string>();
+  #partitions: readonly TopicPartition[] = [];
+  #assignmentText = '';
+  #recordCount = 0;
+  #lastOrigin: RecordOrigin | undefined;
+  #lastOffset = -1;
+  #timer: Timer | undefined;
+  #isEnded = false;
+
+  /** @param client the client of the consumer; questions end when it is closed */
+  constructor(client: KafkaClient, group: string, topic: string, io: ToolIo) {
+    // The consumer's own connections are busy with fetches that wait.
+    this.#client = client.apart;
+    this.#group = group;
+    this.#topic = topic;
+    this.#io = io;
+  }
+
+  assigned(partitions: readonly TopicPartition[]): void {
+    const text = partitionsText(partitions);
+    if (!this.#io.terminal.stderr) return;
+    this.#sayOnce('joined the share group; each record goes to one of its members; Ctrl-C ends');
+    if (text === this.#assignmentText) return;
+    this.#say(text === '' ? 'this member has no partitions now' : `this member reads ${text}`);
+    this.#assignmentText = text;
+    this.#partitions = partitions;
+    this.#watchForSilence();
+  }
+
+  /** Notes a record before it is printed. Neighbouring records with the same delivery count share one remark. */
+  delivered(offset: number, origin: RecordOrigin, output: OutputBuffer): void {
+    if (!this.#io.terminal.stderr) return;
+    this.#recordCount++;
+    this.#watchForSilence();
+    const isNeighbour = origin === this.#lastOrigin && offset === this.#lastOffset + 1;
+    this.#lastOrigin = origin;
+    this.#lastOffset = offset;
+    const { topic, partition, deliveryCount = 1 } = origin;
+    if (deliveryCount <= 1 || isNeighbour) return;
+    output.flush();
+    this.#sayOnce(
+      'a record comes again when a member releases it or keeps it too long, up to share.delivery.count.limit times',
+    );
+    this.#say(`delivery ${deliveryCount} of ${partitionName(topic, partition)} from offset ${offset}`);
+  }
+
+  acknowledged({ topic, partition, error }: AcknowledgeResult): void {
+    if (error === undefined) return;
+    const reason = error.errorName === 'INVALID_RECORD_STATE' ? 'their locks had run out' : error.message;
+    this.#sayOnce(`records of ${partitionName(topic, partition)} were not acknowledged and may come again: ${reason}`);
+  }
+
+  end(): void {
+    this.#isEnded = true;
+  }
+
+  #say(text: string): void {
+    this.#io.stderr.write(`${safeLine(this.#group)}: ${text}\n`);
+  }
+
+  #sayOnce(text: string): void {
+    if (!this.#said.has(text)) this.#say(text);
+    this.#said.add(text);
+  }
+
+  #watchForSilence(): void {
+    if (this.#timer !== undefined) return;
+    const recordCount = this.#recordCount;
+    this.#timer = this.#client.schedule(PATIENCE_MS, () => {
+      this.#timer = undefined;
+      if (recordCount === this.#recordCount) void this.#explainSilence();
+      else this.#watchForSilence();
+    });
+  }
+
+  async #explainSilence(): Promise<void> {
+    const recordCount = this.#recordCount;
+    // Without an answer there is nothing to explain. A lost broker is reported elsewhere.
+    const reason = await this.#reasonToWait().catch(() => undefined);
+    if (reason !== undefined && recordCount === this.#recordCount && !this.#isEnded) this.#sayOnce(reason);
+  }
+
+  async #reasonToWait(): Promise<string | undefined> {
+    const client = this.#client;
+    const partitions = this.#partitions;
+    if (partitions.length === 0) return undefined;
+    const [offsets, [configs], ranges] = await Promise.all([
+      listShareGroupOffsets(client, this.#group),
+      describeConfigs(client, [{ type: ConfigResourceType.GROUP, name: this.#group }]),
+      wholeRanges(client, partitions, false),
+    ]);
+    const config = (name: string) => configs?.entries.find((entry) => entry.name === name)?.value;
+    const isOwn = ({ topic, partition }: TopicPartition) =>
+      topic === this.#topic && partitions.some((own) => own.partition === partition);
+    const lag = offsets.filter(isOwn).reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
+    // The lag does not show an open transaction: a group that has read nothing yet has no lag.
+    const isReadCommitted = config('share.isolation.level') === 'read_committed';
+    const transactions = isReadCommitted ? await openTransactionsText(client, partitions, this.#io) : undefined;
+    if (transactions !== undefined) return transactions;
+    if (lag > 0) {
+      const lockSeconds = Number(config('share.record.lock.duration.ms')) / 1000;
+      const duration = lockSeconds > 0 ? `; a lock lasts ${lockSeconds} s` : '';
+      return `waiting: ${counted(lag, 'record')} unfinished, but other members hold the locks${duration}`;
+    }
+    if (this.#recordCount > 0) return undefined;
+    if (ranges.every(({ from, to }) => from === to)) return 'waiting for the first record';
+    if (config('share.auto.offset.reset') === 'earliest')
+      return 'waiting for new records; the group has finished the older ones';
+    const reset = ['--reset-offsets', '--group', this.#group, '--topic', this.#topic, '--to-earliest', '--execute'];
+    const address = ['--bootstrap-server', client.config.bootstrapServers.join(',')];
+    return (
+      'waiting for new records. The older ones are finished or were skipped: a new share group starts at the latest offset, ' +
+      'unless its config share.auto.offset.reset says otherwise. To read them, stop all members and run\n' +
+      `  ${offeredCommand(siblingTool(this.#io, 'share-groups'), [...address, ...reset])}`
+    );
+  }
+}

@@ -1,0 +1,178 @@
+import type { GroupsContext } from '../../shared/groups/context.ts';
+import { deleteConsumerGroups, deleteOffsets } from '../../shared/groups/delete.ts';
+import {
+  checkDeleteOffsets,
+  checkDescribe,
+  checkOneScenario,
+  runGroupsCommand,
+  SCENARIOS,
+  scenarioOf,
+} from '../../shared/groups/group-command.ts';
+import { resetOffsets } from '../../shared/groups/reset.ts';
+import { timeProblem } from '../../shared/groups/times.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { clusterNames } from '../../shared/names/cluster-names.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { canAsk } from '../../shared/terminal/terminal.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { describeOffsets, describeStates } from './describe.ts';
+import { listGroupIds, noGroupsSentence, printGroups } from './list.ts';
+import { describeMembers } from './members.ts';
+import { CONSUMER_GROUPS_OPTIONS } from './options.ts';
+
+type Line = CommandLine<typeof CONSUMER_GROUPS_OPTIONS>;
+
+const SPEC: CommandLineSpec<typeof CONSUMER_GROUPS_OPTIONS> = {
+  name: 'kafka-consumer-groups',
+  options: CONSUMER_GROUPS_OPTIONS,
+  helpSentence: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
+  parserErrors: 'uncaught',
+  examples: [
+    { does: 'list all groups', line: '--bootstrap-server localhost:9092 --list' },
+    { does: 'show lag', line: '--bootstrap-server localhost:9092 --describe --group my-group' },
+    {
+      does: 'go back to the start of a topic',
+      line: '--bootstrap-server localhost:9092 --reset-offsets --group my-group --topic t --to-earliest --execute',
+    },
+  ],
+};
+
+const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets', 'validate-regex'] as const;
+
+const NO_EXECUTE_WARNING =
+  'WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will require ' +
+  'either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are scripting ' +
+  'this command and want to keep the current default behavior without prompting.\n';
+
+/** The names that the user can choose from: the groups of the cluster, and the topics of the given group. */
+function namesFor(line: Line, io: ToolIo) {
+  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  const [group, ...more] = line.valuesGiven('group');
+  const topicsOfGroup = async () => {
+    const topics = group === undefined || more.length > 0 ? [] : await names.topicsOf(group);
+    // A group without offsets can start with any topic.
+    return topics.length === 0 && line.has('reset-offsets') ? names.topic() : topics;
+  };
+  return { group: () => names.group(['classic', 'consumer']), topic: topicsOfGroup };
+}
+
+function takesOneOf(line: Line, action: string, io: ToolIo): void {
+  if (line.has('group') || line.has('all-groups')) return;
+  const message = `Option [${action}] takes one of these options: [all-groups], [group]`;
+  const deletes = action === 'delete' ? 'group' : undefined;
+  line.refuseOrAsk(message, ['group', 'all-groups'], namesFor(line, io), {
+    deletes,
+    acceptsOthers: action === 'reset-offsets',
+  });
+}
+
+function checkDelete(line: Line, io: ToolIo): void {
+  if (line.has('delete')) {
+    takesOneOf(line, 'delete', io);
+    if (line.has('topic')) {
+      line.refuse('The consumer does not support topic-specific offset deletion from a consumer group.');
+    }
+  }
+  if (line.has('delete-offsets')) checkDeleteOffsets(line, namesFor(line, io));
+}
+
+/** True when neither --dry-run nor --execute is given. The plan is then shown, and a person is asked whether to execute it. */
+function isPlanOnly(line: Line): boolean {
+  return line.count('dry-run', 'execute') === 0;
+}
+
+function checkReset(line: Line, io: ToolIo): void {
+  if (!line.has('reset-offsets')) return;
+  if (line.count('dry-run', 'execute') > 1) {
+    line.refuse('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
+  }
+  if (isPlanOnly(line) && !canAsk(io)) io.stderr.write(NO_EXECUTE_WARNING);
+  takesOneOf(line, 'reset-offsets', io);
+  checkOneScenario(line);
+}
+
+/** Makes the checks of Kafka's tool in the same order. Each failure prints the usage and ends with exit code 1. */
+function checkLine(line: Line, io: ToolIo): void {
+  if (!line.has('validate-regex')) line.require('bootstrap-server');
+  if (line.has('describe')) checkDescribe(line, namesFor(line, io));
+  checkDelete(line, io);
+  checkReset(line, io);
+  line.forbidWith('group', 'all-groups');
+  line.forbidWith('group', 'list');
+  line.forbidWith('topic', 'list', 'describe');
+  const actions = line.count(...ACTIONS);
+  const message = `Command must include exactly one action: ${ACTIONS.map((action) => `--${action}`).join(', ')}`;
+  if (actions === 0) line.refuseOrAsk(message, ACTIONS);
+  if (actions > 1) line.refuse(message);
+}
+
+async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {
+  return line.has('all-groups') ? listGroupIds(context) : [...new Set(line.valuesOf('group'))];
+}
+
+async function describe(context: GroupsContext, line: Line): Promise<void> {
+  const groupIds = await groupIdsOf(context, line);
+  if (groupIds.length === 0 && context.io.terminal.stdout) {
+    context.io.stdout.write(`${await noGroupsSentence(context, 'consumer')}\n`);
+    return;
+  }
+  const verbose = line.has('verbose');
+  if (line.has('members')) return describeMembers(context, groupIds, verbose);
+  if (line.has('state')) return describeStates(context, groupIds, verbose);
+  return describeOffsets(context, groupIds, verbose);
+}
+
+async function reset(context: GroupsContext, line: Line): Promise<void> {
+  return resetOffsets(context, {
+    scenario: scenarioOf(line),
+    groups: await groupIdsOf(context, line),
+    groupOptions: line.valuesOf('group'),
+    allTopics: line.has('all-topics'),
+    topics: line.valuesOf('topic'),
+    execute: line.has('execute'),
+    exportCsv: line.has('export'),
+    asksBack: isPlanOnly(line) && !line.has('export') && canAsk(context.io),
+    refuseOrAsk: (message, kind) =>
+      line.refuseOrAsk(
+        message,
+        kind === 'scope' ? ['topic', 'all-topics'] : SCENARIOS,
+        namesFor(line, context.io),
+        // The answer `topic:0,1` is valid too.
+        { acceptsOthers: true, problemOf: timeProblem },
+      ),
+  });
+}
+
+async function runAction(context: GroupsContext, line: Line): Promise<void> {
+  // Checks numbers before the first request, like Kafka's tool.
+  scenarioOf(line);
+  if (line.has('list')) {
+    const filterOf = (name: 'state' | 'type') => (line.has(name) ? (line.valueOf(name) ?? '') : undefined);
+    return printGroups(context, filterOf('state'), filterOf('type'));
+  }
+  if (line.has('describe')) return describe(context, line);
+  if (line.has('delete')) return deleteConsumerGroups(context, await groupIdsOf(context, line));
+  if (line.has('reset-offsets')) return reset(context, line);
+  return deleteOffsets(context, line.valueOf('group') ?? '', line.valuesOf('topic'));
+}
+
+/** kafka-consumer-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
+export const tool: Tool = {
+  name: 'kafka-consumer-groups',
+  summary: 'list, describe and delete consumer groups, reset or delete their offsets',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    checkLine(line, io);
+    const regex = line.valueOf('validate-regex');
+    if (regex !== undefined) {
+      const { validateRegex } = await import('./validate-regex.ts');
+      const verdict = validateRegex(regex);
+      if (line.output === 'json') printJson(io, { regex, verdict: verdict.trim() });
+      else io.stdout.write(verdict);
+      return 0;
+    }
+    await runGroupsCommand('consumer', line, io, (context) => runAction(context, line));
+    return 0;
+  },
+};

@@ -1,0 +1,147 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
+import { ClientError } from '../../../network/errors.ts';
+import { columnWidth, futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
+import { illegalArgument } from '../../shared/java/errors.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { writeTable } from '../../shared/terminal/terminal.ts';
+
+// The states in the order in which Kafka prints them.
+const STATES = [
+  'Empty',
+  'Dead',
+  'Stable',
+  'Reconciling',
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Assigning',
+] as const;
+const TYPES = ['Consumer', 'Classic'] as const;
+
+/** Parses the names in a filter of `--list`. Throws the error from `refuse` for an unknown name. */
+function parseNames(input: string, names: readonly string[], refuse: () => Error): string[] {
+  const parts = input.split(',');
+  while (parts.length > 1 && parts.at(-1) === '') parts.pop();
+  return parts.map((part) => {
+    const lowerCaseName = part.trim().toLowerCase();
+    const name = names.find((candidate) => candidate.toLowerCase() === lowerCaseName);
+    if (name === undefined) throw refuse();
+    return name;
+  });
+}
+
+/** Converts a `--state` list such as `stable,empty` to Kafka's names of the states. */
+export function parseStates(input: string, states: readonly string[] = STATES): string[] {
+  const message = `Invalid state list '${input}'. Valid states are: ${states.join(', ')}`;
+  return parseNames(input, states, () => illegalArgument(message));
+}
+
+/** Converts a `--type` list to Kafka's names of the types. */
+export function parseTypes(input: string): string[] {
+  const message = `Invalid types list '${input.toLowerCase()}'. Valid types are: ${TYPES.join(', ')}`;
+  return parseNames(input, TYPES, () => illegalArgument(message));
+}
+
+// The filter of Kafka's ListGroupsOptions.forConsumerGroups.
+const CONSUMER_GROUPS = { protocolTypes: ['', 'consumer'], types: ['Classic', 'Consumer'] };
+
+async function consumerGroups(
+  context: GroupsContext,
+  filters: { states?: readonly string[]; types?: readonly string[] },
+): Promise<readonly GroupListing[]> {
+  const types = filters.types === undefined || filters.types.length === 0 ? CONSUMER_GROUPS.types : filters.types;
+  const states = filters.states ?? [];
+  return listedGroups(context, { ...CONSUMER_GROUPS, types, states }).catch((error: unknown) => {
+    throw futureException(error);
+  });
+}
+
+/** The groups of all brokers. Throws when a broker does not answer. */
+export async function listedGroups(
+  { client, timeoutMs }: GroupsContext,
+  filters: { states: readonly string[]; types: readonly string[]; protocolTypes?: readonly string[] },
+): Promise<readonly GroupListing[]> {
+  try {
+    const { groups, errors } = await listGroups(client, { timeoutMs, ...filters });
+    if (errors[0] !== undefined) throw errors[0];
+    return groups;
+  } catch (error) {
+    throw isWithoutBrokers(error) ? NO_BROKERS : error;
+  }
+}
+
+// Java's client first looks for all brokers. If that fails, this is its only message.
+const NO_BROKERS = new ClientError(
+  'org.apache.kafka.common.KafkaException',
+  'BROKER_NOT_AVAILABLE',
+  'Failed to find brokers to send ListGroups',
+);
+
+function isWithoutBrokers(error: unknown): boolean {
+  return error instanceof KafkaError && error.message.includes('Call: findAllBrokers');
+}
+
+/** The IDs of all consumer groups, of both protocols. */
+export async function listGroupIds(context: GroupsContext): Promise<string[]> {
+  try {
+    return (await consumerGroups(context, {})).map((group) => group.groupId);
+  } catch (error) {
+    throw runtimeException(error);
+  }
+}
+
+/** The sentence for a person when the list of the groups of a kind is empty. */
+export async function noGroupsSentence({ client }: GroupsContext, kind: string): Promise<string> {
+  const { orHidden } = await import('../../shared/refusals/hidden-topics.ts');
+  return `There are no ${kind} groups${await orHidden(client)}.`;
+}
+
+/** Runs `--list`. A filter is undefined when its option was not given, and empty when the option had no value. */
+export async function printGroups(context: GroupsContext, stateFilter?: string, typeFilter?: string): Promise<void> {
+  const { io } = context;
+  const isTable = io.terminal.stdout && !context.json;
+  if (stateFilter === undefined && typeFilter === undefined && !context.json && !isTable) {
+    for (const groupId of await listGroupIds(context)) io.stdout.write(`${groupId}\n`);
+    return;
+  }
+  const types = typeFilter === undefined || typeFilter === '' ? [] : parseTypes(typeFilter);
+  const states = stateFilter === undefined || stateFilter === '' ? [] : parseStates(stateFilter);
+  const groups = await consumerGroups(context, { states, types });
+  if (context.json) {
+    printJson(
+      io,
+      groups.map((group) => ({ group: group.groupId, type: typeName(group), state: stateName(group) })),
+    );
+    return;
+  }
+  if (isTable) {
+    const sorted = groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+    const rows = sorted.map((group) => [group.groupId, typeName(group), stateName(group)]);
+    const isFiltered = stateFilter !== undefined || typeFilter !== undefined;
+    const none =
+      isFiltered || rows.length > 0
+        ? 'No consumer group matches the filter.'
+        : await noGroupsSentence(context, 'consumer');
+    await writeTable(io, ['Group', { title: 'Type', leaveOut: 1 }, { title: 'State', leaveOut: 2 }], rows, none);
+    return;
+  }
+  const idWidth = columnWidth(
+    15,
+    groups.map((group) => group.groupId),
+  );
+  const row = (group: string, type: string, state: string) => {
+    const typeCell = typeFilter === undefined ? '' : ` ${type.padEnd(20)}`;
+    const stateCell = stateFilter === undefined ? '' : ` ${state.padEnd(20)}`;
+    io.stdout.write(`${group.padEnd(idWidth + 10)}${typeCell}${stateCell}\n`);
+  };
+  row('GROUP', 'TYPE', 'STATE');
+  for (const group of groups) row(group.groupId, typeName(group), stateName(group));
+}
+
+function typeName({ groupType }: GroupListing): string {
+  return groupType === '' ? 'Unknown' : `${groupType[0]?.toUpperCase()}${groupType.slice(1)}`;
+}
+
+function stateName({ groupState }: GroupListing): string {
+  return groupState === '' ? 'Unknown' : groupState;
+}

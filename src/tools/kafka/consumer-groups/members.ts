@@ -1,0 +1,104 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import type { GroupDescription, GroupMember } from '../../../client/admin/groups/list-groups.ts';
+import type { TopicPartition } from '../../../client/types.ts';
+import { columnWidth, type GroupsContext, MISSING } from '../../shared/groups/context.ts';
+import { printJson } from '../../shared/json-output.ts';
+import type { TableColumn } from '../../shared/terminal/table-width.ts';
+import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
+import { describeGroups, noteState } from './describe.ts';
+
+/** Formats an assignment as `topic:0,1;other:2`, or as `-` when it is empty. */
+export function assignmentText(partitions: readonly TopicPartition[]): string {
+  const byTopic = new Map<string, number[]>();
+  for (const { topic, partition } of partitions) {
+    getOrInsert(byTopic, topic, () => []).push(partition);
+  }
+  if (byTopic.size === 0) return MISSING;
+  const texts = [...byTopic].map(([topic, numbers]) => `${topic}:${numbers.sort((a, b) => a - b).join(',')}`);
+  return texts.sort().join(';');
+}
+
+function currentEpoch(member: GroupMember): string {
+  return member.memberEpoch < 0 ? MISSING : String(member.memberEpoch);
+}
+
+export function membersAsJson(groups: readonly GroupDescription[]): unknown {
+  return groups.map(({ groupId, state, targetAssignmentEpoch, members }) => ({
+    group: groupId,
+    state,
+    targetEpoch: targetAssignmentEpoch,
+    members,
+  }));
+}
+
+/** Runs `--describe --members`. */
+export async function describeMembers(
+  context: GroupsContext,
+  groupIds: readonly string[],
+  verbose: boolean,
+): Promise<void> {
+  const groups = await describeGroups(context, groupIds);
+  if (context.json) {
+    printJson(context.io, membersAsJson(groups));
+    return;
+  }
+  for (const group of groups) {
+    noteState(context, group);
+    await printMembers(context, group, verbose);
+  }
+}
+
+/** The ways to save space in each column when the terminal is too narrow. */
+const NARROW: Readonly<Record<string, Omit<TableColumn, 'title'>>> = {
+  GROUP: { leaveOut: 1 },
+  HOST: { leaveOut: 2 },
+  'CLIENT-ID': { leaveOut: 3 },
+  'CURRENT-EPOCH': { leaveOut: 4 },
+  'TARGET-EPOCH': { leaveOut: 5 },
+  'CONSUMER-ID': { shorten: 'middle' },
+  'CURRENT-ASSIGNMENT': { shorten: 'end' },
+  'TARGET-ASSIGNMENT': { leaveOut: 6, shorten: 'end' },
+};
+
+// The header is printed even when there are no members.
+async function printMembers({ io }: GroupsContext, group: GroupDescription, verbose: boolean): Promise<void> {
+  const { members } = group;
+  const widthOf = (minimum: number, text: (member: GroupMember) => string) => columnWidth(minimum, members.map(text));
+  const hasInstanceIds = members.some((member) => member.groupInstanceId !== null);
+  const isMigrating =
+    members.some((member) => member.upgraded === true) && members.some((member) => member.upgraded === false);
+  const columns: { header: string; width: number; text: (member: GroupMember) => string }[] = [];
+  const column = (header: string, minimum: number, text: (member: GroupMember) => string) => {
+    columns.push({ header, width: widthOf(minimum, text), text });
+  };
+  columns.push({
+    header: 'GROUP',
+    width: members.length === 0 ? 15 : columnWidth(15, [group.groupId]),
+    text: () => group.groupId,
+  });
+  column('CONSUMER-ID', 15, (member) => member.memberId);
+  if (hasInstanceIds) column('GROUP-INSTANCE-ID', 17, (member) => member.groupInstanceId ?? '');
+  column('HOST', 15, (member) => member.host);
+  column('CLIENT-ID', 15, (member) => member.clientId);
+  column('#PARTITIONS', 15, (member) => String(member.assignment.length));
+  if (verbose) {
+    const targetEpoch = group.targetAssignmentEpoch === undefined ? MISSING : String(group.targetAssignmentEpoch);
+    column('CURRENT-EPOCH', 15, currentEpoch);
+    column('CURRENT-ASSIGNMENT', 20, (member) => assignmentText(member.assignment));
+    column('TARGET-EPOCH', 15, () => targetEpoch);
+    column('TARGET-ASSIGNMENT', 20, (member) => assignmentText(member.targetAssignment ?? []));
+    if (isMigrating)
+      columns.push({ header: 'UPGRADED', width: 0, text: (member) => String(member.upgraded ?? MISSING) });
+  }
+  if (io.terminal.stdout) {
+    const rows = members.map((member) => columns.map(({ text }) => text(member)));
+    const heads = columns.map(({ header }) => ({ title: header, ...NARROW[header] }));
+    if (rows.length > 0) draw(io, `\n${await terminalTable(heads, rows, io.columns)}`);
+    return;
+  }
+  const line = (texts: readonly string[]) => texts.map((text, i) => text.padEnd(columns[i]?.width ?? 0)).join(' ');
+  // Without the verbose columns there is a blank after the last column.
+  const end = verbose ? '\n' : ' \n';
+  io.stdout.write(`\n${line(columns.map(({ header }) => header))}${end}`);
+  for (const member of members) io.stdout.write(`${line(columns.map(({ text }) => text(member)))}${end}`);
+}

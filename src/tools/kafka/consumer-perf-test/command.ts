@@ -1,0 +1,216 @@
+import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
+import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { CLOSE_MS } from '../../shared/end-request.ts';
+import { javaMessageOf, javaTrace } from '../../shared/java/errors.ts';
+import { javaRegex } from '../../shared/java/regex.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import type { OptionDeclaration } from '../../shared/options/option-types.ts';
+import { dateFormat } from '../../shared/perf-test/date-format.ts';
+import {
+  BYTES_PER_MB,
+  checkCommonOptions,
+  commonProperties,
+  type Limits,
+  limitsOf,
+  NOTHING,
+  POLL_MS,
+  perSecond,
+  printTotalsAsMetrics,
+  showProgress,
+  type Totals,
+  warnIfIncomplete,
+} from '../../shared/perf-test/measuring.ts';
+import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { CONSUMER_PERF_OPTIONS } from './options.ts';
+
+type Options = Omit<typeof CONSUMER_PERF_OPTIONS, 'group'> & { readonly group: OptionDeclaration };
+type Line = CommandLine<Options>;
+
+const NEW_FIELDS = 'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec';
+const OLD_FIELDS = 'data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec';
+/**
+ * The range of the random number in the default group name. Kafka's tool takes any number below 100,000. Here it always has five
+ * digits, so that the column with the number has the same width in every help text.
+ */
+const FIRST_RANDOM_GROUP = 10_000;
+const RANDOM_GROUPS_END = 100_000;
+
+function specFor(io: ToolIo): CommandLineSpec<Options> {
+  const number = FIRST_RANDOM_GROUP + io.random.int(RANDOM_GROUPS_END - FIRST_RANDOM_GROUP);
+  const group = { ...CONSUMER_PERF_OPTIONS.group, defaults: [`perf-consumer-${number}`] };
+  return {
+    name: 'kafka-consumer-perf-test',
+    options: { ...CONSUMER_PERF_OPTIONS, group },
+    helpSentence: 'This tool is used to verify the consumer performance.',
+    parserErrors: 'message and usage',
+    examples: [
+      {
+        does: 'read a million records',
+        line: '--bootstrap-server localhost:9092 --topic t --num-records 1000000',
+      },
+    ],
+  };
+}
+
+function checkLine(line: Line, io: ToolIo): void {
+  line.require('bootstrap-server');
+  if (line.count('topic', 'include') !== 1)
+    line.refuse('Exactly one of the following arguments is required: [include], [topic]');
+  checkCommonOptions(line, io);
+}
+
+function propertiesOf(line: Line, io: ToolIo): Properties {
+  const properties = commonProperties(line, io);
+  properties.set('max.partition.fetch.bytes', String(line.integerOf('fetch-size')));
+  properties.set('auto.offset.reset', line.has('from-latest') ? 'latest' : 'earliest');
+  if (!properties.has('client.id')) properties.set('client.id', 'perf-consumer-client');
+  return properties;
+}
+
+/** Measures how long the member had no partitions. */
+class JoinTimes {
+  readonly #io: ToolIo;
+  readonly #assigned = new Set<string>();
+  #startMs: number;
+  totalMs = 0;
+  roundMs = 0;
+
+  constructor(io: ToolIo) {
+    this.#io = io;
+    this.#startMs = io.clock.nowMs();
+  }
+
+  assigned(partitions: readonly TopicPartition[]): void {
+    if (this.#assigned.size === 0) {
+      const elapsedMs = this.#io.clock.nowMs() - this.#startMs;
+      this.totalMs += elapsedMs;
+      this.roundMs += elapsedMs;
+    }
+    for (const { topic, partition } of partitions) this.#assigned.add(partitionName(topic, partition));
+  }
+
+  revoked(partitions: readonly TopicPartition[]): void {
+    for (const { topic, partition } of partitions) this.#assigned.delete(partitionName(topic, partition));
+    if (this.#assigned.size === 0) this.#startMs = this.#io.clock.nowMs();
+  }
+}
+
+/** Formats the columns from `data.consumed.in.MB` on, for the records between two reports. */
+function figures(total: Totals, before: Totals, elapsedMs: number, joinMs: number): string {
+  const mb = (total.bytes - before.bytes) / BYTES_PER_MB;
+  const records = total.records - before.records;
+  const fetchMs = elapsedMs - joinMs;
+  const all = `${(total.bytes / BYTES_PER_MB).toFixed(4)}, ${perSecond(mb, elapsedMs)}, ${total.records}, ${perSecond(records, elapsedMs)}`;
+  return `${all}, ${joinMs}, ${fetchMs}, ${perSecond(mb, fetchMs)}, ${perSecond(records, fetchMs)}`;
+}
+
+class PerfRun {
+  readonly #line: Line;
+  readonly #io: ToolIo;
+  readonly #joins: JoinTimes;
+  readonly #format: (timeMs: number) => string;
+  readonly #limits: Limits;
+  readonly #total: Totals = { records: 0, bytes: 0 };
+  #reported: Totals = { records: 0, bytes: 0 };
+  #reportedAtMs: number;
+
+  constructor(line: Line, io: ToolIo) {
+    this.#line = line;
+    this.#io = io;
+    this.#joins = new JoinTimes(io);
+    this.#format = dateFormat(line.valueOf('date-format') ?? '');
+    this.#limits = limitsOf(line);
+    this.#reportedAtMs = io.clock.nowMs();
+  }
+
+  async run(): Promise<void> {
+    const { clock, stdout } = this.#io;
+    const topic = this.#line.valueOf('topic');
+    const request =
+      topic === undefined
+        ? { pattern: javaRegex(this.#line.valueOf('include') ?? ''), excludeInternal: true }
+        : { topics: [topic] };
+    const startMs = clock.nowMs();
+    const consumer = await GroupConsumer.create(propertiesOf(this.#line, this.#io), request, {
+      environment: { clock, random: this.#io.random, logger: clientLogger(this.#io) },
+      listener: {
+        partitionsAssigned: (added) => this.#joins.assigned(added),
+        partitionsRevoked: (revoked) => this.#joins.revoked(revoked),
+      },
+    });
+    try {
+      await this.#consume(consumer);
+      const endMs = clock.nowMs();
+      if (!this.#line.has('show-detailed-stats')) {
+        const columns = figures(this.#total, NOTHING, endMs - startMs, this.#joins.totalMs);
+        stdout.write(`${this.#format(startMs)}, ${this.#format(endMs)}, ${columns}\n`);
+      }
+      if (this.#line.has('print-metrics')) this.#printMetrics();
+    } finally {
+      await consumer.close(CLOSE_MS);
+    }
+  }
+
+  async #consume(consumer: GroupConsumer): Promise<void> {
+    const { clock } = this.#io;
+    const { recordLimit, timeoutMs, intervalMs } = this.#limits;
+    const total = this.#total;
+    let nowMs = clock.nowMs();
+    let lastMs = nowMs;
+    const progress = showProgress(this.#line, this.#io);
+    try {
+      while (total.records < recordLimit && nowMs - lastMs <= timeoutMs) {
+        const count = await consumer.poll(POLL_MS, (cursor) => {
+          total.records++;
+          total.bytes += Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0);
+        });
+        nowMs = clock.nowMs();
+        if (count > 0) lastMs = nowMs;
+        if (count > 0 && nowMs - this.#reportedAtMs >= intervalMs) this.#report(nowMs);
+        progress.advanceTo(total.records);
+      }
+    } finally {
+      progress.stop();
+    }
+    warnIfIncomplete(this.#io, total, this.#limits);
+  }
+
+  #report(nowMs: number): void {
+    if (this.#line.has('show-detailed-stats')) {
+      const columns = figures(this.#total, this.#reported, nowMs - this.#reportedAtMs, this.#joins.roundMs);
+      this.#io.stdout.write(`${this.#format(nowMs)}, 0, ${columns}\n`);
+    }
+    this.#joins.roundMs = 0;
+    this.#reportedAtMs = nowMs;
+    this.#reported = { ...this.#total };
+  }
+
+  #printMetrics(): void {
+    const clientId = propertiesOf(this.#line, this.#io).get('client.id') ?? '';
+    printTotalsAsMetrics(this.#io, 'consumer-fetch-manager-metrics', clientId, this.#total);
+  }
+}
+
+export const tool: Tool = {
+  name: 'kafka-consumer-perf-test',
+  summary: 'measure how fast records can be consumed',
+  async run(argv, io) {
+    const line = parseCommandLine(specFor(io), argv, io);
+    checkLine(line, io);
+    try {
+      const run = new PerfRun(line, io);
+      if (!line.has('hide-header')) {
+        const first = line.has('show-detailed-stats') ? 'time, threadId' : 'start.time, end.time';
+        io.stdout.write(`${first}, ${OLD_FIELDS}, ${NEW_FIELDS}\n`);
+      }
+      await run.run();
+      return 0;
+    } catch (error) {
+      if (error instanceof ToolExit) throw error;
+      io.stderr.write(`${javaMessageOf(error)}\n${javaTrace(error)}\n\n`);
+      return 1;
+    }
+  },
+};

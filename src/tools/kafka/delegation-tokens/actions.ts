@@ -1,0 +1,111 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import {
+  createDelegationToken,
+  describeDelegationTokens,
+  expireDelegationToken,
+  renewDelegationToken,
+} from '../../../client/admin/security/delegation-tokens.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { messageAndTrace } from '../../shared/connection/admin-session.ts';
+import { executionException, illegalArgument } from '../../shared/java/errors.ts';
+import { parsePrincipal } from '../../shared/java/principal.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import type { TokensLine } from './command.ts';
+import { dateForPeople, javaList, kafkaDate, kafkaTable, printNewToken, printTokens, tokenJson } from './print.ts';
+
+interface Run {
+  readonly admin: KafkaClient;
+  readonly line: TokensLine;
+  readonly io: ToolIo;
+}
+
+/** Sentences for a person at a terminal, by the name of the broker's error. */
+const REASONS: Readonly<Record<string, string>> = {
+  DELEGATION_TOKEN_AUTH_DISABLED:
+    'tokens are turned off; start every node with the same --override delegation.token.secret.key=KEY',
+  DELEGATION_TOKEN_REQUEST_NOT_ALLOWED:
+    'only a user who has logged in with a password or a certificate may do this; a login with a token is not enough',
+  DELEGATION_TOKEN_NOT_FOUND: 'no token has this HMAC; --describe --output json lists your tokens',
+  DELEGATION_TOKEN_OWNER_MISMATCH: 'only the owner and the renewers of a token may renew or expire it',
+  DELEGATION_TOKEN_EXPIRED: 'the token has expired; --create makes a new one',
+  INVALID_PRINCIPAL_TYPE: 'a renewer must be a user, such as User:bob',
+};
+
+export async function runAction(run: Run): Promise<void> {
+  try {
+    if (run.line.has('create')) await create(run);
+    else if (run.line.has('describe')) await describe(run);
+    else await changeExpiry(run);
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    const { stderr, reason } = messageAndTrace(executionException(error));
+    throw new ToolExit(1, { stderr, reason: REASONS[error.errorName] ?? reason });
+  }
+}
+
+/** Prints text of Kafka's tool, which only scripts get. */
+function printForScripts({ line, io }: Run, text: string): void {
+  if (line.output === 'text' && !io.terminal.stdout) io.stdout.write(text);
+}
+
+/** A period as it was typed, and its value for the request. A period beyond the safe integers has no end. */
+function periodOf(line: TokensLine, option: 'max-life-time-period' | 'renew-time-period' | 'expiry-time-period') {
+  const ms = line.longOf(option);
+  if (ms === undefined) return line.refuse(`Option [${option}] needs a number of milliseconds, or -1`);
+  const text = BigInt(line.valueOf(option) ?? '').toString();
+  return { text, ms: Number.isSafeInteger(ms) ? ms : ms * Number.POSITIVE_INFINITY };
+}
+
+/** Decodes the HMAC with the checks of Java's Base64.Decoder. Node would skip wrong characters. */
+function decodeHmac(text: string): Buffer {
+  const wrong = /[^A-Za-z0-9+/=]/.exec(text)?.[0];
+  if (wrong !== undefined) throw illegalArgument(`Illegal base64 character ${wrong.charCodeAt(0).toString(16)}`);
+  if (text.length === 1) throw illegalArgument('Input byte[] should at least have 2 bytes for base64 bytes');
+  if (text.replace(/=+$/, '').length % 4 === 1) throw illegalArgument('Last unit does not have enough valid bits');
+  return Buffer.from(text, 'base64');
+}
+
+async function create(run: Run): Promise<void> {
+  const { admin, line, io } = run;
+  const renewers = line.valuesGiven('renewer-principal').map(parsePrincipal);
+  const lifetime = periodOf(line, 'max-life-time-period');
+  const parameters = `renewers :${javaList(renewers)} , max-life-time-period :${lifetime.text}`;
+  printForScripts(run, `Calling create token operation with ${parameters}\n`);
+  const [owner] = line.valuesGiven('owner-principal').map(parsePrincipal);
+  const token = await createDelegationToken(admin, { owner, renewers, maxLifetimeMs: lifetime.ms });
+  if (line.output === 'json') printJson(io, tokenJson(token));
+  else if (io.terminal.stdout) printNewToken(token, admin.config, io);
+  else io.stdout.write(`Created delegation token with tokenId : ${token.tokenId}\n${kafkaTable([token])}`);
+}
+
+async function describe(run: Run): Promise<void> {
+  const { admin, line, io } = run;
+  const owners = line.valuesGiven('owner-principal').map(parsePrincipal);
+  const whose = owners.length === 0 ? 'current user.' : `owners: ${javaList(owners)}`;
+  printForScripts(run, `Calling describe token operation for ${whose}\n`);
+  const tokens = await describeDelegationTokens(admin, owners.length === 0 ? undefined : owners);
+  if (line.output === 'json') printJson(io, tokens.map(tokenJson));
+  else if (io.terminal.stdout) await printTokens(tokens, io);
+  else io.stdout.write(`Total number of tokens : ${tokens.length}${kafkaTable(tokens)}`);
+}
+
+/** Runs `--renew` or `--expire`. */
+async function changeExpiry(run: Run): Promise<void> {
+  const { admin, line, io } = run;
+  const isRenewal = line.has('renew');
+  const action = isRenewal ? 'renew' : 'expire';
+  const hmac = line.valueOf('hmac') ?? line.refuse('Option [hmac] needs the HMAC of a token');
+  const period = periodOf(line, isRenewal ? 'renew-time-period' : 'expiry-time-period');
+  printForScripts(
+    run,
+    `Calling ${action} token operation with hmac :${hmac} , ${action}-time-period :${period.text}\n`,
+  );
+  const change = isRenewal ? renewDelegationToken : expireDelegationToken;
+  const expiryTimestamp = await change(admin, decodeHmac(hmac), period.ms);
+  if (line.output === 'json') printJson(io, { expiryTimestamp });
+  else if (io.terminal.stdout) {
+    const isRemoved = !isRenewal && period.ms < 0;
+    io.stdout.write(isRemoved ? 'The token is removed.\n' : `The token expires: ${dateForPeople(expiryTimestamp)}.\n`);
+  } else io.stdout.write(`Completed ${action} operation. New expiry date : ${kafkaDate(expiryTimestamp)}`);
+}

@@ -1,0 +1,62 @@
+import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { commandConfigPath } from '../../shared/options/command-config.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { DELEGATION_TOKENS_OPTIONS } from './options.ts';
+
+export type TokensLine = CommandLine<typeof DELEGATION_TOKENS_OPTIONS>;
+
+const LOGIN = '--bootstrap-server localhost:9092 --command-config client.properties';
+
+const SPEC: CommandLineSpec<typeof DELEGATION_TOKENS_OPTIONS> = {
+  name: 'kafka-delegation-tokens',
+  options: DELEGATION_TOKENS_OPTIONS,
+  helpSentence: 'This tool helps to create, renew, expire, or describe delegation tokens.',
+  parserErrors: 'message and trace',
+  examples: [
+    {
+      does: 'make a token that another user may renew',
+      line: `${LOGIN} --create --max-life-time-period -1 --renewer-principal User:bob`,
+    },
+    { does: 'list your tokens', line: `${LOGIN} --describe` },
+    { does: 'renew a token', line: `${LOGIN} --renew --hmac HMAC --renew-time-period -1` },
+    { does: 'end a token now', line: `${LOGIN} --expire --hmac HMAC --expiry-time-period -1` },
+  ],
+};
+
+function check(line: TokensLine, io: ToolIo): void {
+  const actions = line.count('create', 'renew', 'expire', 'describe');
+  const exactlyOne = 'Command must include exactly one action: --create, --renew, --expire or --describe';
+  if (actions === 0) line.refuseOrAsk(exactlyOne, ['describe', 'create', 'renew', 'expire']);
+  if (actions > 1) line.refuse(exactlyOne);
+  line.require('bootstrap-server');
+  if (commandConfigPath(undefined, io) === undefined) line.require('command-config');
+  if (line.has('create')) line.require('max-life-time-period');
+  if (line.has('renew')) line.require('hmac', 'renew-time-period');
+  if (line.has('expire')) line.require('hmac', 'expiry-time-period');
+  line.forbidWith('create', 'hmac', 'renew-time-period', 'expiry-time-period');
+  line.forbidWith('renew', 'renewer-principal', 'max-life-time-period', 'expiry-time-period', 'owner-principal');
+  line.forbidWith('expire', 'max-life-time-period', 'renew-time-period', 'owner-principal');
+  line.forbidWith('describe', 'renew-time-period', 'max-life-time-period', 'hmac', 'expiry-time-period');
+}
+
+export const tool: Tool = {
+  name: 'kafka-delegation-tokens',
+  summary: 'create, renew and expire delegation tokens',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    check(line, io);
+    try {
+      const { runAction } = await import('./actions.ts');
+      const address = {
+        bootstrapServer: line.valueOf('bootstrap-server'),
+        commandConfig: line.valueOf('command-config'),
+      };
+      await withAdmin(io, address, (admin) => runAction({ admin, line, io }));
+      return 0;
+    } catch (error) {
+      throw messageAndTrace(error);
+    }
+  },
+};

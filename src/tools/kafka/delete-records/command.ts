@@ -1,0 +1,110 @@
+import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
+import { partitionName } from '../../../client/index.ts';
+import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { chooseAddress } from '../../shared/connection/default-address.ts';
+import { JavaException, javaToString } from '../../shared/java/errors.ts';
+import { logTwin } from '../../shared/java/log-line.ts';
+import { repeated } from '../../shared/json-file.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { withProgress } from '../../shared/terminal/progress.ts';
+import { canAsk } from '../../shared/terminal/terminal.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { type Deletion, readOffsetFile } from './deletions.ts';
+import { DELETE_RECORDS_OPTIONS } from './options.ts';
+
+type DeleteRecordsLine = CommandLine<typeof DELETE_RECORDS_OPTIONS>;
+
+const SPEC: CommandLineSpec<typeof DELETE_RECORDS_OPTIONS> = {
+  name: 'kafka-delete-records',
+  options: DELETE_RECORDS_OPTIONS,
+  helpSentence: 'This tool helps to delete records of the given partitions down to the specified offset.',
+  parserErrors: 'message and trace',
+  examples: [
+    {
+      does: 'delete the records before the offsets in a file',
+      line: '--bootstrap-server localhost:9092 --offset-json-file offsets.json',
+    },
+  ],
+};
+
+const HANDLER_LOGGER = 'org.apache.kafka.clients.admin.internals.DeleteRecordsHandler';
+
+function readDeletions(line: DeleteRecordsLine, io: ToolIo): Deletion[] {
+  const deletions = readOffsetFile(line.valueOf('offset-json-file') ?? '', io);
+  const names = deletions.map(({ topic, partition }) => partitionName(topic, partition));
+  const duplicates = repeated(names);
+  if (duplicates.length > 0) {
+    throw new JavaException(
+      'org.apache.kafka.tools.AdminCommandFailedException',
+      `Offset json file contains duplicate topic partitions: ${duplicates.join(',')}`,
+    );
+  }
+  const byName = new Map(deletions.map((deletion) => [partitionName(deletion.topic, deletion.partition), deletion]));
+  return inHashMapOrder(
+    deletions,
+    ({ topic, partition }) => partitionName(topic, partition),
+    (name) => {
+      const deletion = byName.get(name);
+      return deletion === undefined ? 0 : topicPartitionHash(deletion.topic, deletion.partition);
+    },
+  );
+}
+
+async function run(line: DeleteRecordsLine, io: ToolIo): Promise<number> {
+  const address = {
+    bootstrapServer: line.valueOf('bootstrap-server'),
+    commandConfig: line.valueOf('command-config'),
+  };
+  return withAdmin(io, address, async (admin) => {
+    const deletions = line.has('offset-json-file')
+      ? readDeletions(line, io)
+      : await import('./questions.ts').then(({ askForDeletions }) => askForDeletions(admin, io));
+    if (line.output === 'text') io.stdout.write('Executing records delete operation\n');
+    const results = await withProgress(io, { what: 'Deleting records' }, () => deleteRecords(admin, deletions));
+    if (line.output === 'json') {
+      printJson(
+        io,
+        [...results].map(([partition, result]) =>
+          result instanceof KafkaError
+            ? { partition, error: result.errorName, message: result.message }
+            : { partition, lowWatermark: result },
+        ),
+      );
+      return 0;
+    }
+    io.stdout.write('Records delete operation completed:\n');
+    for (const { topic, partition } of deletions) {
+      const name = partitionName(topic, partition);
+      const result = results.get(name);
+      if (!(result instanceof KafkaError)) {
+        io.stdout.write(`partition: ${name}\tlow_watermark: ${result}\n`);
+        continue;
+      }
+      io.stdout.write(`partition: ${name}\terror: ${javaToString(result)}\n`);
+      const what = `DeleteRecords request for topic partition ${name} failed due to an unexpected error ${result.errorName}`;
+      logTwin(io, admin.config.logPrefix + what, HANDLER_LOGGER);
+    }
+    return 0;
+  });
+}
+
+export const tool: Tool = {
+  name: 'kafka-delete-records',
+  summary: 'delete the oldest records of partitions',
+  answersInJson: true,
+  async run(argv, io) {
+    // At a terminal the tool asks for everything that it needs, so a call without arguments does not print the help.
+    const isAlone = argv.length === 0 && canAsk(io);
+    const line = parseCommandLine(SPEC, isAlone ? ['--bootstrap-server', await chooseAddress(io)] : argv, io);
+    line.require('bootstrap-server');
+    if (!canAsk(io)) line.require('offset-json-file');
+    try {
+      return await run(line, io);
+    } catch (error) {
+      throw messageAndTrace(error);
+    }
+  },
+};

@@ -1,0 +1,29 @@
+import {
+  arrayIn,
+  checkVersion,
+  type FileReader,
+  fieldOf,
+  longOf,
+  objectOf,
+  operationFailed,
+  partitionIn,
+  readJsonFile,
+} from '../../shared/json-file.ts';
+
+/** One entry of an offset file. */
+export interface Deletion {
+  readonly topic: string;
+  readonly partition: number;
+  /** Records before this offset are deleted; -1 deletes all existing records. */
+  readonly beforeOffset: number;
+}
+
+/** Reads an offset file. Throws JavaException with Kafka's texts. */
+export function readOffsetFile(path: string, io: FileReader): Deletion[] {
+  const document = readJsonFile(path, io, 'The input string is not a valid JSON');
+  checkVersion(document);
+  if (!('partitions' in document)) throw operationFailed('Missing partitions field');
+  return arrayIn(document, 'partitions')
+    .map(objectOf)
+    .map((entry) => ({ ...partitionIn(entry), beforeOffset: longOf(fieldOf(entry, 'offset')) }));
+}

@@ -1,0 +1,55 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { listOffsets, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
+import { type KafkaClient, partitionName } from '../../../client/index.ts';
+import { askBeforeDeletion, askName, askText, numberProblem } from '../../shared/terminal/terminal.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import type { Deletion } from './deletions.ts';
+
+interface Range {
+  readonly partition: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The offsets that each partition of a topic contains; empty partitions are left out. */
+async function rangesOf(admin: KafkaClient, topic: string): Promise<Range[]> {
+  const described = (await describeTopics(admin, [topic])).get(topic);
+  if (described === undefined || described instanceof KafkaError) throw described ?? new Error(`no topic ${topic}`);
+  const partitions = described.partitions.map(({ partition }) => ({ topic, partition }));
+  const [starts, ends] = await Promise.all(
+    [OffsetSpec.EARLIEST, OffsetSpec.LATEST].map((timestamp) =>
+      listOffsets(
+        admin,
+        partitions.map((partition) => ({ ...partition, timestamp })),
+      ),
+    ),
+  );
+  return partitions.flatMap(({ partition }) => {
+    const name = partitionName(topic, partition);
+    const [start, end] = [starts?.get(name), ends?.get(name)];
+    if (start === undefined || end === undefined || start instanceof KafkaError || end instanceof KafkaError) return [];
+    return start.offset === end.offset ? [] : [{ partition, start: start.offset, end: end.offset }];
+  });
+}
+
+/** Asks the user which records to delete. A script gives a file instead. */
+export async function askForDeletions(admin: KafkaClient, io: ToolIo): Promise<Deletion[]> {
+  const names = (await listTopics(admin, { listInternal: false })).map(({ name }) => name).sort();
+  if (names.length === 0) throw new ToolExit(1, { reason: 'there are no topics' });
+  const topic = await askName('Topic:', names);
+  const ranges = await rangesOf(admin, topic);
+  const count = ranges.reduce((sum, { start, end }) => sum + end - start, 0);
+  if (count === 0) throw new ToolExit(1, { reason: `topic ${topic} has no records` });
+  const all = `all (${count} records)`;
+  const texts = ranges.map(({ partition, start, end }) => `${partition} (offsets ${start} to ${end - 1})`);
+  const chosen = ranges[texts.indexOf(await askName('Partition:', [all, ...texts]))];
+  if (chosen === undefined) {
+    await askBeforeDeletion(io, `Delete all records of topic ${topic}?`);
+    return ranges.map(({ partition, end }) => ({ topic, partition, beforeOffset: end }));
+  }
+  const { partition, start, end } = chosen;
+  const answer = await askText('Delete the records before offset:', String(end), numberProblem(start + 1, end));
+  await askBeforeDeletion(io, `Delete ${Number(answer) - start} records of ${partitionName(topic, partition)}?`);
+  return [{ topic, partition, beforeOffset: Number(answer) }];
+}

@@ -1,0 +1,78 @@
+import { join } from 'node:path';
+import { isTextError } from '../../../base/text/decode.ts';
+import { isUuid, type Uuid } from '../../../base/uuid.ts';
+import type { RaftVoterEndpoint } from '../../../client/admin/cluster/quorum.ts';
+import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
+import { readSettingsFile } from '../../shared/options/command-config.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { terse } from '../../shared/versions/feature-commands.ts';
+
+/** A controller's id, metadata directory id and listeners, from its configuration file and its metadata directory. */
+export interface ControllerConfig {
+  readonly id: number;
+  readonly directoryId: Uuid;
+  readonly endpoints: readonly RaftVoterEndpoint[];
+}
+
+const HINT = 'Is this a valid controller configuration file?';
+const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
+
+function list(text: string | undefined): string[] {
+  return (text ?? '')
+    .split(',')
+    .map((part) => part.trim())
+    .filter((part) => part !== '');
+}
+
+function idOf(properties: Properties): number {
+  const text = properties.get('node.id');
+  if (text === undefined) throw terse(`node.id not found in configuration file. ${HINT}`);
+  const id = Number(text);
+  if (!(id >= 0)) throw terse(`node.id was negative in configuration file. ${HINT}`);
+  if (!(properties.get('process.roles') ?? '').includes('controller')) {
+    throw terse(`process.roles did not contain 'controller' in configuration file. ${HINT}`);
+  }
+  return id;
+}
+
+function directoryIdOf(properties: Properties, cwd: string): Uuid {
+  const directory = properties.get('metadata.log.dir') ?? list(properties.get('log.dirs'))[0];
+  if (directory === undefined) throw terse(`Neither metadata.log.dir nor log.dirs were found. ${HINT}`);
+  let meta: Properties;
+  try {
+    meta = readPropertiesFile(join(directory, 'meta.properties'), cwd);
+  } catch (error) {
+    const why = isTextError(error) && error.problem !== 'missing' ? `: it ${error.reason}` : '';
+    throw terse(`Unable to read meta.properties from ${directory}${why}`);
+  }
+  const id = meta.get('directory.id') ?? '';
+  if (!isUuid(id)) throw terse(`No directory id found in ${directory}`);
+  return id;
+}
+
+function endpointsOf(properties: Properties): RaftVoterEndpoint[] {
+  const listeners = new Map<string, RaftVoterEndpoint>();
+  for (const text of [...list(properties.get('listeners')), ...list(properties.get('advertised.listeners'))]) {
+    const match = ENDPOINT.exec(text);
+    const listener = match?.[1]?.toUpperCase();
+    if (listener === undefined) continue;
+    const host = match?.[2] ?? '';
+    listeners.set(listener, { listener, host: host === '' ? 'localhost' : host, port: Number(match?.[3]) });
+  }
+  const names = properties.get('controller.listener.names');
+  if (names === undefined) throw terse(`controller.listener.names was not found. ${HINT}`);
+  return list(names).map((name) => {
+    const endpoint = listeners.get(name.toUpperCase());
+    if (endpoint === undefined) {
+      throw terse(`Cannot find information about controller listener name: ${name.toUpperCase()}`);
+    }
+    return endpoint;
+  });
+}
+
+/** Reads the configuration of a controller to add. Throws ToolExit with Kafka's texts. */
+export function readControllerConfig(file: string, io: ToolIo): ControllerConfig {
+  const { cwd } = io;
+  const properties = readSettingsFile(file, io);
+  return { id: idOf(properties), directoryId: directoryIdOf(properties, cwd), endpoints: endpointsOf(properties) };
+}

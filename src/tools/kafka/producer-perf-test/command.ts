@@ -1,0 +1,178 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
+import { exceptionName } from '../../../network/errors.ts';
+import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { metricsTable } from '../../shared/java/padded-table.ts';
+import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
+import { sleep, Throttle } from '../../shared/records/throttle.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
+import { PayloadSource } from './payloads.ts';
+import { type PerfSettings, readSettings } from './settings.ts';
+import { PerfStats } from './stats.ts';
+
+const SPEC: ArgparseSpec = {
+  parser: PRODUCER_PERF_TEST_PARSER,
+  helpExitCode: 1,
+  helpWithoutArguments: true,
+  examples: [
+    {
+      does: 'a million records of 100 bytes, as fast as possible',
+      line: '--bootstrap-server localhost:9092 --topic t --num-records 1000000 --record-size 100 --throughput -1',
+    },
+    {
+      does: 'in transactions of 100 ms each',
+      line: '--bootstrap-server localhost:9092 --topic t --num-records 100000 --record-size 100 --throughput -1 --transaction-duration-ms 100',
+    },
+  ],
+};
+
+/** After this many bytes the loop pauses, so that the network code can run. */
+const TURN_BYTES = 1024 * 1024;
+
+/** One run: sends all records and collects the results. */
+class PerfRun {
+  readonly #settings: PerfSettings;
+  readonly #io: ToolIo;
+  readonly #stats: PerfStats;
+  #steady: PerfStats | undefined;
+  #steadyFromMs = Number.POSITIVE_INFINITY;
+  #failed = 0;
+  #batches = 0;
+  #bytes = 0;
+
+  constructor(settings: PerfSettings, io: ToolIo) {
+    this.#settings = settings;
+    this.#io = io;
+    this.#stats = this.#newStats(settings.numRecords, false);
+  }
+
+  #newStats(expected: number, isSteady: boolean): PerfStats {
+    const print = (line: string) => this.#io.stdout.write(`${line}\n`);
+    return new PerfStats(this.#io.clock, print, expected, this.#settings.reportingIntervalMs, isSteady);
+  }
+
+  batchDone(result: BatchResult): void {
+    const nowMs = this.#io.clock.nowMs();
+    this.#batches++;
+    this.#bytes += result.sizeBytes;
+    const { error } = result;
+    result.forEachRecord((cursor) => {
+      if (error !== undefined) {
+        this.#countFailure(error);
+        return;
+      }
+      const latencyMs = nowMs - cursor.timestamp;
+      const bytes = Math.max(cursor.valueLength, 0);
+      this.#stats.record(latencyMs, bytes, nowMs);
+      if (cursor.timestamp >= this.#steadyFromMs) this.#steady?.record(latencyMs, bytes, nowMs);
+    });
+  }
+
+  #countFailure(error: KafkaError): void {
+    this.#failed++;
+    this.#io.stderr.write(`${exceptionName(error)}: ${error.message}\n`);
+  }
+
+  async send(producer: Producer): Promise<void> {
+    const { clock } = this.#io;
+    const { topic, numRecords, warmupRecords, throughput, transactionDurationMs } = this.#settings;
+    const payloads = new PayloadSource(this.#settings);
+    await producer.connectTopic(topic);
+    const throttle = new Throttle(clock, throughput);
+    const { transactions } = producer;
+    let commitAtMs: number | undefined;
+    let turnBytes = 0;
+    for (let i = 0; i < numRecords; i++) {
+      if (warmupRecords > 0 && i === warmupRecords) this.#enterSteadyState();
+      const { source, keyStart, keyLength, valueStart, valueLength } = payloads.next(i);
+      if (transactions !== undefined && commitAtMs === undefined) {
+        transactions.begin();
+        commitAtMs = clock.monotonicMs() + transactionDurationMs;
+      }
+      try {
+        const hasRoom = producer.sendSlice(topic, -1, -1, source, keyStart, keyLength, valueStart, valueLength);
+        if (!hasRoom) await producer.drained();
+      } catch (error) {
+        if (!(error instanceof KafkaError) || transactions !== undefined) throw error;
+        this.#countFailure(error);
+      }
+      if (commitAtMs !== undefined && clock.monotonicMs() >= commitAtMs) {
+        await transactions?.commit();
+        commitAtMs = undefined;
+      }
+      const delayMs = throttle.delayMs(i + 1);
+      turnBytes += valueLength;
+      if (delayMs === 0 && turnBytes < TURN_BYTES) continue;
+      turnBytes = 0;
+      await sleep(clock, delayMs);
+    }
+    if (commitAtMs !== undefined) await transactions?.commit();
+    await producer.flush();
+  }
+
+  #enterSteadyState(): void {
+    this.#steady = this.#newStats(this.#settings.numRecords - this.#settings.warmupRecords, true);
+    this.#steadyFromMs = this.#io.clock.nowMs();
+    this.#stats.isQuiet = true;
+  }
+
+  printTotals(json: boolean): void {
+    if (json) {
+      this.#io.stdout.write(`${JSON.stringify({ ...this.#stats.summary(), failed: this.#failed })}\n`);
+      return;
+    }
+    this.#stats.printTotal();
+    this.#steady?.printTotal();
+  }
+
+  printMetrics(clientId: string): void {
+    const records = this.#stats.count + this.#failed;
+    const metrics = {
+      'batch-size-avg': this.#bytes / Math.max(this.#batches, 1),
+      'outgoing-byte-total': this.#bytes,
+      'record-error-total': this.#failed,
+      'record-send-total': this.#stats.count,
+      'records-per-request-avg': records / Math.max(this.#batches, 1),
+    };
+    this.#io.stdout.write(metricsTable('producer-metrics', clientId, metrics));
+  }
+}
+
+export const tool: Tool = {
+  name: 'kafka-producer-perf-test',
+  summary: 'measure how fast records can be produced',
+  async run(argv, io) {
+    const args = parseArgparse(SPEC, argv, io);
+    const settings = readSettings(args, io);
+    // Only now it is known that the file of settings has no address either.
+    if (!settings.properties.has('bootstrap.servers') && (io.terminal.stderr || io.env['OTTLA_BOOTSTRAP_SERVERS'])) {
+      const { chooseAddress } = await import('../../shared/connection/default-address.ts');
+      settings.properties.set('bootstrap.servers', await chooseAddress(io));
+    }
+    const { warmupRecords } = settings;
+    if (warmupRecords > 0) {
+      const text = `Warmup first ${warmupRecords} records. Steady state results will print after the complete test summary.`;
+      io.stdout.write(`${text}\n`);
+    }
+    let run: PerfRun;
+    const producer = await Producer.create(settings.properties, {
+      environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+      onBatch: (result) => run.batchDone(result),
+    });
+    try {
+      await producer.transactions?.init();
+      run = new PerfRun(settings, io);
+      await run.send(producer);
+    } catch (error) {
+      // An open transaction would hold up readers until it times out.
+      if (producer.transactions?.failure !== undefined) await producer.transactions.abort().catch(() => {});
+      throw error;
+    } finally {
+      await producer.close();
+    }
+    run.printTotals(args.output === 'json');
+    if (settings.printMetrics) run.printMetrics(settings.properties.get('client.id') ?? '');
+    return 0;
+  },
+};

@@ -1,0 +1,123 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { describeLogDirs } from '../../../client/admin/cluster/cluster.ts';
+import { describeTopics, type TopicDescription } from '../../../client/admin/topics/list-topics.ts';
+import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { asExecution } from '../../shared/connection/admin-session.ts';
+import { executionException } from '../../shared/java/errors.ts';
+import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
+
+/** A partition and its present replicas. */
+export interface CurrentPartition extends TopicPartition {
+  readonly replicas: readonly number[];
+}
+
+/** Writes an assignment in the format of `--reassignment-json-file`, on one line. */
+export function assignmentJson(partitions: readonly PlannedPartition[]): string {
+  const sorted = [...partitions].sort((a, b) =>
+    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
+  );
+  return JSON.stringify({
+    version: 1,
+    partitions: sorted.map(({ topic, partition, replicas, logDirs }) => ({
+      topic,
+      partition,
+      replicas,
+      log_dirs: logDirs,
+    })),
+  });
+}
+
+function partitionsOf({ name, partitions }: TopicDescription): CurrentPartition[] {
+  return partitions.map(({ partition, replicas }) => ({
+    topic: name,
+    partition,
+    replicas: replicas.map(({ id }) => id),
+  }));
+}
+
+/** Returns all partitions of the topics. Throws for a missing topic. */
+export async function partitionsOfTopics(admin: KafkaClient, topics: readonly string[]): Promise<CurrentPartition[]> {
+  const partitions: CurrentPartition[] = [];
+  if (topics.length === 0) return partitions;
+  for (const [topic, result] of await asExecution(describeTopics(admin, topics))) {
+    if (result instanceof KafkaError) {
+      const isUnknown = result.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
+      throw executionException(isUnknown ? new KafkaError(result.errorName, `Topic ${topic} not found.`) : result);
+    }
+    partitions.push(...partitionsOf(result));
+  }
+  return partitions;
+}
+
+/** Returns the present state of the planned partitions. Throws for a missing partition. */
+export async function currentPartitions(
+  admin: KafkaClient,
+  plan: readonly PlannedPartition[],
+): Promise<CurrentPartition[]> {
+  const missing = new Set(plan.map(({ topic, partition }) => partitionName(topic, partition)));
+  const all = await partitionsOfTopics(admin, [...new Set(plan.map(({ topic }) => topic))]);
+  const found = all.filter(({ topic, partition }) => missing.has(partitionName(topic, partition)));
+  for (const { topic, partition } of found) missing.delete(partitionName(topic, partition));
+  if (missing.size > 0) {
+    const text = `Unable to find partition: ${[...missing].join(', ')}`;
+    throw executionException(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text));
+  }
+  return found;
+}
+
+/** Adds the directories of the replicas. */
+export async function logDirsOf(
+  admin: KafkaClient,
+  partitions: readonly CurrentPartition[],
+): Promise<PlannedPartition[]> {
+  const brokers = [...new Set(partitions.flatMap(({ replicas }) => replicas))];
+  const directories = new Map<string, string>();
+  for (const [broker, dirs] of await asExecution(describeLogDirs(admin, brokers))) {
+    if (dirs instanceof KafkaError) throw executionException(dirs);
+    for (const { logDir, replicas } of dirs) {
+      for (const [topic, infos] of replicas) {
+        for (const [partition, { isFuture }] of infos) {
+          if (!isFuture) directories.set(`${partitionName(topic, partition)}-${broker}`, logDir);
+        }
+      }
+    }
+  }
+  return partitions.map(({ topic, partition, replicas }) => ({
+    topic,
+    partition,
+    replicas,
+    logDirs: replicas.map((id) => directories.get(`${partitionName(topic, partition)}-${id}`) ?? ANY_LOG_DIR),
+  }));
+}
+
+/** The state of a planned partition. */
+export interface PlannedState {
+  readonly partition: PlannedPartition;
+  readonly current: readonly number[];
+  readonly isRunning: boolean;
+}
+
+/** Reads the state of each planned partition. A missing partition has no replicas. */
+export async function stateOf(
+  admin: KafkaClient,
+  plan: readonly PlannedPartition[],
+  running: readonly PartitionReassignment[],
+): Promise<PlannedState[]> {
+  const byName = new Map(running.map((move) => [partitionName(move.topic, move.partition), move.replicas]));
+  const others = plan.filter(({ topic, partition }) => !byName.has(partitionName(topic, partition)));
+  const topics = [...new Set(others.map(({ topic }) => topic))];
+  const described = topics.length === 0 ? new Map() : await asExecution(describeTopics(admin, topics));
+  return plan.map((partition) => {
+    const replicas = byName.get(partitionName(partition.topic, partition.partition));
+    if (replicas !== undefined) return { partition, current: replicas, isRunning: true };
+    const topic: TopicDescription | KafkaError | undefined = described.get(partition.topic);
+    if (topic instanceof KafkaError && topic.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION')
+      throw executionException(topic);
+    const info =
+      topic === undefined || topic instanceof KafkaError
+        ? undefined
+        : topic.partitions.find((candidate) => candidate.partition === partition.partition);
+    return { partition, current: info?.replicas.map(({ id }) => id) ?? [], isRunning: false };
+  });
+}

@@ -1,0 +1,94 @@
+import { partitionName, type TopicPartition } from '../../../client/index.ts';
+import { JavaException } from '../../shared/java/errors.ts';
+import {
+  arrayIn,
+  checkVersion,
+  type FileReader,
+  fieldOf,
+  integerOf,
+  objectOf,
+  partitionIn,
+  readJsonFile,
+  repeated,
+  stringOf,
+} from '../../shared/json-file.ts';
+
+/** A partition and its planned replicas. */
+export interface PlannedPartition extends TopicPartition {
+  readonly replicas: readonly number[];
+  /** A directory for each replica, or `any`. */
+  readonly logDirs: readonly string[];
+}
+
+export const ANY_LOG_DIR = 'any';
+
+export function commandFailed(message: string, reasonForPeople?: string): JavaException {
+  const options = reasonForPeople === undefined ? {} : { cause: new Error(reasonForPeople) };
+  return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
+}
+
+function plannedPartition(item: unknown): PlannedPartition {
+  const entry = objectOf(item);
+  const { topic, partition } = partitionIn(entry);
+  const listIn = (name: string) => arrayIn(entry, name, '`JSON array` value');
+  const replicas = listIn('replicas').map(integerOf);
+  const logDirs = 'log_dirs' in entry ? listIn('log_dirs').map(stringOf) : replicas.map(() => ANY_LOG_DIR);
+  if (replicas.length !== logDirs.length) {
+    throw commandFailed(
+      `Size of replicas list [${replicas.join(', ')}] is different from size of log dirs list ` +
+        `[${logDirs.join(', ')}] for partition ${partitionName(topic, partition)}`,
+    );
+  }
+  return { topic, partition, replicas, logDirs };
+}
+
+/** Reads a `--reassignment-json-file`. Throws JavaException with Kafka's texts. */
+export function readPlan(path: string, io: FileReader): PlannedPartition[] {
+  const document = readJsonFile(path, io);
+  checkVersion(document);
+  return 'partitions' in document ? arrayIn(document, 'partitions').map(plannedPartition) : [];
+}
+
+/** Checks a plan for `--execute`. Throws JavaException with Kafka's texts. */
+export function checkPlan(plan: readonly PlannedPartition[]): void {
+  if (plan.length === 0) throw commandFailed('Partition reassignment list cannot be empty');
+  const empty = plan.find(({ replicas }) => replicas.length === 0);
+  if (empty !== undefined) throw commandFailed('Partition replica list cannot be empty');
+  const duplicates = repeated(plan.map(({ topic, partition }) => partitionName(topic, partition)));
+  if (duplicates.length > 0) {
+    throw commandFailed(`Partition reassignment contains duplicate topic partitions: ${duplicates.join(',')}`);
+  }
+  const doubled = plan.filter(({ replicas }) => repeated(replicas).length > 0);
+  if (doubled.length > 0) {
+    const texts = doubled.map(({ topic, partition, replicas }) => {
+      return `${partitionName(topic, partition)} contains multiple entries for ${repeated(replicas).join(',')}`;
+    });
+    throw commandFailed(`Partition replica lists may not contain duplicate entries: ${texts.join('. ')}`);
+  }
+}
+
+/** Reads a `--topics-to-move-json-file`. */
+export function readTopics(path: string, io: FileReader): string[] {
+  const document = readJsonFile(path, io, 'The input string is not a valid JSON');
+  checkVersion(document);
+  const topics =
+    'topics' in document ? arrayIn(document, 'topics').map((item) => stringOf(fieldOf(objectOf(item), 'topic'))) : [];
+  const duplicates = repeated(topics);
+  if (duplicates.length > 0) {
+    throw commandFailed(`List of topics to reassign contains duplicate entries: [${duplicates.join(', ')}]`);
+  }
+  return topics;
+}
+
+/** Reads `--broker-list`. */
+export function readBrokers(text: string): number[] {
+  const brokers = text.split(',').map((part) => {
+    if (!/^[+-]?\d+$/.test(part)) {
+      throw new JavaException('java.lang.NumberFormatException', `For input string: "${part}"`);
+    }
+    return Number(part);
+  });
+  const duplicates = repeated(brokers);
+  if (duplicates.length > 0) throw commandFailed(`Broker list contains duplicate entries: [${duplicates.join(', ')}]`);
+  return brokers;
+}

@@ -1,0 +1,137 @@
+import { EMPTY_BUFFER } from '../../../base/bytes.ts';
+import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
+import { batchHeaders } from '../../../client/consumer/replica-fetch.ts';
+import { partitionName, type TopicPartition } from '../../../client/index.ts';
+
+/** The answer of one replica. It has no records and the high watermark -1 when the broker did not answer. */
+export interface ReplicaAnswer {
+  readonly highWatermark: number;
+  readonly records: Buffer | null;
+}
+
+/** A partition and the brokers with its replicas. */
+export interface ReplicatedPartition extends TopicPartition {
+  readonly replicas: readonly number[];
+}
+
+/** A difference between the batches of two replicas. */
+export interface Difference {
+  readonly partition: string;
+  readonly kind: 'offset' | 'checksum';
+  /** The last offset of the batch on the replica with the higher id. */
+  readonly offset: number;
+  /** The replica with the lowest id, and its offset or checksum. */
+  readonly first: { readonly replica: number; readonly value: number };
+  readonly other: { readonly replica: number; readonly value: number };
+}
+
+/** The partition with the largest distance between the compared offset and the high watermark. */
+export interface MaxLag {
+  readonly lag: number;
+  readonly partition: string | null;
+  readonly offset: number;
+}
+
+/** The state of the comparison: the offset up to which all replicas agree, and the answers of the present round. */
+export class Comparison {
+  readonly partitions: readonly ReplicatedPartition[];
+  readonly #starts: ReadonlyMap<string, number>;
+  readonly #offsets: Map<string, number>;
+  readonly #highWatermarks = new Map<string, number>();
+  readonly #answers = new Map<string, Map<number, ReplicaAnswer>>();
+  // A round without any lag keeps the partition and offset of the last one, as in Kafka's tool.
+  #maxLag: MaxLag = { lag: -1, partition: null, offset: -1 };
+
+  /** @param offsets the offset where the comparison of each partition starts, by partition name */
+  constructor(partitions: readonly ReplicatedPartition[], offsets: ReadonlyMap<string, number>) {
+    const byName = new Map(partitions.map((found) => [partitionName(found.topic, found.partition), found]));
+    const hashOf = (name: string) => {
+      const found = byName.get(name);
+      return found === undefined ? 0 : topicPartitionHash(found.topic, found.partition);
+    };
+    this.partitions = inHashMapOrder(partitions, ({ topic, partition }) => partitionName(topic, partition), hashOf);
+    this.#starts = offsets;
+    this.#offsets = new Map(offsets);
+  }
+
+  get maxLag(): MaxLag {
+    return this.#maxLag;
+  }
+
+  /** The number of records on which all replicas agree, and the number of records up to the high watermarks. */
+  get progress(): { readonly compared: number; readonly total: number } {
+    let [compared, total] = [0, 0];
+    for (const [name, start] of this.#starts) {
+      const offset = this.offsetOf(name);
+      compared += offset - start;
+      total += Math.max(offset, this.#highWatermarks.get(name) ?? offset) - start;
+    }
+    return { compared, total };
+  }
+
+  offsetOf(name: string): number {
+    return this.#offsets.get(name) ?? 0;
+  }
+
+  /** Stores a replica's answer for the next {@link compare}. */
+  add(name: string, replica: number, answer: ReplicaAnswer): void {
+    const answers = this.#answers.get(name) ?? new Map<number, ReplicaAnswer>();
+    this.#answers.set(name, answers.set(replica, answer));
+  }
+
+  /**
+   * Compares the batches of this round up to the high watermark. The next round continues after the batches that all replicas
+   * have. A different offset ends the comparison and is the last reported difference.
+   */
+  compare(): Difference[] {
+    const found: Difference[] = [];
+    this.#maxLag = { ...this.#maxLag, lag: -1 };
+    for (const { topic, partition } of this.partitions) {
+      const name = partitionName(topic, partition);
+      const answers = [...(this.#answers.get(name) ?? [])].sort(([a], [b]) => a - b);
+      found.push(...this.#comparePartition(name, answers));
+      if (found.at(-1)?.kind === 'offset') break;
+      const maxHighWatermark = Math.max(-1, ...answers.map(([, { highWatermark }]) => highWatermark));
+      this.#highWatermarks.set(name, maxHighWatermark);
+      const offset = this.offsetOf(name);
+      if (maxHighWatermark - offset > this.#maxLag.lag) {
+        this.#maxLag = { lag: maxHighWatermark - offset, partition: name, offset };
+      }
+    }
+    this.#answers.clear();
+    return found;
+  }
+
+  #comparePartition(name: string, answers: readonly (readonly [number, ReplicaAnswer])[]): Difference[] {
+    const found: Difference[] = [];
+    const replicas = answers.map(([replica, { highWatermark, records }]) => ({
+      replica,
+      highWatermark,
+      batches: batchHeaders(records ?? EMPTY_BUFFER),
+    }));
+    for (;;) {
+      let first: { replica: number; lastOffset: number; checksum: number } | undefined;
+      let isInAll = true;
+      for (const { replica, highWatermark, batches } of replicas) {
+        const { value: batch } = batches.next();
+        if (batch === undefined || batch.lastOffset >= highWatermark) {
+          isInAll = false;
+          continue;
+        }
+        const { lastOffset, checksum } = batch;
+        first ??= { replica, lastOffset, checksum };
+        const difference = (kind: 'offset' | 'checksum', ours: number, theirs: number): Difference => ({
+          partition: name,
+          kind,
+          offset: lastOffset,
+          first: { replica: first?.replica ?? replica, value: ours },
+          other: { replica, value: theirs },
+        });
+        if (first.lastOffset !== lastOffset) return [...found, difference('offset', first.lastOffset, lastOffset)];
+        if (first.checksum !== checksum) found.push(difference('checksum', first.checksum, checksum));
+      }
+      if (!isInAll || first === undefined) return found;
+      this.#offsets.set(name, first.lastOffset + 1);
+    }
+  }
+}

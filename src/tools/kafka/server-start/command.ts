@@ -1,0 +1,50 @@
+import { tool as serve } from '../../ottla/serve/command.ts';
+import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
+import { type CommandLineSpec, printHelp } from '../../shared/options/command-line.ts';
+import { flag, text } from '../../shared/options/option-types.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const OPTIONS = {
+  override: text('', 'Optional property that should override values set in server.properties file (e.g. Key=value)'),
+  version: flag('Print version information and exit.'),
+};
+
+const SPEC: CommandLineSpec<typeof OPTIONS> = {
+  name: 'kafka-server-start',
+  options: OPTIONS,
+  usage: 'server.properties [options]',
+  helpSentence: 'Runs a broker from a server.properties. ottla serve runs one without.',
+  parserErrors: 'uncaught',
+  examples: [
+    { does: 'run a broker; Ctrl-C stops it', line: 'server.properties' },
+    { does: 'with another number of partitions', line: 'server.properties --override num.partitions=3' },
+  ],
+};
+
+/** The usage text of Kafka's script for a call without arguments. */
+const SCRIPT_USAGE = 'USAGE: kafka-server-start [-daemon] server.properties [--override property=value]*\n';
+/** The usage text of the class kafka.Kafka for all other mistakes. */
+const CLASS_USAGE = 'USAGE: java [options] kafka.Kafka server.properties [--override property=value]*';
+
+/** Kafka's server script. `-daemon` is refused; `ottla cluster start --detach` runs brokers in the background. */
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  const [file, ...rest] = argv;
+  if (file === undefined && !io.terminal.stdout) {
+    io.stdout.write(SCRIPT_USAGE);
+    return 1;
+  }
+  if (file === undefined || argv.includes('--help')) printHelp(SPEC, CLASS_USAGE, io);
+  if (argv.includes('--version')) {
+    io.stdout.write(`${KAFKA_VERSION}\n`);
+    return 0;
+  }
+  if (file === '-daemon') {
+    io.stderr.write(
+      'kafka-server-start: -daemon is not supported; ottla cluster start --brokers 1 --detach runs a broker in the background\n',
+    );
+    return 1;
+  }
+  return serve.run(['--config', file, ...rest], io);
+}
+
+export const tool: Tool = { name: 'kafka-server-start', summary: 'run a broker from a server.properties', run };

@@ -1,0 +1,79 @@
+import { findProcess } from '../../../base/system/processes/process-identity.ts';
+import { askToStop } from '../../../base/system/processes/signals.ts';
+import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
+import { isBrokerProcess, type RunningNode, runningNodes } from '../../shared/local-nodes/running-nodes.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const HELP = `Stops the nodes that ottla serve, kafka-server-start and ottla cluster started on this machine.
+Waits until they have ended.
+
+Examples:
+  # stop all
+  kafka-server-stop
+
+  # stop one node, or one kind of them
+  kafka-server-stop --node-id=1
+  kafka-server-stop --process-role=broker
+
+Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>]
+`;
+
+const POLL_MS = 50;
+/** The time limit for a node, which first hands over its partitions. */
+const TIMEOUT_MS = 30_000;
+
+function optionOf(argv: readonly string[], name: string): string | undefined {
+  const at = argv.findIndex((word) => word === name || word.startsWith(`${name}=`));
+  return argv[at]?.includes('=') === true ? argv[at]?.slice(name.length + 1) : at < 0 ? undefined : argv[at + 1];
+}
+
+function stop(node: RunningNode, io: ToolIo): void {
+  try {
+    askToStop(node);
+  } catch (error) {
+    io.stderr.write(`kafka-server-stop: process ${node.pid} cannot be asked to stop: ${(error as Error).message}\n`);
+  }
+}
+
+function mayRun(node: RunningNode): boolean {
+  return findProcess(node) !== undefined;
+}
+
+/** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  if (argv.includes('--help')) {
+    io.stdout.write(HELP);
+    return 0;
+  }
+  if (argv.includes('--version')) {
+    io.stdout.write(`${KAFKA_VERSION}\n`);
+    return 0;
+  }
+  const role = optionOf(argv, '--process-role');
+  const nodeId = optionOf(argv, '--node-id');
+  const nodes = runningNodes(io.env).filter(
+    (node) =>
+      (role === undefined || node.roles.includes(role)) &&
+      (nodeId ?? String(node.nodeId)) === String(node.nodeId) &&
+      isBrokerProcess(node),
+  );
+  if (nodes.length === 0) {
+    io.stdout.write('No kafka server to stop\n');
+    return 1;
+  }
+  for (const node of nodes) stop(node, io);
+  const deadlineMs = io.clock.monotonicMs() + TIMEOUT_MS;
+  while (nodes.some(mayRun)) {
+    if (io.clock.monotonicMs() > deadlineMs) {
+      const pids = nodes.filter(mayRun).map(({ pid }) => pid);
+      io.stderr.write(`kafka-server-stop: still running after ${TIMEOUT_MS / 1000} s: process ${pids.join(', ')}\n`);
+      return 1;
+    }
+    await new Promise<void>((resolve) => {
+      io.clock.schedule(POLL_MS, resolve);
+    });
+  }
+  return 0;
+}
+
+export const tool: Tool = { name: 'kafka-server-stop', summary: 'stop the nodes that run on this machine', run };

@@ -1,0 +1,163 @@
+import { inHashMapOrder } from '../../../base/java/hash.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { deleteGroups } from '../../../client/admin/groups/list-groups.ts';
+import {
+  alterShareGroupOffsets,
+  deleteShareGroupOffsets,
+  describeShareGroups,
+  listShareGroupOffsets,
+} from '../../../client/admin/groups/share-groups.ts';
+import { partitionName, type Results } from '../../../client/types.ts';
+import { namedError } from '../../../network/errors.ts';
+import { type Column, printColumns } from '../../shared/groups/columns.ts';
+import { type GroupsContext, printError, throwableText } from '../../shared/groups/context.ts';
+import type { PlannedOffset } from '../../shared/groups/csv.ts';
+import { GROUP_ERRORS, printDeletions } from '../../shared/groups/delete.ts';
+import { groupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import {
+  askBeforeReset,
+  checkPartitions,
+  partitionsOfTopics,
+  planOffsets,
+  printPlans,
+  type ResetScenario,
+} from '../../shared/groups/reset.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { missingGroup } from '../../shared/names/wrong-names.ts';
+import { isWatched } from '../../shared/terminal/terminal.ts';
+import { sayFailure, ToolExit } from '../../shared/tool.ts';
+
+/** Runs `--delete` for some groups, or for all. DeleteGroups deletes groups of any type, so the types are checked first. */
+export async function deleteShareGroups(
+  context: GroupsContext,
+  groupIds: readonly string[] | undefined,
+): Promise<void> {
+  const { client, timeoutMs } = context;
+  const states = new Map(
+    (await groupsOfKind(context, 'share')).map(({ groupId, groupState }) => [groupId, groupState]),
+  );
+  const requested = inHashMapOrder([...new Set(groupIds ?? states.keys())], (group) => group);
+  const empty = requested.filter((group) => states.get(group) === 'Empty');
+  const results = await deleteGroups(client, empty, { timeoutMs, callName: 'deleteShareGroups' });
+  const resultOf = (group: string) => {
+    if (results.has(group)) return results.get(group);
+    if (states.has(group)) return namedError('NON_EMPTY_GROUP', `Share group '${group}' is not EMPTY.`);
+    return namedError('GROUP_ID_NOT_FOUND', `Group '${group}' is not a share group.`);
+  };
+  await printDeletions(context, 'share', new Map(requested.map((group) => [group, resultOf(group)])));
+}
+
+const TOPIC_ERRORS = ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'];
+const STATUS_COLUMNS: readonly Column<{ topic: string; status: string }>[] = [
+  { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
+  { piped: ['STATUS', 0], shown: 'Status', cell: (row) => row.status },
+];
+
+/** Waits for the results of a call. A refusal of the whole call becomes the result of every key. */
+function resultsFor(
+  keys: readonly string[],
+  call: Promise<Results<string, undefined>>,
+): Promise<Results<string, undefined>> {
+  return call.catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error;
+    return new Map(keys.map((key) => [key, error]));
+  });
+}
+
+/** Runs `--delete-offsets`. */
+export async function deleteOffsets(
+  context: GroupsContext,
+  group: string,
+  givenTopics: readonly string[],
+): Promise<void> {
+  const { client, io, timeoutMs } = context;
+  const topics = [...new Set(givenTopics)].sort();
+  const results = await resultsFor(topics, deleteShareGroupOffsets(client, group, topics, { timeoutMs }));
+  const rows = topics.map((topic) => {
+    const error = results.get(topic);
+    return { topic, status: error === undefined ? 'Successful' : `Error: ${error.message}` };
+  });
+  const error = [...results.values()].find((result) => result !== undefined);
+  if (context.json) return printJson(io, { group, error: error?.errorName, topics: rows });
+  if (error !== undefined && !TOPIC_ERRORS.includes(error.errorName)) {
+    const isOfGroup = GROUP_ERRORS.some((name) => name === error.errorName);
+    printError(io, isOfGroup ? error.message : `Encounter some unknown error: ${throwableText(error)}`);
+  }
+  await printColumns(io, STATUS_COLUMNS, rows);
+}
+
+interface ShareReset {
+  readonly group: string;
+  /** The values of `--topic`; none means all partitions of the group. */
+  readonly topics: readonly string[];
+  readonly scenario: ResetScenario;
+  readonly execute: boolean;
+  readonly exportCsv: boolean;
+  /** True when a person is asked whether to execute the plan after it was shown. */
+  readonly asksBack: boolean;
+}
+
+/** Runs `--reset-offsets`. It creates a group that does not exist. */
+export async function resetOffsets(context: GroupsContext, request: ShareReset): Promise<void> {
+  const { client, io, timeoutMs } = context;
+  const { group, topics, scenario, exportCsv } = request;
+  const known = (await existsWithoutMembers(context, group))
+    ? await listShareGroupOffsets(client, group, { timeoutMs })
+    : [];
+  const before = new Map<string, number>();
+  for (const { topic, partition, startOffset } of known) {
+    if (startOffset !== undefined) before.set(partitionName(topic, partition), startOffset);
+  }
+  const partitions = topics.length > 0 ? await partitionsOfTopics(context, topics) : known;
+  await checkPartitions(context, partitions);
+  const groupOptions = [group];
+  const offsets = await planOffsets(context, {
+    scenario,
+    group,
+    groupOptions,
+    partitions,
+    currentOffsets: async () => before,
+  });
+  const missing = isWatched(io) && offsets.length > 0 ? await missingGroup(client, group, ['share']) : undefined;
+  if (request.execute) await setOffsets(context, group, offsets);
+  await printPlans(context, { groupOptions, exportCsv }, offsets.length === 0 ? [] : [{ group, before, offsets }]);
+  if (missing !== undefined) {
+    const name = JSON.stringify(group);
+    const text = request.execute
+      ? `there was no share group ${name}, so this reset has created it`
+      : `there is no share group ${name}, so this reset would create it`;
+    sayFailure(io, text + missing.suggestion);
+  }
+  if (!request.asksBack || offsets.length === 0) return;
+  await askBeforeReset(io);
+  await setOffsets(context, group, offsets);
+}
+
+/** False when there is no such share group. Ends the tool when the group has members or cannot be described. */
+async function existsWithoutMembers({ client, timeoutMs }: GroupsContext, group: string): Promise<boolean> {
+  const description = (await describeShareGroups(client, [group], { timeoutMs })).get(group);
+  if (description instanceof KafkaError) {
+    if (description.errorName === 'GROUP_ID_NOT_FOUND') return false;
+    throw new ToolExit(1, { stderr: `${description.message}\n` });
+  }
+  if (description?.state === 'Empty' || description?.state === 'Dead') return true;
+  const reason = `the share group ${safeLine(group)} has members; stop them before its offsets are reset`;
+  throw new ToolExit(1, { stderr: `Share group '${group}' is not empty.\n`, reason });
+}
+
+async function setOffsets(
+  { client, timeoutMs }: GroupsContext,
+  group: string,
+  offsets: readonly PlannedOffset[],
+): Promise<void> {
+  const names = offsets.map(({ topic, partition }) => partitionName(topic, partition));
+  const results = await resultsFor(names, alterShareGroupOffsets(client, group, offsets, { timeoutMs }));
+  const failed = names.filter((name) => results.get(name) !== undefined);
+  const error = results.get(failed[0] ?? '');
+  if (error === undefined) return;
+  throw new KafkaError(
+    error.errorName,
+    `${error.message} Failed altering group offsets for the following partitions: [${failed.join(', ')}]`,
+  );
+}

@@ -1,0 +1,130 @@
+import type { GroupsContext } from '../../shared/groups/context.ts';
+import { checkDeleteOffsets, checkDescribe, runGroupsCommand } from '../../shared/groups/group-command.ts';
+import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import type { ResetScenario } from '../../shared/groups/reset.ts';
+import { timeProblem } from '../../shared/groups/times.ts';
+import { clusterNames } from '../../shared/names/cluster-names.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { canAsk } from '../../shared/terminal/terminal.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { deleteOffsets, deleteShareGroups, resetOffsets } from './changes.ts';
+import { describeMembers, describeOffsets, describeStates } from './describe.ts';
+import { SHARE_GROUPS_OPTIONS } from './options.ts';
+
+type Line = CommandLine<typeof SHARE_GROUPS_OPTIONS>;
+
+const SPEC: CommandLineSpec<typeof SHARE_GROUPS_OPTIONS> = {
+  name: 'kafka-share-groups',
+  options: SHARE_GROUPS_OPTIONS,
+  helpSentence: 'This tool helps to list, describe, delete and manage the offsets of share groups.',
+  parserErrors: 'uncaught',
+  examples: [
+    { does: 'list all share groups', line: '--bootstrap-server localhost:9092 --list' },
+    { does: 'show how much work is left', line: '--bootstrap-server localhost:9092 --describe --group workers' },
+    {
+      does: 'deliver a whole topic, also to a new group',
+      line: '--bootstrap-server localhost:9092 --reset-offsets --group workers --topic t --to-earliest --execute',
+    },
+  ],
+};
+
+const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
+const SCOPES = ['topic', 'all-topics', 'from-file'] as const;
+const SCENARIOS = ['to-offset', 'to-datetime', 'to-earliest', 'to-latest', 'to-current', 'from-file'] as const;
+
+/** The names that a person can choose from. */
+function namesFor(line: Line, io: ToolIo) {
+  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  return { group: () => names.group(['share']), topic: names.topic };
+}
+
+function checkDelete(line: Line, io: ToolIo): void {
+  const scopes = line.count('group', 'all-groups');
+  if (scopes === 0) {
+    const message = 'Option [delete] takes the options [group] or [all-groups].';
+    line.refuseOrAsk(message, ['group', 'all-groups'], namesFor(line, io), { deletes: 'group' });
+  }
+  if (scopes > 1) line.refuse('Option [delete] takes either [group] or [all-groups], not both.');
+  if (line.count('topic', 'all-topics') > 0)
+    line.refuse('Option [delete] does not take the options [topic] or [all-topics].');
+}
+
+function checkReset(line: Line, io: ToolIo): void {
+  const option = 'Option [reset-offsets]';
+  const modes = line.count('dry-run', 'execute');
+  if (modes > 1) line.refuse(`${option} only accepts one of [execute] and [dry-run]`);
+  // A person sees the plan and is then asked.
+  if (modes === 0 && !canAsk(io)) line.refuse(`${option} takes the option: [execute] or [dry-run]`);
+  const how = { acceptsOthers: true, problemOf: timeProblem };
+  if (!line.has('group')) line.refuseOrAsk(`${option} takes the option: [group]`, ['group'], namesFor(line, io), how);
+  for (const names of [SCOPES, SCENARIOS]) {
+    if (line.count(...names) === 0) {
+      const list = names.toSorted().map((name) => `[${name}]`);
+      line.refuseOrAsk(`${option} takes one of these options: ${list.join(', ')}`, names, namesFor(line, io), how);
+    }
+    for (const name of names) line.forbidWith(name, ...names.filter((other) => other !== name));
+  }
+}
+
+/** Makes the checks of Kafka's tool in the same order. */
+function checkLine(line: Line, io: ToolIo): void {
+  line.require('bootstrap-server');
+  if (line.has('describe')) checkDescribe(line, namesFor(line, io));
+  if (line.has('delete')) checkDelete(line, io);
+  if (line.has('delete-offsets')) checkDeleteOffsets(line, namesFor(line, io));
+  if (line.has('reset-offsets')) checkReset(line, io);
+  line.forbidWith('group', 'all-groups', 'list');
+  line.forbidWith('topic', 'list', 'describe');
+  const actions = line.count(...ACTIONS);
+  const message = `Command must include exactly one action: ${ACTIONS.map((action) => `--${action}`).join(', ')}.`;
+  if (actions === 0) line.refuseOrAsk(message, ACTIONS);
+  if (actions > 1) line.refuse(message);
+}
+
+function scenarioOf(line: Line): ResetScenario {
+  const kind = SCENARIOS.find((name) => line.has(name)) ?? 'to-current';
+  if (kind === 'to-offset') return { kind, offset: line.longOf(kind) ?? 0 };
+  return kind === 'to-datetime' || kind === 'from-file' ? { kind, text: line.valuesOf(kind)[0] ?? '' } : { kind };
+}
+
+async function describe(context: GroupsContext, line: Line): Promise<void> {
+  const groupIds = line.has('all-groups')
+    ? (await groupsOfKind(context, 'share')).map(({ groupId }) => groupId)
+    : line.valuesOf('group');
+  const verbose = line.has('verbose');
+  if (groupIds.length === 0 && context.io.terminal.stdout) context.io.stdout.write('There are no share groups.\n');
+  else if (line.has('members')) await describeMembers(context, groupIds, verbose);
+  else if (line.has('state')) await describeStates(context, groupIds, verbose);
+  else await describeOffsets(context, groupIds, verbose);
+}
+
+function runAction(context: GroupsContext, line: Line): Promise<void> {
+  if (line.has('list'))
+    return printGroupsOfKind(context, 'share', line.has('state') ? (line.valueOf('state') ?? '') : undefined);
+  if (line.has('describe')) return describe(context, line);
+  if (line.has('delete'))
+    return deleteShareGroups(context, line.has('all-groups') ? undefined : line.valuesOf('group'));
+  const group = line.valueOf('group') ?? '';
+  if (line.has('delete-offsets')) return deleteOffsets(context, group, line.valuesOf('topic'));
+  return resetOffsets(context, {
+    group,
+    topics: line.valuesOf('topic'),
+    scenario: scenarioOf(line),
+    execute: line.has('execute'),
+    exportCsv: line.has('export'),
+    asksBack: line.count('dry-run', 'execute', 'export') === 0,
+  });
+}
+
+/** kafka-share-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
+export const tool: Tool = {
+  name: 'kafka-share-groups',
+  summary: 'list, describe and delete share groups, reset or delete their offsets',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    checkLine(line, io);
+    await runGroupsCommand('share', line, io, (context) => runAction(context, line));
+    return 0;
+  },
+};

@@ -1,0 +1,53 @@
+import type { GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import { partitionName } from '../../../client/types.ts';
+import { count, counted } from '../../../doctor/words.ts';
+import type { ExplainedDeliveries } from '../../../page/api.ts';
+import type { GroupsContext } from '../../shared/groups/context.ts';
+import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+const MAX_ROWS = 30;
+
+/** The records that a group has in flight at ottla's brokers on this machine; undefined when none of them knows any. */
+export async function readDeliveries(
+  { client, io }: GroupsContext,
+  { groupId, members }: GroupDescription,
+): Promise<ExplainedDeliveries | undefined> {
+  const [{ localBrokers }, { askForDeliveries, explainDeliveries }] = await Promise.all([
+    import('../../ottla/doctor/inside.ts'),
+    import('../../../page/groups/share-deliveries.ts'),
+  ]);
+  // The offsets are printed even when the cluster cannot be described.
+  const found = await askForDeliveries(await localBrokers(client, io).catch(() => []), groupId);
+  return found.length === 0 ? undefined : explainDeliveries(found, members);
+}
+
+/** @param partitionCount the number of all partitions of the group */
+export async function printDeliveries(
+  io: ToolIo,
+  deliveries: ExplainedDeliveries,
+  partitionCount: number,
+): Promise<void> {
+  const { partitions, rows, notes } = deliveries;
+  const sum = (field: 'lockedCount' | 'waitingCount') => partitions.reduce((total, live) => total + live[field], 0);
+  const scope = partitions.length < partitionCount ? ` in ${partitions.length} of ${partitionCount} partitions` : '';
+  io.stdout.write(
+    `\n${counted(sum('lockedCount'), 'record')} locked and ${count(sum('waitingCount'))} waiting${scope}.\n`,
+  );
+  const lines = rows
+    .slice(0, MAX_ROWS)
+    .map((row) => [partitionName(row.topic, row.partition), row.offsets, row.delivered, row.state]);
+  if (lines.length > 0) {
+    draw(
+      io,
+      await terminalTable(
+        ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }],
+        lines,
+        io.columns,
+      ),
+    );
+  }
+  if (rows.length > MAX_ROWS)
+    io.stdout.write(`--output json shows ${counted(rows.length - MAX_ROWS, 'more range')}.\n`);
+  for (const note of notes) io.stdout.write(`${note}\n`);
+}

@@ -1,0 +1,177 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
+import type { GroupDescription, GroupMember } from '../../../client/admin/groups/list-groups.ts';
+import {
+  describeShareGroups,
+  listShareGroupOffsets,
+  type ShareOffset,
+} from '../../../client/admin/groups/share-groups.ts';
+import type { ExplainedDeliveries } from '../../../page/api.ts';
+import { type Column, printColumns } from '../../shared/groups/columns.ts';
+import { type GroupsContext, printError } from '../../shared/groups/context.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { LOOKUP } from '../../shared/names/wrong-names.ts';
+import { openTransactionsText } from '../../shared/records/open-transactions.ts';
+import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { printParagraph } from '../../shared/tool.ts';
+import { comparePartitions } from '../../shared/topics/partitions.ts';
+import { describeGroups, statesAsJson } from '../consumer-groups/describe.ts';
+import { assignmentText, membersAsJson } from '../consumer-groups/members.ts';
+import { printDeliveries, readDeliveries } from './deliveries.ts';
+
+const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [
+  { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
+  { piped: ['PARTITION', 10], shown: 'Partition', cell: (row) => row.partition },
+  { piped: ['LEADER-EPOCH', 13], shown: 'Epoch', isVerbose: true, cell: (row) => row.leaderEpoch },
+  { piped: ['START-OFFSET', 13], shown: 'Start offset', cell: (row) => row.startOffset },
+  { piped: ['LAG', 0], shown: 'Lag', cell: (row) => row.lag },
+];
+
+const MEMBER_COLUMNS: readonly Column<GroupMember>[] = [
+  { piped: ['CONSUMER-ID', 15], shown: { title: 'Consumer', shorten: 'middle' }, cell: (member) => member.memberId },
+  { piped: ['HOST', 15], shown: { title: 'Host', leaveOut: 1 }, cell: (member) => member.host },
+  { piped: ['CLIENT-ID', 15], shown: { title: 'Client', leaveOut: 2 }, cell: (member) => member.clientId },
+  { piped: ['#PARTITIONS', 12], cell: (member) => member.assignment.length },
+  { piped: ['MEMBER-EPOCH', 13], shown: 'Epoch', isVerbose: true, cell: (member) => member.memberEpoch },
+  {
+    piped: ['ASSIGNMENT', 0],
+    shown: { title: 'Partitions', shorten: 'end' },
+    cell: ({ assignment }) => (assignment.length === 0 ? '' : assignmentText(assignment)),
+  },
+];
+
+const STATE_COLUMNS: readonly Column<GroupDescription>[] = [
+  { piped: ['GROUP', 15], shown: 'Group', cell: (group) => group.groupId },
+  {
+    piped: ['COORDINATOR (ID)', 25],
+    shown: { title: 'Coordinator', leaveOut: 1 },
+    cell: ({ coordinator: { host, port, id } }) => `${host}:${port}  (${id})`,
+  },
+  { piped: ['STATE', 15], shown: 'State', cell: (group) => group.state },
+  { piped: ['GROUP-EPOCH', 12], shown: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+  {
+    piped: ['ASSIGNMENT-EPOCH', 17],
+    shown: { title: 'Target epoch', leaveOut: 2 },
+    isVerbose: true,
+    cell: (group) => group.targetAssignmentEpoch,
+  },
+  { piped: ['#MEMBERS', 0], shown: 'Members', cell: (group) => group.members.length },
+];
+
+/** Prints the table of one group. A pipe gets the group in each row, a terminal gets it as a heading. */
+async function printGroupTable<T>(
+  io: ToolIo,
+  { groupId, state }: GroupDescription,
+  columns: readonly Column<T>[],
+  rows: readonly T[],
+  verbose: boolean,
+): Promise<void> {
+  if (io.terminal.stdout) draw(io, `\n${(await loadChalk()).bold(safeLine(groupId))}  (${state})\n`);
+  await printColumns(io, [{ piped: ['GROUP', 15], cell: () => groupId }, ...columns], rows, verbose);
+}
+
+function noteState(io: ToolIo, { groupId, state }: GroupDescription): void {
+  if (state === 'Dead') printError(io, `Share group '${groupId}' does not exist.`);
+  if (state === 'Empty') printParagraph(io, `Share group '${groupId}' has no active members.`, 'stderr');
+}
+
+/** Says in words what the numbers of a group mean. */
+function progressText({ members }: GroupDescription, offsets: readonly ShareOffset[]): string {
+  const lag = offsets.reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
+  if (lag > 0) {
+    const left = lag === 1 ? '1 record is not finished' : `${lag} records are not finished`;
+    return members.length === 0 ? `${left}, and the group has no members.` : `${left}: waiting, or locked by a member.`;
+  }
+  if (offsets.some(({ startOffset }) => startOffset === undefined))
+    return 'A partition gets its start offset when a member first reads it.';
+  return offsets.every((offset) => offset.lag === 0) ? 'The group has finished all records.' : 'The lag is not known.';
+}
+
+/** Names the open transaction that a read_committed group waits for; undefined when there is none. */
+async function holdUpText(
+  { client, io }: GroupsContext,
+  { groupId }: GroupDescription,
+  offsets: readonly ShareOffset[],
+): Promise<string | undefined> {
+  const resource = { type: ConfigResourceType.GROUP, name: groupId };
+  const [configs] = await describeConfigs(client, [resource], LOOKUP);
+  const isolationLevel = configs?.entries.find(({ name }) => name === 'share.isolation.level')?.value;
+  return isolationLevel === 'read_committed' ? openTransactionsText(client, offsets, io) : undefined;
+}
+
+function offsetAsJson({ topic, partition, startOffset, lag, leaderEpoch }: ShareOffset) {
+  return { topic, partition, startOffset: startOffset ?? null, lag: lag ?? null, leaderEpoch: leaderEpoch ?? null };
+}
+
+/** Runs `--describe` and `--describe --offsets`. */
+export async function describeOffsets(
+  context: GroupsContext,
+  groupIds: readonly string[],
+  verbose: boolean,
+): Promise<void> {
+  const { client, io, timeoutMs } = context;
+  const described: { group: GroupDescription; offsets: ShareOffset[]; deliveries: ExplainedDeliveries | undefined }[] =
+    [];
+  for (const group of await describeGroups(context, groupIds, describeShareGroups)) {
+    const offsets = await listShareGroupOffsets(client, group.groupId, { timeoutMs });
+    const deliveries = context.json || io.terminal.stdout ? await readDeliveries(context, group) : undefined;
+    described.push({ group, offsets: offsets.sort(comparePartitions), deliveries });
+  }
+  if (context.json) {
+    printJson(
+      io,
+      described.map(({ group, offsets, deliveries }) => ({
+        group: group.groupId,
+        state: group.state,
+        offsets: offsets.map(offsetAsJson),
+        deliveries: deliveries?.partitions,
+      })),
+    );
+    return;
+  }
+  for (const { group, offsets, deliveries } of described) {
+    if (offsets.length === 0) {
+      printParagraph(io, `Share group '${group.groupId}' has no offset information.`);
+      continue;
+    }
+    await printGroupTable(io, group, OFFSET_COLUMNS, offsets, verbose);
+    if (!io.terminal.stdout) continue;
+    // The offsets are worth showing without this explanation, too.
+    const holdUp = await holdUpText(context, group, offsets).catch(() => undefined);
+    if (deliveries !== undefined) await printDeliveries(io, deliveries, offsets.length);
+    else if (holdUp === undefined) io.stdout.write(`\n${safeLine(progressText(group, offsets))}\n`);
+    if (holdUp !== undefined) io.stdout.write(`\n${safeLine(group.groupId)}: ${safeLine(holdUp)}\n`);
+  }
+}
+
+/** Runs `--describe --members`. */
+export async function describeMembers(
+  context: GroupsContext,
+  groupIds: readonly string[],
+  verbose: boolean,
+): Promise<void> {
+  const groups = await describeGroups(context, groupIds, describeShareGroups);
+  if (context.json) return printJson(context.io, membersAsJson(groups));
+  for (const group of groups) {
+    noteState(context.io, group);
+    const members = group.members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1));
+    if (members.length > 0) await printGroupTable(context.io, group, MEMBER_COLUMNS, members, verbose);
+  }
+}
+
+/** Runs `--describe --state`. */
+export async function describeStates(
+  context: GroupsContext,
+  groupIds: readonly string[],
+  verbose: boolean,
+): Promise<void> {
+  const { io } = context;
+  const groups = await describeGroups(context, groupIds, describeShareGroups);
+  if (context.json) return printJson(io, statesAsJson(groups));
+  if (io.terminal.stdout) return printColumns(io, STATE_COLUMNS, groups, verbose);
+  for (const group of groups) {
+    noteState(io, group);
+    await printColumns(io, STATE_COLUMNS, [group], verbose);
+  }
+}

@@ -1,0 +1,96 @@
+import { withAdmin } from '../../shared/connection/admin-session.ts';
+import { throwableText } from '../../shared/groups/context.ts';
+import { readScenario } from '../../shared/groups/group-command.ts';
+import { javaClassOf, javaToString, javaTrace, reasonOf } from '../../shared/java/errors.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { JoptError } from '../../shared/options/jopt-error.ts';
+import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { IO_EXCEPTION, PARSE_EXCEPTION } from './offsets.ts';
+import { STREAMS_APPLICATION_RESET_OPTIONS } from './options.ts';
+import { resetApplication } from './reset.ts';
+
+const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
+  name: 'kafka-streams-application-reset',
+  options: STREAMS_APPLICATION_RESET_OPTIONS,
+  helpSentence:
+    'This tool helps to quickly reset an application in order to reprocess its data from scratch.\n* This tool resets offsets of input topics to the earliest available offset (by default), or to a specific defined position* This tool deletes the internal topics that were created by Kafka Streams (topics starting with "<application.id>-").\nThe tool finds these internal topics automatically. If the topics flagged automatically for deletion by the dry-run are unsuitable, you can specify a subset with the "--internal-topics" option.\n* This tool will not delete output topics (if you want to delete them, you need to do it yourself with the bin/kafka-topics.sh command).\n* This tool will not clean up the local state on the stream application instances (the persisted stores used to cache aggregation results).\nYou need to call KafkaStreams#cleanUp() in your application or manually delete them from the directory specified by "state.dir" configuration ($' +
+    '{java.io.tmpdir}/kafka-streams/<application.id> by default).\n* When long session timeout has been configured, active members could take longer to get expired on the broker thus blocking the reset job to complete. Use the "--force" option could remove those left-over members immediately. Make sure to stop all stream applications when this option is specified to avoid unexpected disruptions.\n\n*** Important! You will get wrong output if you don\'t clean up the local stores after running the reset tool!\n\n*** Warning! This tool makes irreversible changes to your application. It is strongly recommended that you run this once with "--dry-run" to preview your changes before making them.\n\n',
+  parserErrors: 'message and usage',
+  runsWithoutArguments: true,
+  examples: [
+    {
+      does: 'show what a reset would do',
+      line: '--bootstrap-server localhost:9092 --application-id my-app --input-topics t --dry-run',
+    },
+    {
+      does: 'process a topic again',
+      line: '--bootstrap-server localhost:9092 --application-id my-app --input-topics t',
+    },
+  ],
+};
+
+type Line = CommandLine<typeof STREAMS_APPLICATION_RESET_OPTIONS>;
+
+const SCENARIOS = [
+  'to-offset',
+  'to-datetime',
+  'by-duration',
+  'to-earliest',
+  'to-latest',
+  'from-file',
+  'shift-by',
+] as const;
+
+async function reset(line: Line, io: ToolIo): Promise<number> {
+  if (line.has('config-file')) {
+    io.stdout.write(
+      'Option --config-file has been deprecated and will be removed in a future version. Use --command-config instead.\n',
+    );
+  }
+  const topicsOf = (kind: 'input' | 'intermediate' | 'internal') =>
+    line.valuesOf(`${kind}-topics`).flatMap((list) => list.split(',').filter((topic) => topic !== ''));
+  const request = {
+    applicationId: line.valueOf('application-id') ?? '',
+    inputTopics: topicsOf('input'),
+    intermediateTopics: topicsOf('intermediate'),
+    // An empty list stays one invalid name, so that it does not mean all topics.
+    internalTopics: line.has('internal-topics') && topicsOf('internal').length === 0 ? [''] : topicsOf('internal'),
+    scenario: readScenario(line, SCENARIOS.find((name) => line.has(name)) ?? 'to-earliest'),
+    force: line.has('force'),
+    isDryRun: line.has('dry-run'),
+  };
+  const address = {
+    bootstrapServer: line.valueOf('bootstrap-server') ?? 'localhost:9092',
+    commandConfig: line.valueOf('config-file') ?? line.valueOf('command-config'),
+  };
+  return withAdmin(io, address, (client) =>
+    resetApplication(
+      { client, io, timeoutMs: client.config.defaultApiTimeoutMs, json: line.output === 'json' },
+      request,
+    ),
+  );
+}
+
+function failure(thrown: unknown): ToolExit {
+  if (thrown instanceof ToolExit) return thrown;
+  // The group tools wrap the exception of a wrong time; this tool does not.
+  const error = thrown instanceof Error && javaClassOf(thrown.cause) === PARSE_EXCEPTION ? thrown.cause : thrown;
+  const lead = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? 'ERROR: Resetting offsets failed.\n' : '';
+  const text = error instanceof JoptError ? throwableText(error) : javaToString(error);
+  return new ToolExit(1, { stderr: `${lead}ERROR: ${text}\n${javaTrace(error, text)}\n`, reason: reasonOf(error) });
+}
+
+/** kafka-streams-application-reset, for applications of both group protocols. */
+export const tool: Tool = {
+  name: 'kafka-streams-application-reset',
+  summary: 'reset a streams application, so that it processes its input again',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    for (const name of SCENARIOS) line.forbidWith(name, ...SCENARIOS.filter((other) => other !== name));
+    line.forbidWith('config-file', 'command-config');
+    return reset(line, io).catch((error: unknown) => {
+      throw failure(error);
+    });
+  },
+};

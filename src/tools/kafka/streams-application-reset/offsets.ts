@@ -1,0 +1,105 @@
+/** Plans the offsets of an application's input topics. The rules and texts differ a little from those of the group tools. */
+
+import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
+import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import type { GroupsContext } from '../../shared/groups/context.ts';
+import type { PlannedOffset } from '../../shared/groups/csv.ts';
+import { logOffsets } from '../../shared/groups/offsets.ts';
+import { currentOffsets, type ResetScenario, timeOf } from '../../shared/groups/reset.ts';
+import { illegalArgument, JavaException, numberFormat } from '../../shared/java/errors.ts';
+import { readToolFile } from '../../shared/json-file.ts';
+
+export const PARSE_EXCEPTION = 'java.text.ParseException';
+export const IO_EXCEPTION = 'java.io.IOException';
+
+interface PartitionRange extends TopicPartition {
+  readonly name: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The new offsets, in the order of `partitions`. Nothing is changed. */
+export async function planInputOffsets(
+  context: GroupsContext,
+  group: string,
+  partitions: readonly TopicPartition[],
+  scenario: ResetScenario,
+): Promise<PlannedOffset[]> {
+  const offsetOf = await ruleOf(context, group, partitions, scenario);
+  const starts = await logOffsets(context, partitions, OffsetSpec.EARLIEST);
+  const ends = await logOffsets(context, partitions, OffsetSpec.LATEST);
+  return partitions.map(({ topic, partition }) => {
+    const name = partitionName(topic, partition);
+    const offset = offsetOf({ topic, partition, name, start: starts.get(name) ?? 0, end: ends.get(name) ?? 0 });
+    return { group, topic, partition, offset };
+  });
+}
+
+async function ruleOf(
+  context: GroupsContext,
+  group: string,
+  partitions: readonly TopicPartition[],
+  scenario: ResetScenario,
+): Promise<(range: PartitionRange) => number> {
+  const { io } = context;
+  const within = ({ start, end }: PartitionRange, offset: number): number => {
+    if (offset > start && offset < end) return offset;
+    const [side, limit] = offset >= end ? ['higher than latest', end] : ['lower than earliest', start];
+    // Kafka's tool also reports an offset that equals the limit.
+    if (offset !== limit || !io.terminal.stdout)
+      io.stdout.write(`New offset (${offset}) is ${side} offset. Value will be set to ${limit}\n`);
+    return limit;
+  };
+  switch (scenario.kind) {
+    case 'to-offset':
+      return (range) => within(range, scenario.offset);
+    case 'shift-by': {
+      const committed = await currentOffsets(context, group);
+      return (range) => within(range, (committed.get(range.name) ?? range.end) + scenario.count);
+    }
+    case 'from-file': {
+      const plan = readPlan(context, scenario.text);
+      return (range) => {
+        const offset = plan.get(range.name);
+        if (offset === undefined) throw illegalArgument(`The reset plan has no offset for partition ${range.name}.`);
+        return within(range, offset);
+      };
+    }
+    case 'to-datetime':
+    case 'by-duration': {
+      const ms = timeOf(scenario.kind, scenario.text);
+      const found = await logOffsets(
+        context,
+        partitions,
+        scenario.kind === 'to-datetime' ? ms : Math.floor(io.clock.nowMs() - ms),
+      );
+      return ({ name, topic, partition, end }) => {
+        const offset = found.get(name) ?? -1;
+        if (offset >= 0) return offset;
+        const what = `Partition ${partition} from topic ${topic} is empty, without a committed record.`;
+        io.stdout.write(`${what} Falling back to latest known offset.\n`);
+        return end;
+      };
+    }
+    default:
+      return ({ start, end }) => (scenario.kind === 'to-latest' ? end : start);
+  }
+}
+
+function readPlan({ io }: GroupsContext, path: string): Map<string, number> {
+  const text = readToolFile(path, io);
+  if (text === '') throw new JavaException(PARSE_EXCEPTION, 'Error parsing reset plan CSV file. It is empty,');
+  const plan = new Map<string, number>();
+  for (const line of text.trimEnd().split(/[\r\n]+/)) {
+    const [topic = '', ...numbers] = line.split(',');
+    if (numbers.length !== 2) {
+      throw new JavaException(
+        PARSE_EXCEPTION,
+        'Reset plan CSV file is not following the format `TOPIC,PARTITION,OFFSET`.',
+      );
+    }
+    for (const number of numbers) if (!/^[+-]?\d+$/.test(number)) throw numberFormat(number);
+    plan.set(partitionName(topic, Number(numbers[0])), Number(numbers[1]));
+  }
+  return plan;
+}

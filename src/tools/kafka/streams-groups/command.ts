@@ -1,0 +1,175 @@
+import { futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
+import { deleteOffsets } from '../../shared/groups/delete.ts';
+import { checkOneScenario, runGroupsCommand, SCENARIOS, scenarioOf } from '../../shared/groups/group-command.ts';
+import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import { timeProblem } from '../../shared/groups/times.ts';
+import { clusterNames } from '../../shared/names/cluster-names.ts';
+import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { canAsk } from '../../shared/terminal/terminal.ts';
+import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { deleteStreamsGroups, inputPartitions, resetOffsets } from './changes.ts';
+import { describeGroups, VIEWS } from './describe.ts';
+import { STREAMS_GROUPS_OPTIONS } from './options.ts';
+
+type Line = CommandLine<typeof STREAMS_GROUPS_OPTIONS>;
+
+const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
+  name: 'kafka-streams-groups',
+  options: STREAMS_GROUPS_OPTIONS,
+  helpSentence: 'This tool helps to list, describe, delete and manage the offsets of streams groups.',
+  parserErrors: 'message',
+  examples: [
+    { does: 'list all streams groups', line: '--bootstrap-server localhost:9092 --list' },
+    { does: 'show lag', line: '--bootstrap-server localhost:9092 --describe --group my-app' },
+    { does: 'show the processors', line: '--bootstrap-server localhost:9092 --describe --group my-app --topology' },
+  ],
+};
+
+const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
+const SCOPES = ['input-topic', 'all-input-topics'] as const;
+
+/** The names that a person can choose from. */
+function namesFor(line: Line, io: ToolIo) {
+  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  return { group: () => names.group(['streams']), 'input-topic': names.topic };
+}
+
+function requireGroups(line: Line, io: ToolIo, action: (typeof ACTIONS)[number]): void {
+  if (line.count('group', 'all-groups') > 0) return;
+  const message = `Option [${action}] takes one of these options: [all-groups], [group]`;
+  line.refuseOrAsk(message, ['group', 'all-groups'], namesFor(line, io), {
+    deletes: action === 'delete' ? 'group' : undefined,
+  });
+}
+
+function checkDescribe(line: Line, io: ToolIo): void {
+  requireGroups(line, io, 'describe');
+  if (line.count(...VIEWS) > 1) {
+    line.refuse('Option [describe] takes at most one of these options: [members], [offsets], [state], [topology]');
+  }
+  if (line.valueOf('state') !== undefined) line.refuse('Option [describe] does not take a value for [state]');
+}
+
+function checkDelete(line: Line, io: ToolIo): void {
+  requireGroups(line, io, 'delete');
+  if (line.count(...SCOPES) > 0) {
+    line.refuse('Kafka Streams does not support topic-specific offset deletion from a streams group.');
+  }
+}
+
+function checkDeleteOffsets(line: Line): void {
+  const groups = line.valuesOf('group');
+  if (groups.length === 0 || line.count(...SCOPES) === 0) {
+    line.refuse(
+      'Option [delete-offsets] takes the [group] and one of these options: [all-input-topics], [input-topic]',
+    );
+  }
+  if (groups.length > 1) {
+    line.refuse(`Option [delete-offsets] supports only one [group] at a time, but found: [${groups.join(', ')}]`);
+  }
+}
+
+function checkReset(line: Line, io: ToolIo): void {
+  const modes = line.count('dry-run', 'execute');
+  if (modes > 1) line.refuse('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
+  // A person sees the plan and is then asked.
+  if (modes === 0 && !canAsk(io)) line.refuse('Option [reset-offsets] takes the option: [execute] or [dry-run]');
+  requireGroups(line, io, 'reset-offsets');
+  checkOneScenario(line);
+}
+
+function checkInternalTopics(line: Line): void {
+  if (line.has('delete-all-internal-topics')) {
+    const option = 'Option [delete-all-internal-topics]';
+    if (line.count('reset-offsets', 'delete') === 0)
+      line.refuse(`${option} takes one of these options: [delete], [reset-offsets]`);
+    if (line.has('reset-offsets') && !line.has('execute'))
+      line.refuse(`${option} takes [execute] when [reset-offsets] is used.`);
+  } else if (line.has('delete-internal-topic') && line.count('reset-offsets', 'execute') < 2) {
+    line.refuse('Option [delete-internal-topic] takes [reset-offsets] when [execute] is used.');
+  }
+}
+
+/** Makes the checks of Kafka's tool in the same order. */
+function checkLine(line: Line, io: ToolIo): void {
+  line.require('bootstrap-server');
+  if (line.has('describe')) checkDescribe(line, io);
+  if (line.has('delete')) checkDelete(line, io);
+  if (line.has('delete-offsets')) checkDeleteOffsets(line);
+  if (line.has('reset-offsets')) checkReset(line, io);
+  checkInternalTopics(line);
+  if (line.count('dry-run', 'execute') > 0 && !line.has('reset-offsets')) {
+    line.refuse('Only Option [reset-offsets] accepts [execute] or [dry-run]');
+  }
+  line.forbidWith('list', 'members', 'offsets', 'topology');
+  line.forbidWith('group', 'all-groups', 'list');
+  line.forbidWith('input-topic', 'list', 'describe');
+  const actions = line.count(...ACTIONS);
+  const message =
+    'Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.';
+  if (actions === 0) line.refuseOrAsk(message, ACTIONS);
+  if (actions > 1) line.refuse(message);
+}
+
+async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {
+  if (!line.has('all-groups')) return line.valuesOf('group');
+  const groups = await groupsOfKind(context, 'streams').catch((error: unknown) => {
+    throw runtimeException(futureException(error));
+  });
+  return groups.map(({ groupId }) => groupId);
+}
+
+function reset(context: GroupsContext, line: Line, groups: readonly string[]): Promise<void> {
+  const how = { acceptsOthers: true, problemOf: timeProblem };
+  return resetOffsets(context, {
+    groups,
+    groupOptions: line.valuesOf('group'),
+    scenario: scenarioOf(line),
+    allTopics: line.has('all-input-topics'),
+    topics: line.valuesOf('input-topic'),
+    internalTopics: line.has('delete-all-internal-topics') ? 'all' : line.valuesOf('delete-internal-topic'),
+    execute: line.has('execute'),
+    exportCsv: line.has('export'),
+    asksBack: line.count('dry-run', 'execute', 'export') === 0,
+    refuseOrAsk: (message, kind) =>
+      line.refuseOrAsk(message, kind === 'scope' ? SCOPES : SCENARIOS, namesFor(line, context.io), how),
+  });
+}
+
+async function runAction(context: GroupsContext, line: Line): Promise<void> {
+  const { io } = context;
+  if (line.has('list'))
+    return printGroupsOfKind(context, 'streams', line.has('state') ? (line.valueOf('state') ?? '') : undefined);
+  const groupIds = await groupIdsOf(context, line);
+  if (groupIds.length === 0 && io.terminal.stdout) return io.stdout.write('There are no streams groups.\n');
+  if (line.has('delete')) return deleteStreamsGroups(context, groupIds, line.has('delete-all-internal-topics'));
+  if (line.has('reset-offsets')) return reset(context, line, groupIds);
+  if (line.has('delete-offsets')) {
+    const [group = ''] = groupIds;
+    const all = line.has('all-input-topics') ? await inputPartitions(context, group) : undefined;
+    return deleteOffsets(
+      context,
+      group,
+      all?.map(({ topic, partition }) => `${topic}:${partition}`) ?? line.valuesOf('input-topic'),
+    );
+  }
+  const view = VIEWS.find((name) => line.has(name)) ?? 'offsets';
+  if (!(await describeGroups(context, groupIds, view, line.has('verbose')))) throw new ToolExit(1);
+}
+
+/** kafka-streams-groups. Unlike the tools for other groups, it ends with exit code 1 when its action fails. */
+export const tool: Tool = {
+  name: 'kafka-streams-groups',
+  summary: 'list, describe and delete streams groups, reset or delete their offsets',
+  answersInJson: true,
+  async run(argv, io) {
+    const line = parseCommandLine(SPEC, argv, io);
+    checkLine(line, io);
+    let exitCode = 1;
+    await runGroupsCommand('streams', line, io, async (context) => {
+      await runAction(context, line);
+      exitCode = 0;
+    });
+    return exitCode;
+  },
+};

@@ -1,0 +1,221 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { closest } from '../../../base/text/closest.ts';
+import { isUuid, ZERO_UUID } from '../../../base/uuid.ts';
+import {
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  describeTopics,
+  describeTopicsById,
+  listTopics,
+  type NewPartitions,
+  type TopicDescription,
+  type TopicListing,
+} from '../../../client/admin/topics/list-topics.ts';
+import type { KafkaClient, Results } from '../../../client/index.ts';
+import { messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
+import { commandFailed } from '../../shared/java/log-line.ts';
+import { uuidFromJavaText } from '../../shared/java/uuid.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { withProgress } from '../../shared/terminal/progress.ts';
+import { writeTable } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { checkTopicConfigs } from '../../shared/topics/topic-config-check.ts';
+import { TopicFilter } from '../../shared/topics/topic-filter.ts';
+import type { TopicsAction, TopicsLine } from './command.ts';
+import { printDescriptions } from './describe.ts';
+import { parseReplicaAssignment, parseTopicConfigs } from './values.ts';
+
+/** Kafka's tool reports an exceeded `controller_mutation_rate` at once. */
+const NO_QUOTA_RETRY = { retryOnQuotaViolation: false };
+
+interface Run {
+  readonly line: TopicsLine;
+  readonly admin: KafkaClient;
+  readonly io: ToolIo;
+}
+
+const COLLISION_WARNING =
+  "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +
+  'To avoid issues it is best to use either, but not both.\n';
+
+function throwFirst<K>(results: Results<K, unknown>): void {
+  for (const result of results.values()) if (result instanceof KafkaError) throw result;
+}
+
+function valuesOf<K, T>(results: Results<K, T>): T[] {
+  return [...results.values()].map((result) => {
+    if (result instanceof KafkaError) throw result;
+    return result;
+  });
+}
+
+function countOf(names: readonly string[]): string {
+  return names.length === 1 ? `topic ${names[0]}` : `${names.length} topics`;
+}
+
+async function matchingTopics({ line, admin }: Run): Promise<TopicListing[]> {
+  const excludeInternal = line.has('exclude-internal');
+  const pattern = line.valueOf('topic');
+  const topics = await listTopics(admin, { listInternal: !excludeInternal });
+  const filter = pattern === undefined ? undefined : new TopicFilter(pattern);
+  return topics
+    .filter(({ name }) => filter?.allows(name, excludeInternal) ?? true)
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Builds Kafka's error. Its cause is a simpler message that suggests a topic with a similar name. */
+async function missingTopic({ admin, io }: Run, pattern: string): Promise<JavaException> {
+  const topics = io.terminal.stderr ? await listTopics(admin, { listInternal: false }) : [];
+  const [similar] = closest(
+    pattern,
+    topics.map(({ name }) => name),
+  );
+  const hint = similar === undefined ? '' : ` Did you mean ${similar}?`;
+  const hidden = io.terminal.stderr
+    ? await (await import('../../shared/refusals/hidden-topics.ts')).orHidden(admin)
+    : '';
+  return new JavaException('java.lang.IllegalArgumentException', `Topic '${pattern}' does not exist as expected`, {
+    cause: new Error(`there is no topic ${pattern}${hidden}.${hint}`),
+  });
+}
+
+/** Returns the topics that match the pattern. Throws when there is none, unless `--if-exists` is set. */
+async function requiredTopics(run: Run): Promise<string[]> {
+  const names = (await matchingTopics(run)).map(({ name }) => name);
+  const pattern = run.line.valueOf('topic');
+  if (names.length === 0 && pattern !== undefined && !run.line.has('if-exists')) {
+    throw await missingTopic(run, pattern);
+  }
+  return names;
+}
+
+async function create({ line, admin, io }: Run): Promise<void> {
+  const name = line.valueOf('topic') ?? '';
+  const numPartitions = line.integerOf('partitions');
+  const replicationFactor = line.integerOf('replication-factor');
+  const assignment = line.valueOf('replica-assignment');
+  const replicaAssignments = assignment === undefined ? undefined : parseReplicaAssignment(assignment);
+  const configs = parseTopicConfigs(line.valuesGiven('config'));
+  checkTopicConfigs(configs);
+  if (/[._]/.test(name)) io.stdout.write(COLLISION_WARNING);
+  if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32_767)) {
+    throw illegalArgument('The replication factor must be between 1 and 32767 inclusive');
+  }
+  if (numPartitions !== undefined && numPartitions < 1) throw illegalArgument('The partitions must be greater than 0');
+  if (name === '') {
+    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `The given topic name '' cannot be represented in a request.`);
+  }
+  const topic = { name, numPartitions, replicationFactor, replicaAssignments, configs };
+  const results = await withProgress(io, { what: `Creating topic ${name}` }, () =>
+    createTopics(admin, [topic], NO_QUOTA_RETRY),
+  );
+  const result = results.get(name);
+  if (result instanceof KafkaError) {
+    if (result.errorName === 'TOPIC_ALREADY_EXISTS' && line.has('if-not-exists')) return;
+    throw result;
+  }
+  if (line.output === 'json') printJson(io, { topic: name, ...result });
+  else io.stdout.write(`Created topic ${name}.\n`);
+}
+
+async function emptyListSentence({ admin, line, io }: Run): Promise<string> {
+  const { mayMissTopics, noTopicsSentence } = await import('../../shared/refusals/hidden-topics.ts');
+  if (!line.has('topic')) return noTopicsSentence(admin, io.calledAs);
+  return `No topic ${(await mayMissTopics(admin)) ? 'that you may see ' : ''}is named ${line.valueOf('topic')}.`;
+}
+
+async function list(run: Run): Promise<void> {
+  const topics = await matchingTopics(run);
+  if (run.line.output === 'json') printJson(run.io, topics);
+  else if (run.io.terminal.stdout) {
+    const rows = topics.map(({ name, topicId, isInternal }) => [name, topicId, isInternal ? 'yes' : '']);
+    const head = ['Topic', { title: 'Id', leaveOut: 1 }, { title: 'Internal', leaveOut: 2 }];
+    await writeTable(run.io, head, rows, rows.length === 0 ? await emptyListSentence(run) : '');
+  } else run.io.stdout.write(`${topics.map(({ name }) => name).join('\n')}\n`);
+}
+
+async function alter(run: Run): Promise<void> {
+  const { line, admin, io } = run;
+  const totalCount = line.integerOf('partitions') ?? 0;
+  const assignment = line.valueOf('replica-assignment');
+  const replicaAssignments = assignment === undefined ? undefined : parseReplicaAssignment(assignment);
+  const names = await requiredTopics(run);
+  if (names.length === 0) return;
+  const changes = new Map<string, NewPartitions>();
+  const described = valuesOf(await describeTopics(admin, names));
+  for (const { name, partitions } of described) {
+    const added =
+      replicaAssignments === undefined ? undefined : [...replicaAssignments.values()].slice(partitions.length);
+    changes.set(name, { totalCount, newAssignments: added });
+  }
+  throwFirst(
+    await withProgress(io, { what: `Extending ${countOf(names)}` }, () =>
+      createPartitions(admin, changes, NO_QUOTA_RETRY),
+    ),
+  );
+  if (line.output === 'json') printJson(io, { altered: names, partitions: totalCount });
+}
+
+async function remove(run: Run): Promise<void> {
+  const { line, admin, io } = run;
+  const names = await requiredTopics(run);
+  if (names.length === 0) return;
+  throwFirst(
+    await withProgress(io, { what: `Deleting ${countOf(names)}` }, () => deleteTopics(admin, names, NO_QUOTA_RETRY)),
+  );
+  if (line.output === 'json') printJson(io, { deleted: names });
+}
+
+async function describeOne(run: Run, topicId: string): Promise<TopicDescription[]> {
+  const listings = await listTopics(run.admin, { listInternal: !run.line.has('exclude-internal') });
+  if (!listings.some((listing) => listing.topicId === topicId)) {
+    if (run.line.has('if-exists')) return [];
+    throw illegalArgument(`TopicId '${topicId}' does not exist as expected`);
+  }
+  return valuesOf(await describeTopicsById(run.admin, [topicId]));
+}
+
+async function describe(run: Run): Promise<void> {
+  const { line, admin } = run;
+  const idText = line.valueOf('topic-id');
+  const topicId = idText === undefined ? ZERO_UUID : isUuid(idText) ? idText : uuidFromJavaText(idText);
+  let descriptions: TopicDescription[];
+  if (topicId !== ZERO_UUID) descriptions = await describeOne(run, topicId);
+  else {
+    const names = await requiredTopics(run);
+    const partitionSizeLimit = line.integerOf('partition-size-limit-per-response') ?? 2000;
+    descriptions = names.length === 0 ? [] : valuesOf(await describeTopics(admin, names, { partitionSizeLimit }));
+  }
+  await printDescriptions(run, descriptions);
+}
+
+const RUN: Readonly<Record<TopicsAction, (run: Run) => Promise<void>>> = {
+  create,
+  list,
+  alter,
+  describe,
+  delete: remove,
+};
+
+/** Runs the action. An error is printed on stdout and logged on stderr, like in Kafka's tool. */
+export async function runAction(action: TopicsAction, line: TopicsLine, io: ToolIo): Promise<number> {
+  let admin: KafkaClient;
+  try {
+    admin = await openAdmin(io, {
+      bootstrapServer: line.valueOf('bootstrap-server'),
+      commandConfig: line.valueOf('command-config'),
+    });
+  } catch (error) {
+    throw messageAndTrace(error);
+  }
+  try {
+    await RUN[action]({ line, admin, io });
+    return 0;
+  } catch (error) {
+    return commandFailed(io, 'topic command', error, 'org.apache.kafka.tools.TopicCommand');
+  } finally {
+    admin.close();
+  }
+}

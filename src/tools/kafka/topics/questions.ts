@@ -1,0 +1,81 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
+import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { LOCAL_BROKER } from '../../shared/local-nodes/local-broker.ts';
+import { QUICK } from '../../shared/names/cluster-names.ts';
+import { askBeforeDeletion, askName, askText, numberProblem } from '../../shared/terminal/terminal.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import type { TopicsLine } from './command.ts';
+
+const MOST_PARTITIONS = 10_000;
+
+function newNameProblem(name: string, names: readonly string[]): string | undefined {
+  if (names.includes(name)) return `There is a topic ${name} already.`;
+  const isLegal = /^[\w.-]{1,249}$/.test(name) && name !== '.' && name !== '..';
+  return isLegal ? undefined : 'A name has 249 letters, digits, dots, underscores and hyphens at most.';
+}
+
+async function askForNewTopic(line: TopicsLine, admin: KafkaClient, names: readonly string[]): Promise<string[]> {
+  const name = await askText('Name of the topic:', undefined, (answer) => newNameProblem(answer, names));
+  const words = ['--topic', name];
+  if (line.has('replica-assignment')) return words;
+  if (!line.has('partitions')) {
+    words.push('--partitions', await askText('Number of partitions:', '1', numberProblem(1, MOST_PARTITIONS)));
+  }
+  const { nodes } = await describeCluster(admin);
+  // With one broker there is no choice.
+  if (!line.has('replication-factor') && nodes.length > 1) {
+    const replicas = await askText('Replicas of each:', '1', numberProblem(1, nodes.length));
+    words.push('--replication-factor', replicas);
+  }
+  return words;
+}
+
+async function askForMorePartitions(admin: KafkaClient, topic: string): Promise<string[]> {
+  const described = (await describeTopics(admin, [topic])).get(topic);
+  // The topic is a pattern or does not exist. The tool itself reports this later.
+  const now = described === undefined || described instanceof KafkaError ? 0 : described.partitions.length;
+  const question = now === 0 ? 'Number of partitions:' : `Number of partitions (${now} now):`;
+  return ['--partitions', await askText(question, undefined, numberProblem(now + 1, MOST_PARTITIONS))];
+}
+
+async function askWith(line: TopicsLine, admin: KafkaClient, io: ToolIo): Promise<string[]> {
+  let topic = line.valueOf('topic');
+  const words: string[] = [];
+  if (topic === undefined) {
+    const names = (await listTopics(admin, { listInternal: false })).map(({ name }) => name).sort();
+    if (line.has('create')) return askForNewTopic(line, admin, names);
+    if (names.length === 0) throw new ToolExit(1, { reason: 'there are no topics' });
+    topic = await askName(`Topic to ${line.has('delete') ? 'delete' : 'extend'}:`, names);
+    words.push('--topic', topic);
+    if (line.has('delete')) await askBeforeDeletion(io, `Delete topic ${topic} with all its records?`);
+  }
+  if (line.has('alter') && !line.has('partitions')) words.push(...(await askForMorePartitions(admin, topic)));
+  return words;
+}
+
+/** Asks the user at a terminal for the missing arguments. Returns `argv` itself when none are missing. */
+export async function completeArguments(
+  line: TopicsLine,
+  argv: readonly string[],
+  io: ToolIo,
+): Promise<readonly string[]> {
+  const isChange = line.has('create') || line.has('alter') || line.has('delete');
+  const isWhole = !isChange || (line.has('topic') && (!line.has('alter') || line.has('partitions')));
+  if (isWhole && line.has('bootstrap-server')) return argv;
+  const address = line.has('bootstrap-server') ? [] : ['--bootstrap-server', await askText('Broker:', LOCAL_BROKER)];
+  if (isWhole) return [...argv, ...address];
+  const server = {
+    bootstrapServer: line.valueOf('bootstrap-server') ?? address[1],
+    commandConfig: line.valueOf('command-config'),
+    properties: QUICK,
+  };
+  try {
+    const answers = await withAdmin(io, server, (admin) => askWith(line, admin, io));
+    return [...argv, ...address, ...answers];
+  } catch (error) {
+    throw messageAndTrace(error);
+  }
+}

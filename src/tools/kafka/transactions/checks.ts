@@ -1,0 +1,87 @@
+/** Checks for a person at a terminal. Kafka's tool makes none of them, so a script gets none. */
+
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { offeredCommand } from '../../../base/text/offered-command.ts';
+import { describeTransactions, listTransactions } from '../../../client/admin/transactions.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { LOOKUP, suggestion, wrongBrokerText, wrongTopicText } from '../../shared/names/wrong-names.ts';
+import { askYesNo, canAsk, isWatched } from '../../shared/terminal/terminal.ts';
+import { ToolExit } from '../../shared/tool.ts';
+import type { TransactionsRun } from './command.ts';
+
+/** Ends the tool when its topic, partition or broker does not exist. Kafka's tool waits for them for a minute. */
+export async function checkNames({ admin, parsed, io }: TransactionsRun): Promise<void> {
+  if (!isWatched(io)) return;
+  const topic = parsed.valueOf('topic');
+  const brokerId = parsed.numberOf('broker-id');
+  const reason =
+    (topic === undefined ? undefined : await wrongTopicText(admin, topic, parsed.numberOf('partition'))) ??
+    (brokerId === undefined ? undefined : await wrongBrokerText(admin, brokerId));
+  if (reason !== undefined) throw new ToolExit(1, { reason });
+}
+
+/** Ends the tool because a transactional id does not exist. */
+export async function refuseUnknownId({ admin }: TransactionsRun, id: string): Promise<never> {
+  const listed = await listTransactions(admin, LOOKUP).catch(() => undefined);
+  const listings = [...(listed?.values() ?? [])].flatMap((result) => (result instanceof KafkaError ? [] : result));
+  const ids = listings.map(({ transactionalId }) => transactionalId);
+  throw new ToolExit(1, { reason: `there is no transactional id ${JSON.stringify(id)}${suggestion(id, ids)}` });
+}
+
+export function isUnknownId(result: unknown): boolean {
+  return result instanceof KafkaError && result.errorName === 'TRANSACTIONAL_ID_NOT_FOUND';
+}
+
+/** The state of a transactional id; undefined when its coordinator does not tell. Ends the tool when the id does not exist. */
+export async function stateOfExistingId(run: TransactionsRun, id: string): Promise<string | undefined> {
+  const result = (await describeTransactions(run.admin, [id]).catch(() => undefined))?.get(id);
+  if (isUnknownId(result)) await refuseUnknownId(run, id);
+  return result instanceof KafkaError ? undefined : result?.state;
+}
+
+/**
+ * The transactional id under which a coordinator knows a producer's transaction in a partition; undefined when the transaction
+ * hangs. Rejects when a coordinator that may know it does not answer.
+ */
+async function coordinatedId(admin: KafkaClient, at: TopicPartition, producerId: number): Promise<string | undefined> {
+  const results = [...(await listTransactions(admin, { ...LOOKUP, producerIds: [producerId] })).values()];
+  const [listing] = results.flatMap((result) => (result instanceof KafkaError ? [] : result));
+  if (listing === undefined) {
+    for (const result of results) if (result instanceof KafkaError) throw result;
+    return undefined;
+  }
+  const id = listing.transactionalId;
+  const found = (await describeTransactions(admin, [id], LOOKUP)).get(id);
+  if (found instanceof KafkaError) throw found;
+  const isKnown = found?.topicPartitions.some(
+    ({ topic, partition }) => topic === at.topic && partition === at.partition,
+  );
+  return isKnown === true ? id : undefined;
+}
+
+async function abortWarning(run: TransactionsRun, at: TopicPartition, producerId: number): Promise<string | undefined> {
+  const danger = `its producer can still commit it, but its records in ${partitionName(at.topic, at.partition)} are lost`;
+  try {
+    const id = await coordinatedId(run.admin, at, producerId);
+    if (id === undefined) return undefined;
+    return (
+      `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n` +
+      `To abort the whole transaction safely, run\n  ${offeredCommand(run.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
+    );
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return `A coordinator could not be asked whether this transaction hangs.\nIf it does not hang, ${danger} after this abort.`;
+  }
+}
+
+/** Warns and asks before the abort of a transaction that may not hang. The answer no ends the tool. */
+export async function askBeforeAbort(run: TransactionsRun, at: TopicPartition, producerId: number): Promise<void> {
+  const { io } = run;
+  const warning = io.terminal.stderr ? await abortWarning(run, at, producerId) : undefined;
+  if (warning === undefined) return;
+  io.stderr.write(`${warning}\n`);
+  if (canAsk(io) && !(await askYesNo(io, 'Abort it in this partition anyway?'))) {
+    throw new ToolExit(1, { reason: 'nothing was aborted' });
+  }
+}

@@ -1,0 +1,75 @@
+import type { KafkaClient } from '../../../client/index.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { KAFKA_COMMIT, KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
+import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
+import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import { readCommandConfig } from '../../shared/options/command-config.ts';
+import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { failure } from './failure.ts';
+import { TRANSACTIONS_PARSER } from './options.ts';
+
+const SPEC: ArgparseSpec = {
+  parser: TRANSACTIONS_PARSER,
+  helpExitCode: 1,
+  reasonFor: ({ subcommand, unknownFlag = '' }) =>
+    subcommand?.name === 'abort' && /^--transactional-?id$/i.test(unknownFlag)
+      ? 'abort is for a transaction that hangs in one partition. To abort the transaction of an id, use ' +
+        'forceTerminateTransaction --transactionalId ID'
+      : undefined,
+  examples: [
+    { does: 'see all transactional ids', line: '--bootstrap-server localhost:9092 list' },
+    { does: 'look at one', line: '--bootstrap-server localhost:9092 describe --transactional-id payments' },
+    {
+      does: 'abort the open transaction of a producer that is gone',
+      line: '--bootstrap-server localhost:9092 forceTerminateTransaction --transactionalId payments',
+    },
+    {
+      does: 'find hanging transactions',
+      line: '--bootstrap-server localhost:9092 find-hanging --broker-id 1',
+    },
+  ],
+};
+
+/** The arguments of every subcommand of kafka-transactions. */
+export interface TransactionsRun {
+  readonly admin: KafkaClient;
+  readonly parsed: ParsedArguments & { readonly output: 'text' | 'json' };
+  readonly io: ToolIo;
+}
+
+function adminProperties(path: string | undefined, io: ToolIo): Properties {
+  try {
+    return readCommandConfig(path, io);
+  } catch (error) {
+    throw failure('Failed to load admin client properties', error);
+  }
+}
+
+export const tool: Tool = {
+  name: 'kafka-transactions',
+  summary: 'show transactions and end those that hang',
+  answersInJson: true,
+  async run(argv, io) {
+    const [first] = argv;
+    if (first === '-v' || first === '--version') {
+      throw new ToolExit(0, { stdout: `${KAFKA_VERSION} (Commit:${KAFKA_COMMIT})\n` });
+    }
+    const parsed = parseArgparse(SPEC, argv, io);
+    const address = {
+      bootstrapServer: parsed.valueOf('bootstrap-server'),
+      commandConfig: parsed.valueOf('command-config'),
+      properties: adminProperties(parsed.valueOf('command-config'), io),
+    };
+    const [{ SUBCOMMANDS }, { checkNames }] = await Promise.all([import('./subcommands.ts'), import('./checks.ts')]);
+    try {
+      await withAdmin(io, address, async (admin) => {
+        await checkNames({ admin, parsed, io });
+        await SUBCOMMANDS[parsed.subcommand ?? '']?.({ admin, parsed, io });
+      });
+      return 0;
+    } catch (error) {
+      throw messageAndTrace(error);
+    }
+  },
+};

@@ -1,0 +1,87 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { javaMessageOf, reasonOf } from '../../shared/java/errors.ts';
+import { logTwin } from '../../shared/java/log-line.ts';
+import { ToolExit } from '../../shared/tool.ts';
+import type { TransactionsRun } from './command.ts';
+
+/** Gives the text that Java's admin client has for a refusal of a broker. A person gets the broker's own text. */
+type Wording = (error: KafkaError) => string;
+
+/** Errors that the client makes itself; they already have Java's text. */
+const OF_THE_CLIENT = new Set([
+  'REQUEST_TIMED_OUT',
+  'NETWORK_EXCEPTION',
+  'UNSUPPORTED_VERSION',
+  'SASL_AUTHENTICATION_FAILED',
+]);
+
+/** Builds the error exit of kafka-transactions after a failed request. */
+export function failure(what: string, error: unknown, wording: Wording = javaMessageOf): ToolExit {
+  if (error instanceof ToolExit) return error;
+  const text =
+    error instanceof KafkaError && !OF_THE_CLIENT.has(error.errorName) ? wording(error) : javaMessageOf(error);
+  const stderr = `${what}: ${text}. Enable debug logging for additional detail.\n`;
+  return new ToolExit(1, { stderr, reason: `${safeLine(what)}: ${reasonOf(error)}` });
+}
+
+/** Returns the value, or throws the error exit. */
+export function valueOrFailure<T>(what: string, result: T | KafkaError, wording?: Wording): T {
+  if (result instanceof KafkaError) throw failure(what, result, wording);
+  return result;
+}
+
+function logRefusal({ admin, io }: TransactionsRun, handler: string, text: string): void {
+  logTwin(io, admin.config.logPrefix + text, `org.apache.kafka.clients.admin.internals.${handler}`);
+}
+
+const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  DescribeTransactions: {
+    TRANSACTIONAL_ID_NOT_FOUND: 'because the ID could not be found',
+    TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'due to authorization failure',
+  },
+  InitProducerId: {
+    CLUSTER_AUTHORIZATION_FAILED: 'due to cluster authorization failure',
+    TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'due to transactional ID authorization failure',
+  },
+};
+
+export function coordinatorWording(api: 'DescribeTransactions' | 'InitProducerId', id: string): Wording {
+  return ({ errorName, message }) =>
+    message.startsWith('FindCoordinator request')
+      ? message
+      : `${api} request for transactionalId \`${id}\` failed ${REASONS[api]?.[errorName] ?? 'due to unexpected error'}`;
+}
+
+/** Also logs the refusal, like Java's admin client. */
+export function listWording(run: TransactionsRun, brokerId: number): Wording {
+  return ({ errorName }) => {
+    const failed = `request sent to broker ${brokerId} failed`;
+    logRefusal(
+      run,
+      'ListTransactionsHandler',
+      `The \`ListTransactions\` ${failed} because of an unexpected error ${errorName}`,
+    );
+    return `ListTransactions ${failed} with an unexpected exception`;
+  };
+}
+
+/** Also logs the refusal, like Java's admin client. */
+export function abortWording(run: TransactionsRun, spec: string, coordinatorEpoch: number): Wording {
+  const reasons: Readonly<Record<string, readonly [logged: string, printed: string]>> = {
+    CLUSTER_AUTHORIZATION_FAILED: ['cluster authorization', 'due to cluster authorization error'],
+    INVALID_PRODUCER_EPOCH: ['due to an invalid producer epoch', 'due an invalid producer epoch'],
+    TRANSACTION_COORDINATOR_FENCED: [
+      'because the coordinator epoch is fenced',
+      `since the provided coordinator epoch ${coordinatorEpoch} has been fenced by the active coordinator`,
+    ],
+  };
+  return ({ errorName, message }) => {
+    const [logged, printed] = reasons[errorName] ?? [
+      `due to an unexpected error ${errorName}`,
+      `due to unexpected error: ${message}`,
+    ];
+    logRefusal(run, 'AbortTransactionHandler', `WriteTxnMarkers request for abort spec ${spec} failed ${logged}`);
+    return `WriteTxnMarkers request with ${spec} failed ${printed}`;
+  };
+}

@@ -1,0 +1,123 @@
+import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
+import { shareConfig } from '../../../client/consumer/share/share-config.ts';
+import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { openAdminWith } from '../../shared/connection/admin-session.ts';
+import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { EndRequest } from '../../shared/end-request.ts';
+import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../../shared/java/errors.ts';
+import { logLine } from '../../shared/java/log-line.ts';
+import { printEvent } from '../../shared/json-output.ts';
+import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../../shared/options/argparse/command.ts';
+import { ArgumentError, type ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import { readCommandConfig } from '../../shared/options/command-config.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { VERIFIABLE_SHARE_CONSUMER_PARSER } from './options.ts';
+import { Reporter, type ReportSettings } from './reporter.ts';
+
+const SPEC: ArgparseSpec = {
+  parser: VERIFIABLE_SHARE_CONSUMER_PARSER,
+  helpExitCode: 1,
+  helpWithoutArguments: true,
+  examples: [
+    {
+      does: 'report on the first thousand records of a topic',
+      line: '--bootstrap-server localhost:9092 --topic t --group-id g --offset-reset-strategy earliest --max-messages 1000',
+    },
+  ],
+};
+const LOGGER = 'org.apache.kafka.tools.VerifiableShareConsumer';
+const MODES = ['AUTO', 'ASYNC', 'SYNC'] as const;
+const TYPES = ['ACCEPT', 'RELEASE', 'REJECT', 'RENEW'] as const;
+
+function refuse(message: string): never {
+  throw argumentRefusal(VERIFIABLE_SHARE_CONSUMER_PARSER, new ArgumentError(message, undefined));
+}
+
+/** Finds a constant of a Java enum, in any case. */
+function constantOf<T extends string>(enumClass: string, constants: readonly T[], text: string): T {
+  const name = text.trim().toUpperCase();
+  const constant = constants.find((candidate) => candidate === name);
+  if (constant !== undefined) return constant;
+  // A person sees only the cause.
+  const cause = new Error(`${JSON.stringify(text)} is none of ${constants.join(', ').toLowerCase()}`);
+  throw Object.assign(illegalArgument(`No enum constant ${enumClass}.${name}`), { cause });
+}
+
+function settingsOf(args: ParsedArguments): ReportSettings {
+  const mode = constantOf(`${LOGGER}.AcknowledgementMode`, MODES, args.valueOf('acknowledgement-mode') ?? '');
+  const names = (args.valueOf('ack-pattern') ?? '').split(',').filter((name) => name !== '');
+  const pattern = names.map((name) => constantOf('org.apache.kafka.clients.consumer.AcknowledgeType', TYPES, name));
+  if (pattern.length > 0 && mode === 'AUTO')
+    refuse("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'");
+  if (pattern.length > 0 && pattern.every((type) => type === 'RENEW')) {
+    refuse(
+      "--ack-pattern must contain at least one non-RENEW type; a pattern of only 'renew' would re-deliver every record indefinitely without ever resolving it",
+    );
+  }
+  return { mode, pattern, maxMessages: args.numberOf('max-messages') ?? -1, verbose: args.has('verbose') };
+}
+
+function propertiesOf(args: ParsedArguments, io: ToolIo): Properties {
+  const path = args.valueOf('command-config');
+  try {
+    const properties = readCommandConfig(path, io);
+    properties.set('bootstrap.servers', args.valueOf('bootstrap-server') ?? '');
+    return properties.set('group.id', args.valueOf('group-id') ?? '');
+  } catch (error) {
+    return refuse(javaMessageOf(error));
+  }
+}
+
+async function setOffsetReset(admin: KafkaClient, args: ParsedArguments, io: ToolIo): Promise<void> {
+  const value = args.valueOf('offset-reset-strategy')?.toLowerCase() ?? '';
+  if (value === '') return;
+  if (value !== 'earliest' && value !== 'latest') throw illegalArgument(`Unknown auto offset reset strategy: ${value}`);
+  const resource = { type: ConfigResourceType.GROUP, name: args.valueOf('group-id') ?? '' };
+  const ops = [{ name: 'share.auto.offset.reset', op: AlterConfigOpType.SET, value }];
+  const [error] = await incrementalAlterConfigs(admin, [{ resource, ops }]);
+  if (error !== undefined) throw executionException(error);
+  printEvent(io, 'offset_reset_strategy_set', { offsetResetStrategy: value });
+}
+
+export const tool: Tool = {
+  name: 'kafka-verifiable-share-consumer',
+  summary: 'consume in a share group and report on what happens',
+  async run(argv, io) {
+    const args = parseArgparse(SPEC, argv, io);
+    const reporter = new Reporter(settingsOf(args), io);
+    const properties = propertiesOf(args, io);
+    // Wrong settings end the tool before its first event.
+    shareConfig(properties);
+    const admin = await openAdminWith(io, properties);
+    let consumer: ShareConsumer | undefined;
+    const stop = (): void => {
+      printEvent(io, 'shutdown_requested');
+      reporter.stop();
+      admin.close();
+      void consumer?.close();
+    };
+    const endRequest = new EndRequest(io, stop, () => void consumer?.close(0));
+    printEvent(io, 'startup_complete');
+    try {
+      await setOffsetReset(admin, args, io).finally(() => admin.close());
+      consumer = await ShareConsumer.create(properties, [args.valueOf('topic') ?? ''], {
+        environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+        onAcknowledged: (result) => reporter.acknowledged(result),
+      });
+      await reporter.run(consumer);
+    } catch (error) {
+      if (endRequest.exitCode === undefined) {
+        logLine(io, 'ERROR', 'Error during processing, terminating share consumer process: ', LOGGER);
+        io.stderr.write(`${javaTrace(error)}\n`);
+      }
+    }
+    await consumer?.close();
+    printEvent(io, 'shutdown_complete');
+    endRequest.release();
+    // Kafka's tool prints this in its exit hook: at the very end, or earlier after a signal.
+    if (endRequest.exitCode === undefined) printEvent(io, 'shutdown_requested');
+    return endRequest.exitCode ?? 0;
+  },
+};

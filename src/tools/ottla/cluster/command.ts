@@ -1,0 +1,234 @@
+import type { Command } from 'commander';
+import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import type { Cluster, ClusterEnvironment } from '../../../cluster/cluster.ts';
+import { ClusterError, PortError } from '../../../cluster/layout.ts';
+import {
+  collectPairs,
+  type Example,
+  notEmpty,
+  outputFormat,
+  ownCommand,
+  runOwnCommand,
+  systemFailureOf,
+  wholeNumber,
+} from '../../shared/options/ottla-command.ts';
+import { addOpeningOptions, addSecurityOptions } from '../../shared/options/security-options.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'three brokers on 9092, 9093, 9094; Ctrl-C stops them', line: 'ottla cluster start' },
+  { does: 'leave them running', line: 'ottla cluster start --brokers 3 --detach' },
+  { does: 'only for alice, and encrypted; it asks for her password', line: 'ottla cluster start --user alice --tls' },
+  {
+    does: 'see a failover: kill a node and watch who leads',
+    line: 'ottla cluster kill 1 && ottla cluster status --watch',
+  },
+  { does: 'cut node 1 off, then connect it again', line: 'ottla cluster partition 1 / 2,3 && ottla cluster heal' },
+];
+
+/** The data that every verb needs. */
+export interface VerbContext {
+  readonly io: ToolIo;
+  readonly environment: ClusterEnvironment;
+  readonly directory: string;
+  readonly output: 'text' | 'json';
+  /** Opens the cluster in the folder. Throws ClusterError when there is none. */
+  open(): Cluster;
+}
+
+interface CommonOptions {
+  readonly dataDir?: string;
+  readonly output: 'text' | 'json';
+}
+
+async function makeContext(io: ToolIo, options: CommonOptions): Promise<VerbContext> {
+  const [{ Cluster }, { requireDefaultFolder }, { ottlaCommand }] = await Promise.all([
+    import('../../../cluster/cluster.ts'),
+    import('../../../cluster/layout.ts'),
+    import('../../../cluster/processes/ottla-command.ts'),
+  ]);
+  const { resolve } = await import('node:path');
+  const environment: ClusterEnvironment = {
+    fileSystem: nodeFileSystem,
+    clock: io.clock,
+    random: io.random,
+    command: ottlaCommand(),
+  };
+  const directory = resolve(io.cwd, options.dataDir ?? requireDefaultFolder('cluster', io.env));
+  return { io, environment, directory, output: options.output, open: () => Cluster.open(directory, environment) };
+}
+
+type Verbs = typeof import('./verbs.ts');
+type Act = (context: VerbContext, verbs: Verbs) => Promise<number>;
+
+/** The command line of `ottla cluster` with its verbs. Every verb also has the common options. */
+class ClusterProgram {
+  readonly #io: ToolIo;
+  readonly #program: Command;
+  #exitCode = 0;
+
+  constructor(io: ToolIo) {
+    this.#io = io;
+    const description = 'Runs a real Kafka cluster on this machine, with one process per node.';
+    this.#program = ownCommand('ottla cluster', description, EXAMPLES, io);
+    this.#addLifeVerbs();
+    this.#addFaultVerbs();
+    this.#addViewVerbs();
+  }
+
+  async run(argv: readonly string[]): Promise<number> {
+    const code = await runOwnCommand(this.#program, argv);
+    return code === 0 ? this.#exitCode : code;
+  }
+
+  #verb(usage: string, description: string): Command {
+    return this.#program
+      .command(usage)
+      .description(description)
+      .option('--data-dir <dir>', "the cluster's folder (default: ottla/cluster in your data folder)", notEmpty)
+      .option('--output <format>', 'text or json', outputFormat, 'text');
+  }
+
+  // The code of a verb is loaded when it runs. An error that the user can correct is printed as one plain message.
+  async #runVerb(options: CommonOptions, run: Act): Promise<void> {
+    let context: VerbContext | undefined;
+    try {
+      context = await makeContext(this.#io, options);
+      this.#exitCode = await run(context, await import('./verbs.ts'));
+    } catch (error) {
+      let why = error instanceof ClusterError ? error.message : systemFailureOf(error);
+      if (why === undefined) throw error;
+      if (error instanceof PortError && context !== undefined) {
+        why = (await import('./list.ts')).explainPort(error, context.environment, this.#io);
+      }
+      this.#io.stderr.write(`ottla cluster: ${why}\n`);
+      this.#exitCode = 1;
+    }
+  }
+
+  #nodeVerb(
+    name: string,
+    description: string,
+    run: (context: VerbContext, verbs: Verbs, id: number) => Promise<number>,
+  ): Command {
+    return this.#verb(`${name} <node>`, description).action((node: string, options: CommonOptions) =>
+      this.#runVerb(options, (context, verbs) => run(context, verbs, nodeId(node))),
+    );
+  }
+
+  #addLifeVerbs(): void {
+    const start = this.#verb('start [node]', 'start the cluster, or one node again; harmless when it runs already');
+    start
+      .option('--brokers <n>', 'number of brokers (default: 3)', wholeNumber(1, 100))
+      .option(
+        '--controllers <n>',
+        'number of processes that are only controllers (default: 0, the brokers are controllers too)',
+        wholeNumber(1, 100),
+      )
+      .option('--port <port>', 'port of the first broker, 0 for free ones (default: 9092)', wholeNumber(0, 65_535))
+      .option(
+        '--rf <n>',
+        'replication factor of new topics (default: 3, or the number of brokers)',
+        wholeNumber(1, 100),
+      )
+      .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {});
+    addSecurityOptions(start);
+    addOpeningOptions(start);
+    start
+      .option('--page', 'serve the page again after --no-page')
+      .option('--no-page', 'serve no page, no schema registry and no metrics')
+      .option('--detach', 'leave the cluster running in the background')
+      .action((node: string | undefined, options: CommonOptions) =>
+        this.#runVerb(options, (context, verbs) => {
+          if (node === undefined) return verbs.start(context, start.opts());
+          // The word is not repeated: it may be the password in `--user alice secret`.
+          if (['user', 'users', 'tls', 'acls'].some((name) => start.getOptionValueSource(name) === 'cli'))
+            throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
+          return verbs.startNode(context, nodeId(node));
+        }),
+      );
+    this.#verb('stop [node]', 'stop a node, or all, cleanly').action(
+      (node: string | undefined, options: CommonOptions) =>
+        this.#runVerb(options, (context, verbs) => verbs.stop(context, node === undefined ? undefined : nodeId(node))),
+    );
+    this.#nodeVerb('restart', 'stop a node cleanly and start it again', (context, verbs, id) =>
+      verbs.restart(context, id),
+    );
+    const add = this.#verb('add-broker', 'add a broker and start it');
+    add
+      .option('--port <port>', 'its port, 0 for a free one (default: the one after the last)', wholeNumber(0, 65_535))
+      .action((options: CommonOptions) =>
+        this.#runVerb(options, (context, verbs) => verbs.addBroker(context, add.opts().port)),
+      );
+    this.#nodeVerb(
+      'remove-broker',
+      'move the partitions of a broker to the others and remove it',
+      (context, verbs, id) => verbs.removeBroker(context, id),
+    );
+    this.#verb('purge', 'kill what runs and remove the cluster with all its data')
+      .option('--yes', 'do not ask')
+      .action((options: CommonOptions & { yes?: boolean }) =>
+        this.#runVerb(options, (context, verbs) => verbs.purge(context, options.yes === true)),
+      );
+  }
+
+  #addFaultVerbs(): void {
+    this.#nodeVerb('kill', 'end a node as a crash would (kill -9)', (context, verbs, id) => verbs.kill(context, id));
+    this.#nodeVerb('pause', 'freeze a node: it keeps its connections but does not answer', (context, verbs, id) =>
+      verbs.pause(context, id),
+    );
+    this.#nodeVerb('resume', 'continue a frozen node', (context, verbs, id) => verbs.resume(context, id));
+    this.#verb('partition <groups...>', 'cut the traffic between groups of nodes: partition 1 / 2,3').action(
+      (groups: string[], options: CommonOptions) =>
+        this.#runVerb(options, (context, verbs) => verbs.partition(context, parseGroups(groups))),
+    );
+    this.#verb('heal', 'connect all nodes again').action((options: CommonOptions) =>
+      this.#runVerb(options, (context, verbs) => verbs.heal(context)),
+    );
+  }
+
+  #addViewVerbs(): void {
+    this.#verb('status', 'nodes, roles, leaders, replicas that lag')
+      .option('--watch', 'show it again every second')
+      .action((options: CommonOptions & { watch?: boolean }) =>
+        this.#runVerb(options, (context, verbs) => verbs.status(context, options.watch === true)),
+      );
+    this.#verb('list', 'the clusters in your data folder, including those of compose projects').action(
+      (options: CommonOptions) =>
+        this.#runVerb(options, async (context) => {
+          const { list } = await import('./list.ts');
+          return list(context);
+        }),
+    );
+    const logs = this.#nodeVerb('logs', 'print the log of a node', (context, verbs, id) =>
+      verbs.logs(context, id, logs.opts()),
+    );
+    logs
+      .option('--lines <n>', 'number of last lines to print', wholeNumber(1, 1_000_000), 100)
+      .option('-f, --follow', 'keep printing new lines');
+  }
+}
+
+function nodeId(text: string): number {
+  if (!/^\d+$/.test(text)) throw new ClusterError(`a node must be a number, received ${JSON.stringify(text)}`);
+  return Number(text);
+}
+
+/** Parses groups of nodes such as `1 / 2,3` or `1/2,3`: IDs are separated by commas or blanks, groups by slashes. */
+function parseGroups(words: readonly string[]): number[][] {
+  return words
+    .join(' ')
+    .split('/')
+    .map((group) =>
+      group
+        .split(/[\s,]+/)
+        .filter((word) => word !== '')
+        .map(nodeId),
+    );
+}
+
+export const tool: Tool = {
+  name: 'cluster',
+  summary: 'run a real cluster of several brokers on this machine',
+  run: (argv, io) => new ClusterProgram(io).run(argv),
+};

@@ -1,0 +1,183 @@
+import { safeText } from '../../../base/text/escape.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import type { NodeSpec } from '../../../cluster/layout.ts';
+import { userAccess } from '../../../cluster/security/access.ts';
+import type { ClusterStatus, NodeStatus } from '../../../cluster/status.ts';
+import {
+  exportLine,
+  otherClientsText,
+  protectionJson,
+  protectionText,
+  type WayIn,
+} from '../../shared/local-nodes/client-access.ts';
+import { type TableColumn, wrapped } from '../../shared/terminal/table-width.ts';
+import { type Cell, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+/** Undefined unless `--user` or `--tls` protects the cluster. */
+function wayInto(cluster: Cluster): WayIn | undefined {
+  const access = userAccess(cluster);
+  if (access.users.length === 0 && !access.tls) return undefined;
+  const { layout, bootstrapServers, spec } = cluster;
+  return { ...access, directory: layout.directory, bootstrapServers, acls: spec.security?.acls === true };
+}
+
+/** Lines to paste for the clients of a protected cluster. */
+export function clientsText(cluster: Cluster): string {
+  const wayIn = wayInto(cluster);
+  return wayIn === undefined ? '' : `\nFor ottla's tools:\n  ${exportLine(wayIn)}\n\n${otherClientsText(wayIn)}\n`;
+}
+
+/** One JSON object with everything that a program needs to use the cluster. */
+export function startedJson(cluster: Cluster): string {
+  const nodes = cluster.nodes.map((node) => ({
+    id: node.id,
+    roles: node.roles,
+    host: node.host,
+    port: node.port ?? null,
+    controllerPort: node.controllerPort ?? null,
+    pid: cluster.process(node.id).identity()?.pid ?? null,
+    dataDir: cluster.layout.dataDir(node.id),
+    rack: node.rack ?? null,
+  }));
+  const wayIn = wayInto(cluster);
+  const started = {
+    event: 'ready',
+    clusterId: cluster.spec.clusterId,
+    bootstrapServers: cluster.bootstrapServers,
+    controllerBootstrapServers: cluster.controllerBootstrapServers,
+    nodes,
+    security: wayIn && protectionJson(wayIn),
+  };
+  return `${JSON.stringify(started)}\n`;
+}
+
+export function startedText(cluster: Cluster, wasRunning: boolean): string {
+  const count = cluster.nodes.filter((node) => node.port !== undefined).length;
+  const what = wasRunning ? 'is running already' : 'ready';
+  const where = `${what} on ${cluster.bootstrapServers} (data in ${cluster.layout.directory})`;
+  const wayIn = wayInto(cluster);
+  const protection = wayIn === undefined ? '' : `${protectionText(wayIn)}\n`;
+  return `ottla: cluster of ${count} ${count === 1 ? 'broker' : 'brokers'} ${where}\n${protection}${pageText(cluster)}`;
+}
+
+/** The address of the page, which every broker serves unless the user turned it off. */
+export function pageText({ nodes, spec }: Cluster): string {
+  const broker = nodes.find(({ port }) => port !== undefined);
+  const hasTls = broker?.listeners?.[0]?.securityProtocol.endsWith('SSL') ?? spec.security?.tls;
+  return broker === undefined || spec.hasPage === false
+    ? ''
+    : `to see what happens, open ${hasTls ? 'https' : 'http'}://${broker.listeners?.[0]?.advertisedHost ?? broker.host}:${broker.port}\n`;
+}
+
+export function statusJson(status: ClusterStatus): string {
+  return `${JSON.stringify({
+    ...status,
+    problem: status.problem ?? null,
+    nodes: status.nodes.map(({ node, ...rest }) => ({ ...node, ...rest })),
+  })}\n`;
+}
+
+const HEADINGS = [
+  'NODE',
+  'ROLES',
+  'ADDRESS',
+  'RACK',
+  'PID',
+  'STATE',
+  'LEADS',
+  'FOLLOWS',
+  'OUT OF SYNC',
+  'METADATA LAG',
+];
+
+function address(node: NodeSpec): string {
+  return node.port === undefined ? `${node.host}:${node.controllerPort}` : `${node.host}:${node.port}`;
+}
+
+function stateOf(status: NodeStatus): string {
+  const cut = status.cutOffFrom.length > 0 ? `, cut off from ${status.cutOffFrom.join(',')}` : '';
+  if (status.state === 'running' && status.isFenced === true) return `fenced${cut}`;
+  return `${status.state}${cut}`;
+}
+
+function row(status: NodeStatus): string[] {
+  const { node } = status;
+  const isBroker = node.port !== undefined;
+  const roles = node.roles.map((role) =>
+    role === 'controller' && status.isActiveController ? 'active controller' : role,
+  );
+  return [
+    String(node.id),
+    roles.join(', '),
+    address(node),
+    node.rack ?? '-',
+    status.pid === undefined ? '-' : String(status.pid),
+    stateOf(status),
+    isBroker ? String(status.partitionsLed) : '-',
+    isBroker ? String(status.partitionsFollowed) : '-',
+    isBroker ? String(status.partitionsOutOfSync) : '-',
+    status.metadataLag === undefined ? '-' : String(status.metadataLag),
+  ];
+}
+
+function summary(status: ClusterStatus): string {
+  const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
+  if (status.problem !== undefined) return `No broker knows an active controller: ${status.problem}\n`;
+  return (
+    `${status.topics} topics, ${status.partitions} partitions, ${status.underReplicated} under-replicated, ` +
+    `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
+  );
+}
+
+/** The columns of {@link HEADINGS} at a terminal. A narrow window omits some of them. */
+const COLUMNS: readonly (string | TableColumn)[] = [
+  'Node',
+  { title: 'Roles', leaveOut: 5 },
+  'Address',
+  { title: 'Rack', leaveOut: 1 },
+  { title: 'Pid', leaveOut: 2 },
+  'State',
+  { title: 'Leads', leaveOut: 6 },
+  { title: 'Follows', leaveOut: 4 },
+  'Out of sync',
+  { title: 'Metadata lag', leaveOut: 3 },
+];
+
+/** The status as a table: coloured and fitted to the window at a terminal, in plain columns for a pipe. */
+export async function statusTable(status: ClusterStatus, io: ToolIo): Promise<string> {
+  const rows = status.nodes.map(row);
+  if (!io.terminal.stdout) {
+    const widths = HEADINGS.map((heading, i) =>
+      Math.max(heading.length, ...rows.map((cells) => (cells[i] ?? '').length)),
+    );
+    const line = (cells: readonly string[]) =>
+      `${cells
+        .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+        .join('  ')
+        .trimEnd()}\n`;
+    return `${line(HEADINGS)}${rows.map(line).join('')}${summary(status)}`;
+  }
+  const chalk = await loadChalk();
+  const coloured = status.nodes.map((node, i) => {
+    const isSlow = node.state === 'paused' || node.isFenced === true;
+    const colour = node.state === 'stopped' ? 'red' : isSlow ? 'yellow' : 'green';
+    return (rows[i] ?? []).map((text, column): Cell => (HEADINGS[column] === 'STATE' ? { text, colour } : text));
+  });
+  const isBad =
+    status.problem !== undefined || status.unaware.length > 0 || status.underReplicated > 0 || status.withoutLeader > 0;
+  const table = await terminalTable(COLUMNS, coloured, io.columns);
+  const below = wrapped(safeText(summary(status)), io.columns);
+  return `${table}\n${isBad ? chalk.yellow(below) : below}`;
+}
+
+/** The message for a node that ended unexpectedly, with the last lines of its log. */
+export function deathNotice(cluster: Cluster, id: number): string {
+  const lastLines = cluster
+    .process(id)
+    .lastLines()
+    .split('\n')
+    .map((line) => `  ${line}\n`)
+    .join('');
+  return `node ${id} ended; its last output (${cluster.layout.logPath(id)}):\n${lastLines}`;
+}

@@ -1,0 +1,249 @@
+/** The verbs of `ottla cluster`. Each returns its exit code and throws ClusterError when it fails. */
+
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { leftAlone } from '../../../base/system/files/safe-removal.ts';
+import { Cluster } from '../../../cluster/cluster.ts';
+import { wayBack } from '../../../cluster/faults/unavailable-nodes.ts';
+import { ClusterError, ClusterLayout } from '../../../cluster/layout.ts';
+import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
+import { delay } from '../../../cluster/processes/node-process.ts';
+import type { ClusterPlan } from '../../../cluster/spec/plan.ts';
+import { clusterStatus } from '../../../cluster/status.ts';
+import { passwordResetText, type SecurityChoice } from '../../../security/setup/choice.ts';
+import { type SecurityOptions, usersOf } from '../../shared/options/security-options.ts';
+import { LiveView } from '../../shared/terminal/live-view.ts';
+import { askBeforeDeletion, canAsk, draw } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { VerbContext } from './command.ts';
+import { Interruption } from './interruption.ts';
+import { LiveStatus, VIEW_POLL_MS } from './live-status.ts';
+import { clientsText, startedJson, startedText, statusJson, statusTable } from './print.ts';
+import { NODES_TO_STOP, superviseInForeground } from './supervise.ts';
+
+interface StartOptions extends SecurityOptions {
+  readonly brokers?: number;
+  readonly controllers?: number;
+  readonly port?: number;
+  readonly rf?: number;
+  readonly override: Record<string, string>;
+  readonly page?: boolean;
+  readonly detach?: boolean;
+}
+
+export async function start(context: VerbContext, options: StartOptions): Promise<number> {
+  const { io, directory } = context;
+  const plan = { ...planOf(options), security: await securityOf(options, io) };
+  let interrupted = false;
+  const unhook = io.onInterrupt(() => {
+    interrupted = true;
+  }, NODES_TO_STOP);
+  const isCancelled = (): boolean => interrupted;
+  const { cluster, runningBefore } = await withLauncherLock(directory, io.clock, isCancelled, () =>
+    findOrCreate(context, plan, isCancelled),
+  ).finally(unhook);
+  const wasRunning = runningBefore === cluster.nodes.length;
+  io.stdout.write(context.output === 'json' ? startedJson(cluster) : startedText(cluster, wasRunning));
+  if (context.output === 'text') io.stderr.write(clientsText(cluster));
+  // Nodes that ran before belong to another command, which stops them.
+  if (options.detach === true || runningBefore > 0) return 0;
+  if (interrupted) {
+    await cluster.stop();
+    return 0;
+  }
+  return superviseInForeground(cluster, context);
+}
+
+/** Returns the cluster in the folder with all its nodes running. A missing cluster is created. */
+async function findOrCreate(
+  { io, directory, environment }: VerbContext,
+  plan: ClusterPlan,
+  isCancelled: () => boolean,
+): Promise<{ cluster: Cluster; runningBefore: number }> {
+  const found = Cluster.find(directory, environment);
+  for (const change of (await found?.change(plan)) ?? []) io.stderr.write(`ottla cluster: ${change}\n`);
+  const cluster = found ?? (await Cluster.create(directory, plan, environment));
+  const runningBefore = cluster.runningIds().length;
+  try {
+    for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
+  } catch (error) {
+    // A new cluster that failed to start holds no data. Its wrong options must not affect the next attempt.
+    if (found === undefined) await cluster.purge();
+    throw error;
+  }
+  if (runningBefore < cluster.nodes.length) printWarnings(cluster, io);
+  const hint = wayBack(cluster);
+  if (hint !== undefined) io.stderr.write(`ottla cluster: ${hint}\n`);
+  // These lines go out first. Otherwise they would take later lines of stderr along, before the ready line.
+  await delay(io.clock, 0);
+  return { cluster, runningBefore };
+}
+
+/** Prints warnings about unknown broker properties. Each node reports the same warnings, so duplicates are removed. */
+function printWarnings(cluster: Cluster, io: ToolIo): void {
+  const warnings = new Set(cluster.nodes.flatMap(({ id }) => cluster.process(id).startWarnings()));
+  const slower = cluster.slowerWarning();
+  if (slower !== undefined) warnings.add(slower);
+  for (const warning of warnings) io.stderr.write(`ottla cluster: ${warning}\n`);
+}
+
+/** The parts of the protection that the user has named. */
+async function securityOf(options: StartOptions, io: ToolIo): Promise<Partial<SecurityChoice>> {
+  const { tls, acls } = options;
+  const isOpen = options.users === false;
+  try {
+    const users = await usersOf(options, io);
+    return {
+      ...(isOpen || users.length > 0 ? { users } : {}),
+      ...(tls === undefined ? {} : { tls }),
+      ...(acls === undefined ? {} : { acls }),
+    };
+  } catch (error) {
+    throw error instanceof KafkaError ? new ClusterError(error.message) : error;
+  }
+}
+
+function planOf(options: StartOptions): ClusterPlan {
+  return {
+    ...(options.brokers === undefined ? {} : { brokers: options.brokers }),
+    ...(options.controllers === undefined ? {} : { controllers: options.controllers }),
+    ...(options.port === undefined ? {} : { port: options.port }),
+    ...(options.rf === undefined ? {} : { replicationFactor: options.rf }),
+    ...(Object.keys(options.override).length === 0 ? {} : { overrides: options.override }),
+    ...(options.page === undefined ? {} : { hasPage: options.page }),
+  };
+}
+
+export async function status(context: VerbContext, isWatching: boolean): Promise<number> {
+  const { io } = context;
+  if (!isWatching) {
+    const found = await clusterStatus(context.open());
+    draw(io, context.output === 'json' ? statusJson(found) : await statusTable(found, io));
+    return 0;
+  }
+  const interruption = new Interruption(io);
+  const view = new LiveView(io);
+  try {
+    const live = new LiveStatus(io.clock);
+    while (!interruption.isThere && !io.stdout.closed) {
+      const found = live.poll(context.open());
+      if (found !== undefined && context.output === 'json') io.stdout.write(statusJson(found));
+      else if (found !== undefined) await view.show(() => statusTable(found, io));
+      await interruption.cut(delay(io.clock, VIEW_POLL_MS));
+    }
+    return 0;
+  } finally {
+    view.close();
+    interruption.release();
+  }
+}
+
+export async function stop(context: VerbContext, id: number | undefined): Promise<number> {
+  const cluster = context.open();
+  if (id === undefined && cluster.runningIds().length === 0) {
+    context.io.stderr.write(
+      `the cluster in ${cluster.layout.directory} was not running; --data-dir names another one\n`,
+    );
+  }
+  if (id === undefined) await cluster.stop();
+  else await cluster.stopNode(cluster.node(id).id);
+  return done(context, id === undefined ? 'stopped' : `node ${id} stopped`);
+}
+
+export async function kill(context: VerbContext, id: number): Promise<number> {
+  await context.open().process(id).kill();
+  return done(context, `node ${id} killed`);
+}
+
+export async function startNode(context: VerbContext, id: number): Promise<number> {
+  const cluster = context.open();
+  if (cluster.runningIds().includes(cluster.node(id).id)) return done(context, `node ${id} runs already`);
+  await cluster.restartNode(id);
+  return done(context, `node ${id} started`);
+}
+
+export async function restart(context: VerbContext, id: number): Promise<number> {
+  await context.open().restartNode(id);
+  return done(context, `node ${id} restarted`);
+}
+
+export async function pause(context: VerbContext, id: number): Promise<number> {
+  context.open().process(id).pause();
+  return done(context, `node ${id} paused`);
+}
+
+export async function resume(context: VerbContext, id: number): Promise<number> {
+  context.open().process(id).resume();
+  return done(context, `node ${id} resumed`);
+}
+
+export async function partition(context: VerbContext, groups: readonly (readonly number[])[]): Promise<number> {
+  await context.open().partition(groups);
+  return done(context, `cut: ${groups.map((group) => group.join(',')).join(' / ')}`);
+}
+
+export async function heal(context: VerbContext): Promise<number> {
+  await context.open().heal();
+  return done(context, 'healed');
+}
+
+export async function addBroker(context: VerbContext, port: number | undefined): Promise<number> {
+  const node = await context.open().addBroker(port);
+  return done(context, `node ${node.id} added on ${node.host}:${node.port}`, { node });
+}
+
+export async function removeBroker(context: VerbContext, id: number): Promise<number> {
+  const interruption = new Interruption(context.io);
+  try {
+    await context.open().removeBroker(id, () => interruption.isThere);
+  } finally {
+    interruption.release();
+  }
+  return done(context, `node ${id} removed`);
+}
+
+export async function logs(
+  context: VerbContext,
+  id: number,
+  options: { lines: number; follow?: boolean },
+): Promise<number> {
+  const { io } = context;
+  const cluster = context.open();
+  const process = cluster.process(id);
+  io.stdout.write(`${process.lastLines(options.lines)}\n`);
+  if (options.follow !== true) return 0;
+  const { fileSystem } = context.environment;
+  const path = cluster.layout.logPath(id);
+  let at = fileSystem.exists(path) ? fileSystem.fileSizeBytes(path) : 0;
+  let stopped = false;
+  io.onInterrupt(() => {
+    stopped = true;
+  });
+  while (!stopped && !io.stdout.closed) {
+    await delay(io.clock, 200);
+    const size = fileSystem.exists(path) ? fileSystem.fileSizeBytes(path) : 0;
+    if (size <= at) continue;
+    const file = fileSystem.open(path, 'read');
+    const chunk = Buffer.alloc(size - at);
+    at += file.read(chunk, 0, chunk.length, at);
+    file.close();
+    io.stdout.write(chunk);
+  }
+  return 0;
+}
+
+export async function purge(context: VerbContext, isSure: boolean): Promise<number> {
+  const { io } = context;
+  const { directory, environment } = context;
+  new ClusterLayout(directory, environment.fileSystem).checkIsOwn();
+  if (!isSure && !canAsk(io)) {
+    throw new ClusterError(`purge removes the cluster in ${directory} with all its data; confirm with --yes`);
+  }
+  if (!isSure) await askBeforeDeletion(io, `Remove the cluster in ${directory} with all its data?`);
+  const left = leftAlone(directory, await Cluster.purgeFolder(directory, environment));
+  return done(context, left === undefined ? `removed ${directory}` : `removed the cluster; ${left}`);
+}
+
+function done(context: VerbContext, text: string, details: Record<string, unknown> = {}): number {
+  context.io.stdout.write(context.output === 'json' ? `${JSON.stringify({ event: text, ...details })}\n` : `${text}\n`);
+  return 0;
+}

@@ -1,0 +1,93 @@
+import { COMMAND_GROUPS } from '../../list-of-commands.ts';
+import { ioWith } from '../../shared/io-with.ts';
+import { runInProcess, type Tool, type ToolIo } from '../../shared/tool.ts';
+import { loadTool } from '../../tools.ts';
+import { type CommandHelp, readHelp } from './help-reader.ts';
+import { valuesOf } from './values.ts';
+
+/** A word that may come next on the command line. */
+export interface Candidate {
+  readonly word: string;
+  /** A short description. */
+  readonly does?: string;
+}
+
+/** Words that `ottla` accepts in addition to the names of tools. */
+const OTHER_COMMANDS: readonly Candidate[] = [
+  { word: 'help', does: 'explain a command' },
+  { word: 'version', does: 'print the version' },
+];
+
+function commands(): Candidate[] {
+  const named = COMMAND_GROUPS.flatMap(({ commands: inGroup }) => Object.entries(inGroup));
+  const taken = new Set(named.map(([name]) => name));
+  const words = named.map(([name, does]) => {
+    const short = name.replace(/^kafka-/, '');
+    return { word: short !== name && taken.has(short) ? name : short, does };
+  });
+  return [...words, ...OTHER_COMMANDS];
+}
+
+/** Reads the help of a tool as a wide terminal would show it. */
+async function helpOf(tool: Tool, words: readonly string[], io: ToolIo): Promise<CommandHelp> {
+  let text = '';
+  const output = {
+    write: (data: string | Uint8Array) => {
+      text += typeof data === 'string' ? data : Buffer.from(data).toString();
+    },
+    needsDrain: false,
+    drained: () => Promise.resolve(),
+    closed: false,
+  };
+  const terminal = { stdin: false, stdout: true, stderr: true };
+  const inner = ioWith(io, { stdout: output, stderr: output, terminal, columns: 1000, onInterrupt: () => () => {} });
+  await runInProcess(tool, [...words, '--help'], inner);
+  return readHelp(text);
+}
+
+/** Splits `ottla topics ...` and `kafka-topics.sh ...` into the tool's name and its arguments. */
+function commandOf([typed = '', ...rest]: readonly string[]): { name: string | undefined; words: readonly string[] } {
+  const name = typed.replace(/^.*[\\/]/, '').replace(/\.sh$/, '');
+  if (name !== 'ottla') return { name, words: rest };
+  const [command, ...words] = rest;
+  return words.length === 0 ? { name: undefined, words: rest } : { name: command, words };
+}
+
+/**
+ * Returns the words that can replace the last word, which may be incomplete or empty. Returns none when any text is possible; the
+ * shell then offers file names.
+ */
+export async function candidatesFor(line: readonly string[], io: ToolIo): Promise<Candidate[]> {
+  const current = line.at(-1) ?? '';
+  const { name, words } = commandOf(line);
+  const fitting = (candidates: readonly Candidate[]) =>
+    candidates.filter(
+      ({ word }, i) => word.startsWith(current) && candidates.findIndex((other) => other.word === word) === i,
+    );
+  if (name === undefined || name === 'help') return fitting(commands());
+  const tool = (await loadTool(name))?.tool;
+  if (tool === undefined) return [];
+  const before = words.slice(0, -1);
+  let help = await helpOf(tool, [], io);
+  // `ottla topics` also accepts the options of kafka-topics.
+  const kafka = name === 'topics' ? (await loadTool('kafka-topics'))?.tool : undefined;
+  if (kafka !== undefined) help = { ...help, options: [...help.options, ...(await helpOf(kafka, [], io)).options] };
+  const subcommand = before.find((word) => help.subcommands.some((known) => known.word === word));
+  if (subcommand !== undefined) {
+    const own = await helpOf(tool, [subcommand], io);
+    help = { options: [...own.options, ...help.options], subcommands: [], takesWords: own.takesWords };
+  }
+  const [, inline, begun] = /^(--[\w.-]+)=(.*)$/.exec(current) ?? [];
+  const option = inline ?? before.at(-1) ?? '';
+  const declared = help.options.find(({ word }) => word === option);
+  const place = { tool: tool.name, subcommand, option, argument: declared?.argument, before, io };
+  if (declared?.argument !== undefined) {
+    const prefix = inline === undefined ? '' : `${inline}=`;
+    const values = await valuesOf(place);
+    return values.filter((value) => value.startsWith(begun ?? current)).map((value) => ({ word: `${prefix}${value}` }));
+  }
+  if (current.startsWith('-')) return fitting(help.options);
+  const named = help.takesWords ? await valuesOf({ ...place, option: '' }) : [];
+  const choices = [...help.subcommands, ...named.map((word) => ({ word }))];
+  return fitting(choices.length > 0 || current !== '' ? choices : help.options);
+}

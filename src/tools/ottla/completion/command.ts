@@ -1,0 +1,45 @@
+import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { isShell, SHELLS, shellScript } from './scripts.ts';
+
+const HELP = `Prints a script that adds completion to a shell: commands of ottla and Kafka, options, topics, groups, nodes.
+
+Examples:
+  # bash: put this line into ~/.bashrc
+  source <(ottla completion bash)
+
+  # zsh: put this line into ~/.zshrc, after compinit
+  source <(ottla completion zsh)
+
+  # fish: put this line into ~/.config/fish/config.fish
+  ottla completion fish | source
+
+Usage: ottla completion <${SHELLS.join('|')}>
+`;
+
+/** The first argument of the completion scripts when they ask for candidates. The words of the command line follow. */
+const CANDIDATES = 'candidates';
+
+async function run([what, ...words]: readonly string[], io: ToolIo): Promise<number> {
+  if (what === CANDIDATES) {
+    const { candidatesFor } = await import('./candidates.ts');
+    const candidates = await candidatesFor(words, io);
+    io.stdout.write(candidates.map(({ word, does = '' }) => `${word}\t${does}\n`).join(''));
+    return 0;
+  }
+  if (what === '--help' || what === '-h') {
+    io.stdout.write(HELP);
+    return 0;
+  }
+  if (what === undefined || !isShell(what)) {
+    const received = what === undefined ? '' : `, received ${JSON.stringify(what)}`;
+    throw new ToolExit(1, { stderr: `ottla completion: name a shell, ${SHELLS.join(', ')}${received}\n` });
+  }
+  io.stdout.write(shellScript(what));
+  return 0;
+}
+
+export const tool: Tool = {
+  name: 'completion',
+  summary: 'teach bash, zsh or fish to complete commands, options, topics and groups',
+  run,
+};

@@ -1,0 +1,142 @@
+import { silentLogger } from '../../../base/logger.ts';
+import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { defaultFolder } from '../../../base/system/files/user-folders.ts';
+import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
+import { listGroups } from '../../../client/admin/groups/list-groups.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { listTransactions } from '../../../client/admin/transactions.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { KafkaClient } from '../../../client/index.ts';
+import { ClusterLayout } from '../../../cluster/layout.ts';
+import { defaultAddress } from '../../shared/connection/default-address.ts';
+import { type GroupKind, kindOf } from '../../shared/groups/sibling-tools.ts';
+import { isListening, LOCAL_BROKER } from '../../shared/local-nodes/local-broker.ts';
+import { readCommandConfig } from '../../shared/options/command-config.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+/** The place of a value on a command line. */
+export interface ValuePlace {
+  readonly tool: string;
+  readonly subcommand: string | undefined;
+  /** The option that the value belongs to; empty for a word that belongs to no option. */
+  readonly option: string;
+  readonly argument: string | undefined;
+  /** The words before the value. */
+  readonly before: readonly string[];
+  readonly io: ToolIo;
+}
+
+/** A short timeout, because the user waits for the result of the Tab key. */
+const PATIENCE_MS = 500;
+const WORDS_OF: Readonly<Record<string, readonly string[]>> = {
+  '--acknowledgement-mode': ['auto', 'sync', 'async'],
+  '--election-type': ['preferred', 'unclean'],
+  '--entity-type': ['topics', 'brokers', 'groups', 'users', 'clients', 'ips', 'broker-loggers', 'client-metrics'],
+  '--group-protocol': ['classic', 'consumer'],
+  '--isolation-level': ['read_committed', 'read_uncommitted'],
+  '--offset-reset-strategy': ['earliest', 'latest'],
+  '--output': ['text', 'json'],
+  '--time': ['earliest', 'latest', 'max-timestamp'],
+};
+
+type Names = (admin: KafkaClient) => Promise<string[]>;
+
+const topics: Names = async (admin) =>
+  (await listTopics(admin, { timeoutMs: PATIENCE_MS, listInternal: false })).map(({ name }) => name);
+const groups = async (admin: KafkaClient, kind?: GroupKind): Promise<string[]> => {
+  const listed = await listGroups(admin, { timeoutMs: PATIENCE_MS });
+  const fitting = listed.groups.filter((group) => kind === undefined || kindOf(group) === kind);
+  return fitting.map(({ groupId }) => groupId).sort();
+};
+const transactionalIds: Names = async (admin) => {
+  const listed = await listTransactions(admin, { timeoutMs: PATIENCE_MS });
+  const transactions = [...listed.values()].flatMap((result) => (result instanceof Error ? [] : result));
+  return transactions.map(({ transactionalId }) => transactionalId).sort();
+};
+const brokers: Names = async (admin) =>
+  (await describeCluster(admin, { timeoutMs: PATIENCE_MS })).nodes.map(({ id }) => String(id));
+
+/** The kind of groups that a tool works with; undefined when it works with all. */
+function groupKindOf(tool: string): GroupKind | undefined {
+  if (tool.includes('share')) return 'share';
+  if (tool.includes('streams')) return 'streams';
+  return tool.includes('consume') ? 'consumer' : undefined;
+}
+
+/** The value of an option among the words before the cursor. */
+function valueOn(before: readonly string[], option: string): string | undefined {
+  const at = before.findIndex((word) => word === option || word.startsWith(`${option}=`));
+  if (at < 0) return undefined;
+  const word = before[at];
+  return word?.includes('=') === true ? word.slice(word.indexOf('=') + 1) : before[at + 1];
+}
+
+/** Reads names from the cluster that the command line refers to. Returns none when the cluster does not answer at once. */
+async function lookUp(names: Names, { before, io }: ValuePlace): Promise<string[]> {
+  const addresses = (list: string) => list.split(',').flatMap((address) => parseHostPort(address) ?? []);
+  const given = valueOn(before, '--bootstrap-server');
+  const bootstrapServers = given ?? (await defaultAddress(io, valueOn(before, '--command-config'))).bootstrapServers;
+  const answers = await Promise.all(addresses(bootstrapServers).map(({ host, port }) => isListening(host, port)));
+  if (!answers.some(Boolean)) return [];
+  let admin: KafkaClient | undefined;
+  try {
+    const properties = new Map([
+      ...readCommandConfig(valueOn(before, '--command-config'), { env: io.env, cwd: io.cwd }),
+      ['bootstrap.servers', bootstrapServers],
+      ['request.timeout.ms', String(PATIENCE_MS)],
+      ['default.api.timeout.ms', String(PATIENCE_MS)],
+    ]);
+    const { clock, random } = io;
+    admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
+    return await names(admin);
+  } catch {
+    // An error message would disturb the command line, so there are just no suggestions.
+    return [];
+  } finally {
+    admin?.close();
+  }
+}
+
+/** The IDs of the nodes in the cluster that `ottla cluster` runs. */
+function clusterNodes({ io }: ValuePlace): string[] {
+  const folder = defaultFolder('cluster', io.env);
+  if (folder === undefined) return [];
+  const layout = new ClusterLayout(folder, nodeFileSystem);
+  return layout.exists() ? layout.readSpec().nodes.map(({ id }) => String(id)) : [];
+}
+
+function entityNames(place: ValuePlace): Promise<string[]> {
+  const type = place.before[place.before.indexOf('--entity-type') + 1] ?? '';
+  const entities: Readonly<Record<string, Names | undefined>> = { topics, groups, brokers };
+  const names = entities[type.replace(/s?$/, 's')];
+  return names === undefined ? Promise.resolve([]) : lookUp(names, place);
+}
+
+/** The possible values at a place; none when they are unknown. */
+export async function valuesOf(place: ValuePlace): Promise<readonly string[]> {
+  const { tool, subcommand, option, argument } = place;
+  const choices = /^[<{]([\w-]+(?:[|,][\w-]+)+)[>}]$/.exec(argument ?? '')?.[1];
+  if (choices !== undefined) return choices.split(/[|,]/);
+  if (Object.hasOwn(WORDS_OF, option)) return WORDS_OF[option] ?? [];
+  switch (option) {
+    case '--topic':
+    case '--topics':
+      // A new topic needs a name that does not exist yet.
+      return place.before.includes('--create') || tool === 'serve' || tool === 'exec' ? [] : lookUp(topics, place);
+    case '--group':
+    case '--group-id':
+      return lookUp((admin) => groups(admin, groupKindOf(tool)), place);
+    case '--transactional-id':
+    case '--transactionalId':
+      return lookUp(transactionalIds, place);
+    case '--bootstrap-server':
+      return [...new Set([(await defaultAddress(place.io)).bootstrapServers, LOCAL_BROKER])];
+    case '--entity-name':
+      return entityNames(place);
+    case '':
+      if (tool === 'cluster') return subcommand === undefined ? [] : clusterNodes(place);
+      return /^(?:topics|produce|consume)$/.test(tool) ? lookUp(topics, place) : [];
+    default:
+      return [];
+  }
+}

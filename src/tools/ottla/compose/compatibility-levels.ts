@@ -1,0 +1,73 @@
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { clientOf } from '../../../cluster/cluster-client.ts';
+import { wantedLevel } from '../../../cluster/compose/planning/schema-registry.ts';
+import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
+import { launcherAddress } from '../../../cluster/layout.ts';
+import { callPage, type OtherPage, routeOf } from '../../../page/http/ask-page.ts';
+import { registryUrl, type ServedRegistry } from './context.ts';
+
+const TIMEOUT_MS = 60_000;
+
+/**
+ * Sets the level of compatibility that the variables of each registry ask for. A registry keeps a level that somebody has set
+ * before, as a registry in a container does. Returns a text for each level that is not the one of the file.
+ */
+export async function setCompatibilityLevels(
+  registries: readonly ServedRegistry[],
+  file: ComposeFile,
+): Promise<string[]> {
+  const problems: string[] = [];
+  for (const registry of registries) {
+    const name = registry.service;
+    const service = file.services.find((candidate) => candidate.name === name);
+    const wanted = service && wantedLevel(service)?.toUpperCase();
+    if (wanted === undefined) continue;
+    const problem = await setLevel(registry, wanted).catch((error: Error) => error.message);
+    if (problem !== undefined) problems.push(`${name}: the compatibility level is not ${wanted}: ${problem}`);
+  }
+  return problems;
+}
+
+/** Returns the reason why the registry has another level afterwards. */
+async function setLevel(registry: ServedRegistry, wanted: string): Promise<string | undefined> {
+  const page = await pageOf(registry);
+  if ((await ask(page)).compatibilityLevel === wanted) return undefined;
+  // GET shows the default level, too. The answer to an empty change has only a level that was set.
+  const { compatibility: own } = await ask(page, {});
+  if (own === undefined) {
+    // The level of a container is the default of its other contexts, too.
+    await ask(page, { compatibility: wanted }, '/config/:.__GLOBAL:');
+    return (await ask(page, { compatibility: wanted })).message;
+  }
+  return `it was set to ${own} before; to change it: curl -X PUT -d '{"compatibility":"${wanted}"}' ${registryUrl(registry)}/config`;
+}
+
+interface RegistryAnswer {
+  readonly compatibilityLevel?: string;
+  readonly compatibility?: string;
+  /** The reason of a refusal. */
+  readonly message?: string;
+}
+
+/** Reads the settings of a registry, or makes a change. */
+async function ask(page: OtherPage, change?: object, path = '/config'): Promise<RegistryAnswer> {
+  const put = change === undefined ? {} : { method: 'PUT', body: Buffer.from(JSON.stringify(change)) };
+  return JSON.parse((await callPage(page, { path, timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;
+}
+
+/** The way to a registry. In a secured cluster the launcher can log in only on its own listener. */
+async function pageOf({ port, broker }: ServedRegistry): Promise<OtherPage> {
+  const { cluster } = broker.of;
+  const node = cluster.node(broker.id);
+  const client = await clientOf(cluster, node);
+  try {
+    const own = cluster.spec.security === undefined ? undefined : parseHostPort(launcherAddress(node));
+    return {
+      address: own ?? { host: 'localhost', port },
+      route: await routeOf(client),
+      clock: client.environment.clock,
+    };
+  } finally {
+    client.close();
+  }
+}

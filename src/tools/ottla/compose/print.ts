@@ -1,0 +1,87 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import type { NodeState } from '../../../cluster/processes/node-process.ts';
+import { terminalTable } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { pageText } from '../cluster/print.ts';
+import {
+  allNodes,
+  registriesOf,
+  registryProtocol,
+  registryUrl,
+  type ServedRegistry,
+  type ServiceNode,
+} from './context.ts';
+import type { ProjectCluster } from './project.ts';
+
+function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
+  const { port, extraPorts = [] } = cluster.node(id);
+  return [port, ...extraPorts].flatMap((open) => (open === undefined ? [] : [`localhost:${open}`]));
+}
+
+function registryLoginText(registry: ServedRegistry): string {
+  const protocol = registryProtocol(registry);
+  if (!protocol.startsWith('SASL')) return '';
+  const how = `curl -u USER:PASSWORD${protocol === 'SASL_SSL' ? ' --cacert CA.pem' : ''} ${registryUrl(registry)}/subjects`;
+  return ` with the logins of the ${protocol} listener of ${registry.broker.service} (${how})`;
+}
+
+/** One line for each running broker and each schema registry, with its addresses. */
+export function startedLines(found: ProjectCluster, wasRunning: boolean): string {
+  const state = wasRunning ? 'is running already' : 'ready';
+  const lines = [...found.serviceNames].flatMap(([id, service]) => {
+    const { inFile = [] } = found.notes.addresses?.[service] ?? {};
+    const { listeners = [] } = found.cluster.node(id);
+    const addresses = addressesOf(found, id).map((address, i) => {
+      const { securityProtocol = 'PLAINTEXT', advertisedHost = 'localhost' } = listeners[i] ?? {};
+      return securityProtocol === 'PLAINTEXT'
+        ? address
+        : `${address.replace('localhost', advertisedHost)} with ${securityProtocol}`;
+    });
+    if (addresses.length === 0) return [];
+    const known = inFile.length === 0 ? '' : ` (${inFile.join(', ')} in the file)`;
+    return [`${service} ${state} on ${addresses.join(', ')}${known}`];
+  });
+  const registries = registriesOf(allNodes([found])).map(
+    (registry) => `${registry.service} ${state} on ${registryUrl(registry)}${registryLoginText(registry)}`,
+  );
+  const text = [...lines, ...registries].map((line) => `${safeLine(line)}\n`).join('');
+  return text + (lines.length > 0 ? pageText(found.cluster) : '');
+}
+
+/** A service in the output of `ps`. */
+export interface ServiceRow {
+  readonly service: string;
+  readonly node: number;
+  readonly state: NodeState;
+  readonly pid: number | null;
+  readonly addresses: readonly string[];
+  readonly dataDir: string;
+}
+
+export function serviceRow({ service, id, of }: ServiceNode): ServiceRow {
+  const process = of.cluster.process(id);
+  const pid = process.identity()?.pid ?? null;
+  return { service, node: id, state: process.state(), pid, addresses: addressesOf(of, id), dataDir: of.directory };
+}
+
+/** The row of a schema registry: its process is that of its broker. */
+export function registryRow(registry: ServedRegistry): ServiceRow {
+  return { ...serviceRow(registry.broker), service: registry.service, addresses: [registryUrl(registry)] };
+}
+
+/** Formats rows in columns: with a bold heading at a terminal, as plain text for a pipe. */
+export async function columns(
+  head: readonly string[],
+  cells: readonly (readonly string[])[],
+  io: ToolIo,
+): Promise<string> {
+  const rows = cells.map((row) => row.map(safeLine));
+  if (io.terminal.stdout) return terminalTable(head, rows, io.columns);
+  const widths = head.map((_, i) => Math.max(...[head, ...rows].map((row) => (row[i] ?? '').length)));
+  const line = (row: readonly string[]) =>
+    row
+      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+      .join('  ')
+      .trimEnd();
+  return [head, ...rows].map((row) => `${line(row)}\n`).join('');
+}

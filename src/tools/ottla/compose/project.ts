@@ -1,0 +1,213 @@
+import { createHash } from 'node:crypto';
+import { basename, dirname, join, resolve } from 'node:path';
+import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { Cluster, type ClusterEnvironment } from '../../../cluster/cluster.ts';
+import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../../cluster/compose/planning/plan.ts';
+import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
+import { ClusterError, ClusterLayout, requireDefaultFolder } from '../../../cluster/layout.ts';
+import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
+import { launcherServers } from '../../../cluster/security/access.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
+
+/** Notes about a cluster, stored beside it in compose.json. */
+export interface ClusterNotes {
+  /** This field must come first: the start of the file identifies it as ottla's. */
+  readonly keepsData: boolean | 'always';
+  /** The name of each service, by node ID. */
+  readonly serviceNames: Readonly<Record<string, string>>;
+  /** The name and the folder of the project. The release 58032be stored the services instead. */
+  readonly project?: string;
+  readonly folder?: string;
+  readonly services?: unknown;
+  readonly quorum?: readonly string[];
+  readonly addresses?: Readonly<Record<string, ServiceAddress>>;
+  /** The SCRAM users that `up` has stored. */
+  readonly users?: readonly UserOfFile[];
+  /** True when the ids and roles in a mounted server.properties count. The releases up to 854bda8 did not write this. */
+  readonly hasMountedQuorum?: boolean;
+}
+
+/** The name of a user, with the compose file and the service that create it. */
+export interface UserOfFile {
+  readonly name: string;
+  readonly path: string;
+  readonly service: string;
+}
+
+export function writeNotes({ layout }: Cluster, notes: ClusterNotes): void {
+  nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(notes));
+}
+
+/** A cluster of a project. */
+export interface ProjectCluster extends FormerCluster {
+  readonly directory: string;
+  readonly cluster: Cluster;
+  readonly notes: ClusterNotes;
+}
+
+/** The folder with the data of all projects. */
+export function projectsFolder(dataDir: string | undefined, io: ToolIo): string {
+  return dataDir === undefined ? requireDefaultFolder('compose', io.env) : resolve(io.cwd, dataDir);
+}
+
+export function clusterEnvironment(io: ToolIo): ClusterEnvironment {
+  return { fileSystem: nodeFileSystem, clock: io.clock, random: io.random, command: ottlaCommand() };
+}
+
+/** Finds the clusters in a folder. `isWanted` filters by the name of the cluster's folder. */
+export function findClusters(
+  folder: string,
+  environment: ClusterEnvironment,
+  isWanted: (name: string) => boolean = () => true,
+): ProjectCluster[] {
+  const names = nodeFileSystem.isDirectory(folder) ? nodeFileSystem.list(folder) : [];
+  return names.filter(isWanted).flatMap((name): ProjectCluster[] => {
+    const directory = join(folder, name);
+    const layout = new ClusterLayout(directory, nodeFileSystem);
+    if (!layout.exists() || !layout.hasComposeNotes()) return [];
+    const notes = JSON.parse(nodeFileSystem.readFile(layout.composeNotesPath).toString()) as ClusterNotes;
+    const cluster = Cluster.open(directory, environment);
+    const serviceNames = new Map(Object.entries(notes.serviceNames).map(([id, service]) => [Number(id), service]));
+    const openQuorum = cluster.runningIds().length > 0 ? (notes.quorum ?? []) : [];
+    const { keepsData, hasMountedQuorum = false } = notes;
+    const former = { spec: cluster.spec, serviceNames, keepsData, openQuorum, hasQuorumOfVariables: !hasMountedQuorum };
+    return [{ directory, cluster, notes, ...former }];
+  });
+}
+
+/**
+ * The clusters of a compose project on this machine. Their folders are named after the project and its folder, so that two
+ * projects with the same name stay separate. A project name that the user chose means the same project in every folder.
+ */
+export class ComposeProject {
+  readonly name: string;
+  readonly #file: ComposeFile | undefined;
+  /** The folder of the first cluster. Each further cluster adds the name of a service to this path. */
+  readonly #base: string;
+  readonly #environment: ClusterEnvironment;
+
+  /** `file` is the parsed compose file, or only the name of the project when the user gave one and there is no file. */
+  constructor(file: ComposeFile | string, projects: string, environment: ClusterEnvironment) {
+    const named = typeof file === 'string' ? { project: file, isNamedByUser: true } : file;
+    this.name = named.project;
+    this.#file = typeof file === 'string' ? undefined : file;
+    const key = createHash('sha256')
+      .update(this.#file?.folder ?? '')
+      .digest('hex')
+      .slice(0, 8);
+    const former = this.#file?.formerProject && join(projects, `${this.#file.formerProject}-${key}`);
+    const own = join(projects, named.isNamedByUser ? this.name : `${this.name}-${key}`);
+    this.#base = former && nodeFileSystem.exists(former) && !nodeFileSystem.exists(own) ? former : own;
+    this.#environment = environment;
+  }
+
+  /** The folder of the first cluster. Commands that start clusters also use it as the lock of the project. */
+  get directory(): string {
+    return this.#base;
+  }
+
+  clusters(): ProjectCluster[] {
+    const base = basename(this.#base);
+    const own = findClusters(
+      dirname(this.#base),
+      this.#environment,
+      (name) => name === base || name.startsWith(`${base}.`),
+    );
+    return [...this.#withPlainName().filter((found) => this.#owns(found, own)), ...own];
+  }
+
+  /** The clusters that may be this project's but are not used, because they have another name or no folder. */
+  unclaimed(): ProjectCluster[] {
+    const used = this.clusters().map(({ directory }) => directory);
+    const key = basename(this.#base).slice(-9);
+    // The project's name has changed, or it is read differently than before.
+    const isRenamed = (name: string): boolean => this.#file?.isNamedByUser === false && name.endsWith(key);
+    return [
+      ...this.#withPlainName().filter(({ notes }) => !notes.project),
+      ...findClusters(dirname(this.#base), this.#environment, isRenamed),
+    ].filter(({ directory }) => !used.includes(directory));
+  }
+
+  /** The clusters whose folder has a name without a key. The release 58032be stored every project in that way. */
+  #withPlainName(): ProjectCluster[] {
+    const names = [this.name, this.#file && plainProjectName(this.#file)];
+    const isWanted = (name: string): boolean => names.includes(name) && name !== basename(this.#base);
+    return findClusters(dirname(this.#base), this.#environment, isWanted);
+  }
+
+  #owns({ notes, serviceNames }: ProjectCluster, own: readonly ProjectCluster[]): boolean {
+    const file = this.#file;
+    if (file === undefined || file.isNamedByUser) return false;
+    if (notes.project !== undefined) return notes.project === this.name && notes.folder === file.folder;
+    if (areSameServices(notes.services, file.services)) return true;
+    // A project that has started again without this data keeps its newer data.
+    return own.length === 0 && hasSameBroker(notes.services, [...serviceNames.values()], file.services);
+  }
+
+  /** Saves a new or changed cluster. Throws ClusterError when the folder contains other files. */
+  write(planned: PlannedCluster<ProjectCluster>): ProjectCluster {
+    const { spec, serviceNames, keepsData } = planned;
+    const directory = planned.former?.directory ?? this.#freeDirectory(planned);
+    const layout = new ClusterLayout(directory, nodeFileSystem);
+    if (nodeFileSystem.exists(layout.composeNotesPath) && !layout.hasComposeNotes()) {
+      throw new ClusterError(`${layout.composeNotesPath} is not ottla's; take another --data-dir`);
+    }
+    const cluster = Cluster.fromSpec(directory, spec, this.#environment);
+    const before = planned.former?.notes;
+    const notes: ClusterNotes = {
+      keepsData,
+      project: this.name,
+      ...(this.#file === undefined ? {} : { folder: this.#file.folder }),
+      serviceNames: Object.fromEntries(serviceNames),
+      quorum: [...new Set([...(before?.quorum ?? []), ...planned.quorum])],
+      addresses: { ...before?.addresses, ...planned.addresses },
+      users: before?.users ?? [],
+      hasMountedQuorum: before === undefined || before.hasMountedQuorum === true,
+    };
+    writeNotes(cluster, notes);
+    return { directory, cluster, notes, spec, serviceNames, keepsData, openQuorum: [] };
+  }
+
+  #freeDirectory({ serviceNames }: PlannedCluster): string {
+    if (!new ClusterLayout(this.#base, nodeFileSystem).exists()) return this.#base;
+    return `${this.#base}.${[...serviceNames.values()][0]}`;
+  }
+}
+
+/** The address of a broker on this machine. */
+export interface FoundAddress {
+  readonly address: string;
+  /** False when the file's listener is not open here; `address` is then that of another one. */
+  readonly isServed: boolean;
+  /** The listener of the same broker for the launcher. */
+  readonly internal: string;
+  readonly cluster: Cluster;
+}
+
+/**
+ * Converts an address that the services of the project use, such as `kafka:29092`, to an address on this machine. Undefined when
+ * it is not the address of a broker. `localhost` means the container of `service`.
+ */
+export function addressHere(
+  address: string,
+  clusters: readonly ProjectCluster[],
+  service?: string,
+): FoundAddress | undefined {
+  const [, host = '', port = '0'] = /^(.*?)(?::(\d+))?$/.exec(address) ?? [];
+  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/.test(host);
+  for (const { notes, cluster } of clusters) {
+    for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(notes.addresses ?? {})) {
+      if (isLocal ? name !== service : !hostNames.includes(host)) continue;
+      const main = ports['0'] ?? 0;
+      // A node that is only a controller has no port for clients.
+      if (main === 0)
+        return { address: cluster.bootstrapServers, isServed: false, internal: launcherServers(cluster.spec), cluster };
+      const mapped = `localhost:${ports[port] ?? main}`;
+      const { internalPort } = cluster.nodes.find(({ id }) => id === nodeId) ?? {};
+      const internal = internalPort === undefined ? mapped : `localhost:${internalPort}`;
+      return { address: mapped, isServed: servedPorts?.includes(Number(port)) ?? true, internal, cluster };
+    }
+  }
+  return undefined;
+}

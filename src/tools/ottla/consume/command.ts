@@ -1,0 +1,64 @@
+import {
+  collectPairs,
+  type Example,
+  notEmpty,
+  outputFormat,
+  ownCommand,
+  runOwnCommand,
+  wholeNumber,
+} from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { type ConsumeOptions, moment, partitionNumbers, startOffset } from './options.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'show all records of a topic, then wait for new ones', line: 'ottla consume orders' },
+  { does: 'show only the last ten records', line: 'ottla consume orders --tail 10 --exit' },
+  {
+    does: 'show the records of one customer since yesterday',
+    line: 'ottla consume orders --key customer-7 --since 1d --exit',
+  },
+  { does: 'back up a topic as JSON', line: 'ottla consume orders --exit --output json > orders.jsonl' },
+];
+
+const MOST = Number.MAX_SAFE_INTEGER;
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  let exitCode = 0;
+  const program = ownCommand('ottla consume', 'Shows the records of topics.', EXAMPLES, io);
+  program
+    .argument('[topic...]', 'one or more topics')
+    .option('--from-beginning', 'start with the oldest record (the default)')
+    .option(
+      '--tail <n>',
+      'show the last n records; the ends of the partitions are merged by time',
+      wholeNumber(0, 1_000_000),
+    )
+    .option('--since <time>', 'show records from this time on: 10m, 2d, 2026-12-17, 2026-12-17T06:00', moment(io))
+    .option('--until <time>', 'show records from before this time, then end', moment(io))
+    .option('--offset <offset>', 'start at this offset in each partition; -5 means the last five records', startOffset)
+    .option('--partition <n>', 'read only this partition; repeatable', partitionNumbers, [])
+    .option('--key <key>', 'show records with exactly this key')
+    .option('--grep <text>', 'show records with this text in the value or key', notEmpty)
+    .option('--exit', 'end after the last existing record')
+    .option('--max <n>', 'end after n records', wholeNumber(1, MOST))
+    .option('--raw', 'show records of a schema registry as their bytes, not as JSON')
+    .option('--uncommitted', 'show records of aborted and open transactions, too')
+    .option('--group <name>', 'join this group, which divides the partitions and remembers positions', notEmpty)
+    .option(
+      '--output <format>',
+      'text, or json: one line per record, for ottla produce --input json',
+      outputFormat,
+      'text',
+    )
+    .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
+    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {})
+    .action(async (topics: string[], options: ConsumeOptions) => {
+      const { consume } = await import('./consume.ts');
+      exitCode = await consume(topics, options, io);
+    });
+  const code = await runOwnCommand(program, argv);
+  return code === 0 ? exitCode : code;
+}
+
+export const tool: Tool = { name: 'consume', summary: 'show the records of topics, find some, back them up', run };

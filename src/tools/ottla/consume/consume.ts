@@ -1,0 +1,274 @@
+import { Fetcher } from '../../../client/consumer/fetcher.ts';
+import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
+import type { ClientEnvironment } from '../../../client/environment.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { transactionalProducers } from '../../../inspect/transactions.ts';
+import { connectionNews } from '../../shared/connection/connection-news.ts';
+import { CLOSE_MS } from '../../shared/end-request.ts';
+import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
+import {
+  chooseTopic,
+  clientProperties,
+  failureOf,
+  missingPartitionText,
+  missingTopicText,
+  partitionCounts,
+  refusal,
+} from '../../shared/records/topic-client.ts';
+import { loadChalk } from '../../shared/terminal/terminal.ts';
+import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
+import { SchemaDecoding } from './decoding.ts';
+import { GroupWait, withShortSession } from './group-wait.ts';
+import { introduction, ownedText } from './introduction.ts';
+import { newestRecords } from './newest.ts';
+import { type ConsumeOptions, contradiction, startOf } from './options.ts';
+import { otherKindText } from './other-kind.ts';
+import { jsonPrinter, type RecordPrinter, TerminalPrinter, valuePrinter } from './printers.ts';
+import { cutRanges, type OffsetRange, wholeRanges } from './ranges.ts';
+import { Reading } from './reading.ts';
+import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
+
+const COMMAND = 'ottla consume';
+/** Clients log this when a topic that they read does not exist. */
+const UNKNOWN_TOPIC = /unknown.topic.or.partition/i;
+
+async function printerOf(options: ConsumeOptions, topics: readonly string[], io: ToolIo): Promise<RecordPrinter> {
+  if (options.output === 'json') return jsonPrinter;
+  if (!io.terminal.stdout) return valuePrinter;
+  const { columns } = io;
+  return new TerminalPrinter({
+    chalk: await loadChalk(),
+    columns,
+    nowMs: io.clock.nowMs(),
+    hasManyTopics: topics.length > 1,
+  });
+}
+
+/** Returns a filter for the records that `--key` and `--grep` select. */
+function filterOf({ key, grep }: ConsumeOptions): (record: ShownRecord) => boolean {
+  const keyToFind = key === undefined ? undefined : Buffer.from(key);
+  // A text that was written with a schema is JSON here.
+  const decodedKey = Buffer.from(JSON.stringify(key ?? null));
+  const textToFind = grep === undefined ? undefined : Buffer.from(grep);
+  return (record) => {
+    const isDecoded = record.encoded?.key !== undefined;
+    const hasKey = (wanted: Buffer): boolean => record.key?.equals(wanted) === true;
+    if (keyToFind !== undefined && !hasKey(keyToFind) && !(isDecoded && hasKey(decodedKey))) return false;
+    if (textToFind === undefined) return true;
+    return record.value?.includes(textToFind) === true || record.key?.includes(textToFind) === true;
+  };
+}
+
+/** Reads and prints records; resolves to the exit code. */
+export async function consume(topics: readonly string[], options: ConsumeOptions, io: ToolIo): Promise<number> {
+  const problem = contradiction(options);
+  if (problem !== undefined) throw refusal(COMMAND, problem);
+  const properties = await clientProperties(COMMAND, options, io);
+  const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
+  const printer = await printerOf(options, topicsToRead, io);
+  const reading = new Reading(io, printer, {
+    matches: filterOf(options),
+    maxRecords: options.max ?? Number.POSITIVE_INFINITY,
+    commits: options.group !== undefined,
+  });
+  let exitCode = 0;
+  const unhook = io.onInterrupt((signal) => {
+    exitCode = EXIT_CODE_OF[signal];
+    // The terminal has printed ^C, so the next text starts on a new line.
+    if (io.terminal.stderr) io.stderr.write('\n');
+    reading.stop();
+  });
+  try {
+    await new Consumption(topicsToRead, options, io, reading).run(properties);
+  } catch (error) {
+    if (!reading.isStopped) throw failureOf(COMMAND, error);
+  } finally {
+    reading.flush();
+    unhook();
+  }
+  if (reading.failure !== undefined) throw failureOf(COMMAND, reading.failure);
+  if (io.terminal.stderr) io.stderr.write(`${countText(reading.count)}\n`);
+  return exitCode;
+}
+
+function countText(count: number): string {
+  return count === 1 ? '1 record' : `${count} records`;
+}
+
+/** Short intervals: members notice changes in the group sooner, and fewer records are read again when the broker fails. */
+const GROUP_DEFAULTS = [
+  ['heartbeat.interval.ms', '1000'],
+  ['auto.commit.interval.ms', '1000'],
+] as const;
+
+class Consumption {
+  readonly #topics: readonly string[];
+  readonly #options: ConsumeOptions;
+  readonly #io: ToolIo;
+  readonly #reading: Reading;
+  /** Undefined when records are shown as they are. */
+  #decoding: SchemaDecoding | undefined;
+  /** True when the topics existed and no check is running whether they still do. */
+  #mayHaveGone = false;
+
+  constructor(topics: readonly string[], options: ConsumeOptions, io: ToolIo, reading: Reading) {
+    this.#topics = topics;
+    this.#options = options;
+    this.#io = io;
+    this.#reading = reading;
+  }
+
+  async run(properties: Properties): Promise<void> {
+    const options = this.#options;
+    properties.set('allow.auto.create.topics', 'false');
+    if (options.uncommitted === true) properties.set('isolation.level', 'read_uncommitted');
+    if (!properties.has('isolation.level')) properties.set('isolation.level', 'read_committed');
+    properties.set('auto.offset.reset', 'earliest');
+    const news = connectionNews(COMMAND, this.#io);
+    const warn = (message: string): void => {
+      if (UNKNOWN_TOPIC.test(message)) void this.#endIfDeleted(fetcher.client);
+      else news.warn(message);
+    };
+    const environment = { clock: this.#io.clock, random: this.#io.random, logger: { ...news, warn } };
+    const fetcher = await Fetcher.create(properties, { environment });
+    if (options.raw !== true) {
+      const openDecoder = async () => {
+        const { TopicDecoder } = await import('../../../registry/index.ts');
+        return new TopicDecoder({ properties, environment }, () => this.#io.clock.monotonicMs());
+      };
+      this.#decoding = new SchemaDecoding(openDecoder, (text) => this.#io.stderr.write(`${COMMAND}: ${text}\n`));
+    }
+    try {
+      const fullRanges = await this.#reading.unlessStopped(this.#rangesOf(fetcher));
+      if (fullRanges === undefined) return;
+      this.#mayHaveGone = true;
+      await this.#reading.unlessStopped(this.#introduce(fetcher, fullRanges));
+      if (this.#reading.isStopped) return;
+      if (options.group === undefined) await this.#readPartitions(fetcher, fullRanges);
+      else {
+        const settings = new Map([...GROUP_DEFAULTS, ...properties, ['group.id', options.group] as const]);
+        const wait = new GroupWait(options.group, fetcher.client, this.#io);
+        try {
+          await withShortSession(settings, (chosen) => this.#readInGroup(chosen, environment, fullRanges, wait));
+        } catch (error) {
+          const names = { group: options.group, topic: this.#topics[0] ?? '' };
+          const text = await otherKindText(fetcher.client, error, names, this.#io);
+          throw text === undefined ? error : refusal(COMMAND, text);
+        } finally {
+          wait.end();
+        }
+      }
+    } finally {
+      this.#decoding?.close();
+      fetcher.close();
+    }
+  }
+
+  // Ends the command when a topic was deleted. If a new topic with the same name were created, its offsets would not fit.
+  async #endIfDeleted(client: KafkaClient): Promise<void> {
+    if (!this.#mayHaveGone) return;
+    this.#mayHaveGone = false;
+    try {
+      for (const topic of this.#topics) {
+        const isMissing = (await missingTopicText(client, topic)) !== undefined;
+        if (isMissing) this.#reading.fail(refusal(COMMAND, `the topic ${topic} was deleted`));
+      }
+    } catch {
+      // The broker does not answer either. The next warning starts another check.
+    }
+    this.#mayHaveGone = true;
+  }
+
+  async #rangesOf(fetcher: Fetcher): Promise<OffsetRange[]> {
+    const { client } = fetcher;
+    const counts = await partitionCounts(COMMAND, client, this.#topics);
+    const { partition: chosen } = this.#options;
+    const partitions = [...counts].flatMap(([topic, count]) => {
+      const missing = chosen.find((partition) => partition >= count);
+      if (missing !== undefined) throw refusal(COMMAND, missingPartitionText(topic, missing, count));
+      const numbers = chosen.length > 0 ? chosen : Array.from({ length: count }, (_, i) => i);
+      return numbers.map((partition) => ({ topic, partition }));
+    });
+    return wholeRanges(client, partitions, fetcher.config.isReadCommitted);
+  }
+
+  async #introduce({ client, config }: Fetcher, whole: readonly OffsetRange[]): Promise<void> {
+    const io = this.#io;
+    const options = { ...this.#options, uncommitted: !config.isReadCommitted };
+    if (io.terminal.stderr) {
+      const hasTransactions = (await transactionalProducers(client, whole)).length > 0;
+      io.stderr.write(introduction(this.#topics, whole, options, hasTransactions));
+    }
+    if (options.uncommitted) return;
+    if (options.exit === true) {
+      // A script is told, too: its backup ends before records that other producers have written.
+      const text = await openTransactionsText(client, whole, io);
+      if (text !== undefined) io.stderr.write(`${COMMAND}: ${text}\n`);
+    } else if (io.terminal.stderr) void watchOpenTransactions(client.apart, () => whole, io);
+  }
+
+  /** The records within the times of the options, decoded. */
+  #decoded(all: Source): Source {
+    const { since, until } = this.#options;
+    const source = since === undefined && until === undefined ? all : withinTimes(all, since, until);
+    return this.#decoding?.of(source) ?? source;
+  }
+
+  async #readPartitions(fetcher: Fetcher, whole: readonly OffsetRange[]): Promise<void> {
+    const options = this.#options;
+    const reading = this.#reading;
+    const isEnding = options.exit === true || options.until !== undefined;
+    const ranges = await cutRanges(fetcher.client, whole, startOf(options));
+    let next: readonly OffsetRange[] = ranges;
+    if (options.tail !== undefined) {
+      const count = Math.min(options.tail, options.max ?? options.tail);
+      const records = await newestRecords(fetcher, ranges, count, filterOf(options), (source, visit) =>
+        reading.readToEnd(this.#decoded(source), visit),
+      );
+      if (reading.isStopped) return;
+      for (const record of records) reading.print(record);
+      reading.flush();
+      next = ranges.map((range) => ({ ...range, from: range.to }));
+    }
+    if (!isEnding) next = next.map((range) => ({ ...range, to: Number.POSITIVE_INFINITY }));
+    await reading.printAll(this.#decoded(new RangeSource(fetcher, next)));
+  }
+
+  async #readInGroup(
+    properties: ReadonlyMap<string, string>,
+    environment: Partial<ClientEnvironment>,
+    whole: readonly OffsetRange[],
+    wait: GroupWait,
+  ): Promise<void> {
+    const { group = '', exit } = this.#options;
+    const reading = this.#reading;
+    let hasJoined = false;
+    const partitionsAssigned = () => {
+      hasJoined = true;
+      wait.end();
+      if (this.#io.terminal.stderr) this.#io.stderr.write(ownedText(group, consumer.owned));
+    };
+    const consumer = await GroupConsumer.create(
+      properties,
+      { topics: this.#topics },
+      {
+        environment,
+        mayCommit: () => this.#io.stdout.failure === undefined,
+        listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
+      },
+    );
+    wait.begin();
+    const source = new GroupSource(consumer, exit === true ? whole : undefined, () => hasJoined);
+    try {
+      await reading.printAll(this.#decoded(source));
+    } finally {
+      const isCommitted = await consumer.close(CLOSE_MS);
+      if (!isCommitted) {
+        this.#io.stderr.write(
+          `${COMMAND}: the last offsets were not committed; the group ${group} will read some records again\n`,
+        );
+      }
+    }
+  }
+}

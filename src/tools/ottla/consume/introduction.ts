@@ -1,0 +1,63 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import type { TopicPartition } from '../../../client/index.ts';
+import type { ConsumeOptions } from './options.ts';
+import type { OffsetRange } from './ranges.ts';
+
+/** Above this number of records, the introduction suggests a way to see fewer. */
+const MANY_RECORDS = 50;
+
+export function counted(count: number, what: string): string {
+  return `${count} ${what}${count === 1 ? '' : 's'}`;
+}
+
+function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: number): string {
+  if (group !== undefined) return `those that the group ${safeLine(group)} has not read`;
+  if (tail !== undefined) return tail === 0 ? 'new ones only' : `the newest ${tail}`;
+  if (since !== undefined) return `since ${new Date(since).toLocaleString('sv')}`;
+  if (offset?.kind === 'end') return 'new ones only';
+  if (offset?.kind === 'offset') return `from offset ${offset.offset}`;
+  return recordCount > MANY_RECORDS ? 'from the beginning (--tail 10: the newest ten)' : 'from the beginning';
+}
+
+function transactionsNote({ uncommitted }: ConsumeOptions): string {
+  const aborted =
+    uncommitted === true
+      ? 'aborted and open ones are shown, too'
+      : 'aborted ones are hidden (--uncommitted shows them)';
+  return `The end of each transaction takes an offset; ${aborted}.\n`;
+}
+
+/** Tells a person which records will be shown and how the command ends. */
+export function introduction(
+  topics: readonly string[],
+  whole: readonly OffsetRange[],
+  options: ConsumeOptions,
+  hasTransactions: boolean,
+): string {
+  const recordCount = whole.reduce((sum, { from, to }) => sum + to - from, 0);
+  const size = `${counted(whole.length, 'partition')}, ${hasTransactions ? 'at most ' : ''}${counted(recordCount, 'record')}`;
+  const isEnding = options.exit === true || options.until !== undefined || options.max !== undefined;
+  const isNewOnly = options.tail === 0 || options.offset?.kind === 'end';
+  const end = isNewOnly ? '; Ctrl-C ends' : ', then what arrives; Ctrl-C ends';
+  const note = hasTransactions ? transactionsNote(options) : '';
+  return `${topics.join(', ')}: ${size}; ${startText(options, recordCount)}${isEnding ? '' : end}\n${note}`;
+}
+
+/** Tells a person which partitions the group has assigned to this reader. */
+export function ownedText(group: string, owned: readonly TopicPartition[]): string {
+  if (owned.length === 0) {
+    return `${safeLine(group)}: no partition is left for this reader; it takes over when another one leaves\n`;
+  }
+  return `${safeLine(group)}: this reader has ${partitionsText(owned)}\n`;
+}
+
+/** Formats partitions as `partitions 0, 1 of orders`. */
+export function partitionsText(owned: readonly TopicPartition[]): string {
+  const byTopic = new Map<string, number[]>();
+  for (const { topic, partition } of owned) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+  const texts = [...byTopic].map(([topic, partitions]) => {
+    const sorted = partitions.sort((a, b) => a - b);
+    return `${sorted.length === 1 ? 'partition' : 'partitions'} ${sorted.join(', ')} of ${topic}`;
+  });
+  return texts.join(', ');
+}

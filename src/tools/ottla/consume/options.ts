@@ -1,0 +1,90 @@
+import { InvalidArgumentError } from 'commander';
+import { MOMENT_FORMS, parseMoment } from '../../../base/text/moments.ts';
+import type { ClusterOptions } from '../../shared/records/topic-client.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { Start } from './ranges.ts';
+
+/** The options of `ottla consume` as commander returns them. */
+export interface ConsumeOptions extends ClusterOptions {
+  readonly fromBeginning?: boolean;
+  readonly tail?: number;
+  readonly since?: number;
+  readonly until?: number;
+  readonly offset?: Start;
+  readonly partition: readonly number[];
+  readonly key?: string;
+  readonly grep?: string;
+  readonly exit?: boolean;
+  readonly max?: number;
+  /** True to show the bytes of records that were written with a schema. */
+  readonly raw?: boolean;
+  /** True to show the records of aborted and open transactions, too. */
+  readonly uncommitted?: boolean;
+  readonly group?: string;
+  readonly output: 'text' | 'json';
+}
+
+/** Parses an option with a time in the past. */
+export function moment(io: ToolIo): (text: string) => number {
+  return (text) => {
+    const nowMs = io.clock.nowMs();
+    const momentMs = parseMoment(text, nowMs);
+    if (momentMs === undefined)
+      throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}, and a time that exists.`);
+    if (momentMs > nowMs) throw new InvalidArgumentError('It must be in the past.');
+    return momentMs;
+  };
+}
+
+const NAMED_OFFSETS: Readonly<Record<string, Start>> = {
+  earliest: { kind: 'beginning' },
+  beginning: { kind: 'beginning' },
+  latest: { kind: 'end' },
+  end: { kind: 'end' },
+};
+
+/** Parses `--offset`. */
+export function startOffset(text: string): Start {
+  const named = Object.hasOwn(NAMED_OFFSETS, text) ? NAMED_OFFSETS[text] : undefined;
+  if (named !== undefined) return named;
+  const offset = Number(text);
+  if (/^-?\d+$/.test(text) && Number.isSafeInteger(offset)) return { kind: 'offset', offset };
+  throw new InvalidArgumentError('It must be a number, earliest or latest; -5 is the fifth record from the end.');
+}
+
+/** Parses `--partition`: one number, or several with commas between them. */
+export function partitionNumbers(text: string, previous: readonly number[]): number[] {
+  if (!/^\d{1,9}(?:,\d{1,9})*$/.test(text))
+    throw new InvalidArgumentError('It must be a number from 0, or several: 0,2.');
+  return [...new Set([...previous, ...text.split(',').map(Number)])];
+}
+
+const START_OPTIONS = [
+  ['--from-beginning', 'fromBeginning'],
+  ['--since', 'since'],
+  ['--offset', 'offset'],
+] as const;
+
+/** Describes the contradiction between options; undefined when there is none. */
+export function contradiction(options: ConsumeOptions): string | undefined {
+  const { fromBeginning, group, partition, tail, since, until } = options;
+  if (since !== undefined && until !== undefined && since > until)
+    return '--since is after --until, so no record can match';
+  if (fromBeginning === true && tail !== undefined)
+    return '--from-beginning shows all records and --tail the newest; use only one';
+  const starts = START_OPTIONS.filter(([, name]) => options[name] !== undefined).map(([option]) => option);
+  if (starts.length > 1) return `${starts.join(' and ')} are different places to start from; use only one`;
+  if (group === undefined) return undefined;
+  const others: string[] = starts.filter((option) => option !== '--from-beginning');
+  if (tail !== undefined) others.push('--tail');
+  if (until !== undefined) others.push('--until');
+  if (partition.length > 0) others.push('--partition');
+  if (others.length === 0) return undefined;
+  return `a group continues where it stopped and divides the partitions itself, so ${others.join(' and ')} cannot be given with --group`;
+}
+
+/** The place to start from; the beginning by default. */
+export function startOf(options: ConsumeOptions): Start {
+  if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since) };
+  return options.offset ?? { kind: 'beginning' };
+}

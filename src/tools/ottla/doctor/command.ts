@@ -1,0 +1,37 @@
+import { type Example, notEmpty, outputFormat, ownCommand, runOwnCommand } from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'what is wrong with the broker or cluster that runs here?', line: 'ottla doctor' },
+  { does: 'why does this group not advance?', line: 'ottla doctor --group invoices' },
+  { does: 'examine any Kafka', line: 'ottla doctor --bootstrap-server kafka.example.com:9092' },
+];
+
+/** The options of `ottla doctor`. */
+export interface DoctorCommandOptions {
+  readonly bootstrapServer?: string;
+  readonly commandConfig?: string;
+  readonly group?: string;
+  readonly topic?: string;
+  readonly output: 'text' | 'json';
+}
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  let exitCode = 0;
+  const program = ownCommand('ottla doctor', 'Says what is wrong, why, and which command mends it.', EXAMPLES, io);
+  program
+    .option('--bootstrap-server <host:port,...>', 'brokers to examine (default: those that run here)', notEmpty)
+    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+    .option('--group <name>', 'only this group, and the topics that it reads', notEmpty)
+    .option('--topic <name>', 'only this topic, and the groups that read it', notEmpty)
+    .option('--output <format>', 'text or json', outputFormat, 'text')
+    .addHelpText('after', '\nExit code 0: no problem. 1: there are problems. 2: no broker answers, and the reason.\n')
+    .action(async (options: DoctorCommandOptions) => {
+      const { examine } = await import('./examine.ts');
+      exitCode = await examine(options, io);
+    });
+  const code = await runOwnCommand(program, argv);
+  return code === 0 ? exitCode : code;
+}
+
+export const tool: Tool = { name: 'doctor', summary: 'say what is wrong, why, and what mends it', run };

@@ -1,0 +1,143 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { silentLogger } from '../../../base/logger.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import type { NodeNews } from '../../../client/environment.ts';
+import { KafkaClient } from '../../../client/index.ts';
+import { Doctor, type Examination, INSIDE_STATES, sorted, withInsideFindings } from '../../../doctor/diagnose.ts';
+import { type GroupFacts, MIN_PAUSE_MS, nextRecords } from '../../../doctor/facts.ts';
+import { DOCTOR_CLIENT_ID } from '../../../doctor/rules/clients.ts';
+import type { Finding } from '../../../doctor/types.ts';
+import { unknownGroup, unknownTopic } from '../../../doctor/unknown-names.ts';
+import { chooseAddress } from '../../shared/connection/default-address.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { isListening } from '../../shared/local-nodes/local-broker.ts';
+import { readCommandConfig } from '../../shared/options/command-config.ts';
+import { principalOf } from '../../shared/refusals/missing-permissions.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { AdvertisedAddresses } from './advertised.ts';
+import type { DoctorCommandOptions } from './command.ts';
+import { CLIENTS_NOT_EXAMINED, insideFindings } from './inside.ts';
+import { printFindings } from './print.ts';
+
+/** A broker answers within milliseconds. */
+const TIMEOUT_MS = '5000';
+const PROBLEMS = 1;
+const UNREACHABLE = 2;
+
+/** Examines a cluster and prints the findings. Returns the exit code. */
+export async function examine(options: DoctorCommandOptions, io: ToolIo): Promise<number> {
+  const addresses = options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig));
+  const { commandConfig, output } = options;
+  const print = async (findings: readonly Finding[], checked: readonly string[]): Promise<void> => {
+    if (output === 'json') printJson(io, { findings, checked });
+    else await printFindings(findings, checked, io);
+  };
+  const properties = readCommandConfig(commandConfig, io);
+  properties.set('bootstrap.servers', addresses).set('client.id', DOCTOR_CLIENT_ID);
+  for (const name of ['default.api.timeout.ms', 'request.timeout.ms']) {
+    if (!properties.has(name)) properties.set(name, TIMEOUT_MS);
+  }
+  let client: KafkaClient | undefined;
+  const hungUp = new Set<string>();
+  const advertised = new AdvertisedAddresses();
+  try {
+    // A client would go on trying for a while.
+    if (!(await isAnyListening(addresses))) throw new KafkaError('NETWORK_EXCEPTION');
+    const { clock, random } = io;
+    const nodeNews = (news: NodeNews): void => {
+      advertised.hear(news);
+      if (news.isBroker === true) hungUp.add(`${news.host}:${news.port}`);
+    };
+    client = await KafkaClient.create('admin', properties, {
+      clock,
+      random,
+      logger: { ...silentLogger, nodeNews, answered: advertised.answered },
+    });
+    const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
+    const terminal = { command: 'ottla', bootstrapServers: addresses, options: more, principal: principalOf(client) };
+    // Both wait a while when a broker does not answer.
+    const [examination, inside] = await Promise.all([
+      examineTwice(client, new Doctor(client, { terminal }), options.group, io),
+      insideFindings(client, io),
+    ]);
+    const findings = withInside(
+      examination.findings.map((finding) => advertised.explain(finding, examination.facts.cluster)),
+      inside?.findings ?? [],
+    );
+    const otherCluster = advertised.otherCluster(addresses);
+    // A broker that cannot be reached has not refused anything.
+    const isReachable = examination.facts.cluster.silent.size === 0;
+    const shown = otherCluster
+      ? [otherCluster]
+      : sorted([
+          ...(await unknownGroup(client, options.group, examination.facts)),
+          ...(await unknownTopic(client, options.topic, examination.facts)),
+          ...findings.filter((finding) => finding.rule === 'not-examined' || isWanted(finding, options, examination)),
+          ...(inside?.findings ?? []).filter(({ rule }) => rule === CLIENTS_NOT_EXAMINED && isReachable),
+        ]);
+    await print(shown, [
+      ...examination.checked,
+      ...(inside?.checked ?? []).filter((state) => INSIDE_STATES.has(state)),
+    ]);
+    return shown.some(({ severity }) => severity === 'problem') ? PROBLEMS : 0;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    const { unreachable } = await import('./unreachable.ts');
+    const securityProtocol = client?.config.securityProtocol ?? 'PLAINTEXT';
+    await print(await unreachable(addresses, { error, securityProtocol, hungUp }, io), []);
+    return UNREACHABLE;
+  } finally {
+    client?.close();
+  }
+}
+
+/** Adds what only brokers know: their own findings, and the commands that start missing nodes again. */
+function withInside(findings: readonly Finding[], inside: readonly Finding[]): Finding[] {
+  const better = findings.map((finding) => {
+    const isSame = ({ rule, about, command }: Finding): boolean =>
+      command !== null && rule === finding.rule && about.node === finding.about.node;
+    return finding.command === null && finding.about.topic === undefined && finding.about.group === undefined
+      ? (inside.find(isSame) ?? finding)
+      : finding;
+  });
+  return withInsideFindings(better, inside);
+}
+
+async function isAnyListening(addresses: string): Promise<boolean> {
+  const places = addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
+  return (await Promise.all(places.map(({ host, port }) => isListening(host, port)))).some(Boolean);
+}
+
+/** Looks again after some seconds when records wait for a group, because one look cannot tell whether the group advances. */
+async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string | undefined, io: ToolIo) {
+  const first = await doctor.examine(groupId);
+  const busy = first.facts.groups.filter(needsSecondLook);
+  if (busy.length === 0) return first;
+  const groups = busy.length === 1 ? `group ${busy[0]?.groupId}` : `${busy.length} groups`;
+  io.showStatus?.(`watching ${groups} for ${Math.ceil(MIN_PAUSE_MS / 1000)} seconds`);
+  await client.sleep(MIN_PAUSE_MS);
+  const second = await doctor.examine(groupId);
+  io.showStatus?.('');
+  return second;
+}
+
+function needsSecondLook(group: GroupFacts): boolean {
+  const { members, state, share, partitions } = group;
+  if (members.length === 0) return false;
+  if (share === undefined) return state === 'NotReady' || nextRecords(group).length > 0;
+  // The only finding about a share group that needs time is a long transaction.
+  return share.readsCommitted && partitions.some(({ log }) => log !== undefined && log.stableOffset < log.endOffset);
+}
+
+/** True for findings about the group and the topic of the command line, and about things that they need. */
+function isWanted({ about }: Finding, { group, topic }: DoctorCommandOptions, { facts }: Examination): boolean {
+  const topicsOf = (groupId: string | undefined): ReadonlySet<string> => {
+    const found = facts.groups.find((candidate) => candidate.groupId === groupId);
+    return new Set([
+      ...(found?.partitions ?? []).map((partition) => partition.topic),
+      ...(found?.members ?? []).flatMap(({ subscribedTopics }) => subscribedTopics),
+    ]);
+  };
+  if (group !== undefined && about.group !== group && !topicsOf(group).has(about.topic ?? '')) return false;
+  return topic === undefined || about.topic === topic || topicsOf(about.group).has(topic);
+}

@@ -1,0 +1,50 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import type { Finding } from '../../../doctor/types.ts';
+import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Problem', warning: 'Warning', note: 'Note' };
+/** Longer lines are hard to read, also in a wide window. */
+const MAX_WIDTH = 100;
+const INDENT = '  ';
+
+/** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */
+function wrapped(text: string, width: number): string[] {
+  const lines: string[] = [];
+  for (const word of text.split(' ')) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
+}
+
+/** The sentence of a finding, its evidence and its command, indented and as wide as the window. */
+export async function findingText({ sentence, evidence, command }: Finding, io: ToolIo): Promise<string> {
+  const chalk = await loadChalk();
+  const isTerminal = io.terminal.stdout;
+  const width = Math.min(MAX_WIDTH, isTerminal ? io.columns : MAX_WIDTH) - INDENT.length;
+  const indented = (text: string) => wrapped(safeLine(text), width).map((line) => INDENT + line);
+  const lines = indented(sentence);
+  if (evidence.length > 0) {
+    lines.push(...indented(evidence.join('; ')).map((line) => (isTerminal ? chalk.dim(line) : line)));
+  }
+  // A command stays on one line, so that it can be copied.
+  if (command !== null) lines.push('', `${INDENT}${safeLine(command)}`);
+  return `${lines.join('\n')}\n`;
+}
+
+/** Prints the findings for people: problems first, each with its evidence and the command to paste. */
+export async function printFindings(
+  findings: readonly Finding[],
+  checked: readonly string[],
+  io: ToolIo,
+): Promise<void> {
+  const chalk = await loadChalk();
+  const bold = (text: string) => (io.terminal.stdout ? chalk.bold(text) : text);
+  for (const finding of findings) {
+    draw(io, `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`);
+  }
+  if (checked.length === 0 || findings.some(({ severity }) => severity !== 'note')) return;
+  draw(io, `${bold('All is well.')} Checked:\n${checked.map((text) => `${INDENT}${safeLine(text)}\n`).join('')}`);
+}

@@ -1,0 +1,93 @@
+import { lookup } from 'node:dns/promises';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import type { Finding } from '../../../doctor/types.ts';
+import { PeerError } from '../../../network/errors.ts';
+import { protocolAt } from '../../shared/connection/port-protocol.ts';
+import { javaMessageOf } from '../../shared/java/errors.ts';
+import { isListening, protectionReminder, serveCommand } from '../../shared/local-nodes/local-broker.ts';
+import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
+import { localExportLine } from '../../shared/refusals/local-settings.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { mismatchOf, refusalOf } from './refused.ts';
+
+const LOCAL = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
+
+/** The doctor's attempt to connect. */
+export interface FailedAttempt {
+  readonly error: unknown;
+  readonly securityProtocol: string;
+  /** The addresses that answered like a broker and then hung up, as `host:port`. */
+  readonly hungUp: ReadonlySet<string>;
+}
+
+/** Explains why no broker answers at these addresses: one finding for each address. */
+export async function unreachable(addresses: string, attempt: FailedAttempt, io: ToolIo): Promise<Finding[]> {
+  const texts = addresses.split(',').map((address) => address.trim());
+  return Promise.all(texts.map((address) => examineAddress(address, attempt, io)));
+}
+
+async function examineAddress(address: string, attempt: FailedAttempt, io: ToolIo): Promise<Finding> {
+  const { error } = attempt;
+  const finding = (
+    rule: string,
+    sentence: string,
+    command: string | null = null,
+    evidence: string[] = [],
+  ): Finding => ({
+    rule,
+    severity: 'problem',
+    about: {},
+    sentence,
+    evidence,
+    command,
+  });
+  const place = parseHostPort(address);
+  if (place === undefined)
+    return finding('wrong-address', `The address of a broker is HOST:PORT, received ${address}.`);
+  const { host, port } = place;
+  const isKnown = LOCAL.test(host) || (await lookup(host).catch(() => undefined)) !== undefined;
+  if (!isKnown) return finding('unknown-host', `There is no host named ${host}.`);
+  if (!(await isListening(host, port))) {
+    const others = runningNodes(io.env).filter(({ roles }) => roles.includes('broker'));
+    const elsewhere = others.map(({ bootstrapServers }) => `a broker runs at ${bootstrapServers}`);
+    const command = LOCAL.test(host) && others.length === 0 ? serveCommand(port) : null;
+    const evidence = command === null ? elsewhere : [protectionReminder(io.env) ?? []].flat();
+    return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, evidence);
+  }
+  const reason = javaMessageOf(error);
+  const isTold = reason.includes(`${host}:${port} `) && reason.includes('it speaks TLS');
+  const asksForLogin = attempt.hungUp.has(`${host}:${port}`);
+  // A broker would report a needless probe as a client with wrong settings.
+  const isKnownPlain = asksForLogin && !attempt.securityProtocol.endsWith('SSL');
+  const protocol = isTold ? 'TLS' : isKnownPlain ? undefined : await protocolAt(host, port, io.clock);
+  const isPlain = protocol !== 'TLS' && !asksForLogin && !isSilence(error);
+  const refusal =
+    refusalOf(address, error, isPlain) ??
+    mismatchOf(address, attempt.securityProtocol, { isTls: protocol === 'TLS', isPlain, asksForLogin });
+  if (refusal !== undefined) {
+    const lacksSettings = ['tls-port', 'missing-login', 'certificate-untrusted'].includes(refusal[0]);
+    const command = lacksSettings ? localExportLine([address], io) : undefined;
+    return finding(...refusal, command, refusal[0] === 'wrong-mechanism' ? [reason] : []);
+  }
+  if (protocol === 'HTTP' && !/SASL|authenticat/i.test(reason)) {
+    return finding('http-port', `${address} is an HTTP server, and not a Kafka broker.`);
+  }
+  if (isSilence(error)) {
+    const sentence = `${address} accepts connections and then says nothing. The process there is frozen (kill -STOP, a debugger, a paused container) or overloaded, or it is no Kafka broker.`;
+    return finding('silent-port', sentence);
+  }
+  const advice =
+    'It may need a login: put security.protocol=SASL_PLAINTEXT, sasl.mechanism and sasl.jaas.config into a file and name it with --command-config';
+  return finding(
+    'no-answer',
+    `${address} accepts connections, but does not answer as a broker does. ${advice}.`,
+    null,
+    [reason],
+  );
+}
+
+/** True when the peer neither answered nor hung up. A broker that needs a login does one of both. */
+function isSilence(error: unknown): boolean {
+  if (error instanceof PeerError) return error.kind === 'silent';
+  return error instanceof Error && isSilence(error.cause);
+}

@@ -1,0 +1,56 @@
+import {
+  collect,
+  collectPairs,
+  type Example,
+  ownCommand,
+  runOwnCommand,
+  wholeNumber,
+} from '../../shared/options/ottla-command.ts';
+import { addSecurityOptions, type SecurityOptions } from '../../shared/options/security-options.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'run a test suite in any language with its own broker', line: 'ottla exec -- pytest' },
+  { does: 'with topics', line: 'ottla exec --topic orders:3 --topic audit -- npm test' },
+  { does: 'with a cluster of three', line: 'ottla exec --brokers 3 -- ./gradlew test' },
+  { does: 'with a login and TLS', line: 'ottla exec --user alice:secret --tls -- pytest' },
+];
+
+/** The options of `ottla exec`. */
+export interface ExecOptions extends SecurityOptions {
+  readonly brokers: number;
+  readonly topic: readonly string[];
+  readonly override: Readonly<Record<string, string>>;
+}
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  let exitCode = 0;
+  const program = ownCommand('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
+  program
+    .usage('[options] -- <command> [arguments]')
+    .argument('<command...>', 'the command to run')
+    .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
+    .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
+    .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
+    .passThroughOptions()
+    .action(async (command: string[], options: ExecOptions) => {
+      const { execute } = await import('./execute.ts');
+      exitCode = await execute(command, options, io);
+    });
+  addSecurityOptions(program);
+  const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');
+  program.addHelpText(
+    'after',
+    `\nThe command finds the broker in these variables:\n  ${ADDRESS_VARIABLES.join('\n  ')}
+\nand the schema registry in these:\n  ${REGISTRY_VARIABLES.join('\n  ')}
+\nWith --user or --tls it gets in as the first user with these:
+  OTTLA_COMMAND_CONFIG  a file of properties for Java clients and the tools
+  KCAT_CONFIG           a file of properties for kcat and librdkafka
+  OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
+  OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
+  );
+  const code = await runOwnCommand(program, argv);
+  return code === 0 ? exitCode : code;
+}
+
+export const tool: Tool = { name: 'exec', summary: 'run a command, as a test suite, with a fresh broker', run };

@@ -1,0 +1,61 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { startCommand } from '../../../base/system/processes/user-command.ts';
+import { ClusterError } from '../../../cluster/layout.ts';
+import { usersOf } from '../../shared/options/security-options.ts';
+import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
+import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
+import type { ExecOptions } from './command.ts';
+import { startPrivateCluster } from './private-cluster.ts';
+
+const NOT_FOUND = 127;
+const NOT_EXECUTABLE = 126;
+
+/** Runs a command to its end with this process's streams. Signals are passed on to the command. */
+async function runCommand(
+  [file = '', ...args]: readonly string[],
+  env: NodeJS.ProcessEnv,
+  io: ToolIo,
+): Promise<number> {
+  const command = startCommand(file, args, { cwd: io.cwd, env });
+  const unhook = io.onInterrupt((signal) => command.forward(signal, io.terminal.stdin), 'the command to end');
+  try {
+    return await command.exitCode;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const hint = /[\s=|&;]/.test(file)
+      ? '; no shell reads the command, so give each word as an argument of its own'
+      : '';
+    const reason = code === 'EACCES' ? 'it is not an executable file' : message;
+    io.stderr.write(`ottla exec: ${file} ${code === 'ENOENT' ? `is not there${hint}` : `cannot be run: ${reason}`}\n`);
+    return code === 'ENOENT' ? NOT_FOUND : NOT_EXECUTABLE;
+  } finally {
+    unhook();
+  }
+}
+
+/** Runs a command with fresh brokers and returns the command's exit code. The brokers and their data are removed afterwards. */
+export async function execute(command: readonly string[], options: ExecOptions, io: ToolIo): Promise<number> {
+  let interrupted: Interrupt | undefined;
+  // From the first broker to the last: a signal without a hook would end this process and leave the command alone.
+  const unhook = io.onInterrupt((signal) => {
+    interrupted = signal;
+  }, 'the brokers to stop cleanly');
+  try {
+    const topics = options.topic.map(parseTopicSpec);
+    const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
+    const cluster = await startPrivateCluster({ ...options, topics, security }, io, () => interrupted !== undefined);
+    try {
+      if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
+      return await runCommand(command, { ...io.env, ...cluster.variables }, io);
+    } finally {
+      await cluster.close();
+    }
+  } catch (error) {
+    if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
+    if (!(error instanceof ClusterError || error instanceof KafkaError || error instanceof RangeError)) throw error;
+    io.stderr.write(`ottla exec: ${error.message}\n`);
+    return 1;
+  } finally {
+    unhook();
+  }
+}

@@ -1,0 +1,98 @@
+import { InvalidArgumentError } from 'commander';
+import {
+  collectPairs,
+  type Example,
+  notEmpty,
+  outputFormat,
+  ownCommand,
+  runOwnCommand,
+} from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { InputEncoding } from './input.ts';
+import type { ProduceOptions } from './produce.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'send each line that you type', line: 'ottla produce orders' },
+  { does: 'lines with a key: customer-7:two teas', line: 'ottla produce orders --key-separator :' },
+  {
+    does: 'copy a topic',
+    line: 'ottla consume orders --exit --output json | ottla produce copy --create 3 --input json',
+  },
+];
+
+const ESCAPES: Readonly<Record<string, string>> = { t: '\t', 0: '\0', '\\': '\\' };
+
+/** Parses `--key-separator`. It accepts `\t`, because a tab is hard to type in a shell. */
+function separator(text: string): string {
+  return notEmpty(text).replace(/\\([t0\\])/g, (_, letter: string) => ESCAPES[letter] ?? letter);
+}
+
+function partition(text: string): number | 'any' {
+  if (text === 'any') return text;
+  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('It must be a number from 0, or any.');
+  return Number(text);
+}
+
+function encoding(text: string): InputEncoding {
+  if (text === 'auto' || text === 'latin1' || text === 'binary') return text;
+  throw new InvalidArgumentError('It must be auto (UTF-8 and UTF-16), latin1 or binary.');
+}
+
+function partitionCount(text: string): number {
+  if (/^[1-9]\d{0,4}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('It must be a number of partitions; the topic stands before the options.');
+}
+
+/** Parses `--header`. A value may begin or end with blanks. */
+function header(text: string, previous: readonly string[]): string[] {
+  if (text.indexOf('=') <= 0) throw new InvalidArgumentError('It must be NAME=VALUE.');
+  return [...previous, text];
+}
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  let exitCode = 0;
+  const program = ownCommand('ottla produce', 'Sends the lines of its input as records.', EXAMPLES, io);
+  program
+    .argument('[topic]', 'the topic to write to; with --input json each record may name its own')
+    .option('--input <format>', 'text, or json: lines as ottla consume --output json writes them', outputFormat, 'text')
+    .option(
+      '--encoding <name>',
+      'auto (UTF-8 or UTF-16), latin1, or binary: every byte but \\n is sent',
+      encoding,
+      'auto',
+    )
+    .option('--key-separator <text>', 'the text between key and value in each line; \\t is a tab', separator)
+    .option('--key <key>', 'the key of all records')
+    .option('--header <name=value>', 'a header of all records; repeatable', header, [])
+    .option('--partition <n>', 'the partition to write to; any: ignore the partitions in the JSON', partition)
+    .option(
+      '--schema [subject or id]',
+      "encode lines of JSON with a schema (default: the topic's newest one)",
+      notEmpty,
+    )
+    .option('--message <name>', 'with --schema: the Protobuf message of the values (default: the first one)', notEmpty)
+    .option('--key-message <name>', 'with --schema: the Protobuf message of the keys', notEmpty)
+    .option('--avro-json', "with --schema: the lines are in Avro's own JSON form, where decimals are bytes")
+    .option('--no-restore-numbers', 'with --schema: send numbers as they are written, also those that look rounded')
+    .option('--create [partitions]', 'create the topic if it is not there', partitionCount)
+    .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
+    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+    .option(
+      '--command-property <key=value>',
+      'one such setting, such as compression.type=zstd; repeatable',
+      collectPairs,
+      {},
+    )
+    .addHelpText(
+      'after',
+      '\nRecords without a key go to the partitions in turn, those with a key to the partition of the key.\n',
+    )
+    .action(async (topic: string | undefined, options: ProduceOptions) => {
+      const { produce } = await import('./produce.ts');
+      exitCode = await produce(topic, options, io);
+    });
+  const code = await runOwnCommand(program, argv);
+  return code === 0 ? exitCode : code;
+}
+
+export const tool: Tool = { name: 'produce', summary: 'send lines as records, or records from JSON', run };

@@ -1,0 +1,104 @@
+import { isUtf8 } from 'node:buffer';
+import { TextError, TextStreamDecoder, withoutMark } from '../../../base/text/decode.ts';
+import { LineError, LineScanner } from '../../shared/records/line-scanner.ts';
+import { type EntryHandler, JsonSplitter } from './json-splitter.ts';
+
+export type InputEncoding = 'auto' | 'latin1' | 'binary';
+
+export interface InputSettings {
+  readonly encoding: InputEncoding;
+  /** `lines`, or JSON values, where an array at the top is one `value` or a list of `items`. */
+  readonly entries: 'lines' | 'value' | 'items';
+  readonly maxBytes: number;
+  /** Is called once, with the first line that is not UTF-8. */
+  readonly onNotUtf8: ((lineNumber: number) => void) | undefined;
+  /** Is called once, with the first line that has a NUL byte. */
+  readonly onNul?: ((lineNumber: number) => void) | undefined;
+}
+
+const CARRIAGE_RETURN = 0x0d;
+const UTF8_MARK = Buffer.from('\uFEFF');
+
+/** Cuts the piped input of `ottla produce` into the entries that become records. Its methods throw LineError and TextError. */
+export class Input {
+  readonly #encoding: InputEncoding;
+  readonly #decoder = new TextStreamDecoder({ name: 'the input' });
+  readonly #scanner: LineScanner;
+  readonly #splitter: JsonSplitter | undefined;
+  #onNotUtf8: InputSettings['onNotUtf8'];
+  #onNul: InputSettings['onNul'];
+  /** True when the lines that come next must be looked at one by one. Whole chunks are checked much faster. */
+  #isSuspect = false;
+
+  constructor({ encoding, entries, maxBytes, onNotUtf8, onNul }: InputSettings, onEntry: EntryHandler) {
+    this.#encoding = encoding;
+    this.#onNotUtf8 = encoding === 'auto' ? onNotUtf8 : undefined;
+    this.#onNul = encoding === 'binary' ? undefined : onNul;
+    const splitter = entries === 'lines' ? undefined : new JsonSplitter(onEntry, entries === 'items', maxBytes);
+    this.#splitter = splitter;
+    const onLine = (source: Buffer, start: number, end: number): void => {
+      const { lineCount } = this.#scanner;
+      // Lines of Windows files end with a carriage return.
+      const hasReturn = encoding !== 'binary' && end > start && source[end - 1] === CARRIAGE_RETURN;
+      const whole = source.subarray(start, hasReturn ? end - 1 : end);
+      const line = encoding === 'binary' ? whole : withoutMark(whole);
+      if (this.#isSuspect) this.#check(line, lineCount);
+      if (splitter) splitter.push(line, lineCount);
+      else onEntry(line, lineCount);
+    };
+    this.#scanner = new LineScanner(onLine, true, maxBytes);
+  }
+
+  push(chunk: Buffer): void {
+    this.#scan(this.#encoding === 'binary' ? chunk : this.#decoder.push(chunk));
+  }
+
+  end(): void {
+    if (this.#encoding !== 'binary') this.#scan(this.#decoder.end());
+    this.#scanner.end();
+    this.#splitter?.end();
+  }
+
+  #check(line: Buffer, lineNumber: number): void {
+    if (this.#onNul && line.includes(0)) {
+      // Only the first such line is judged: among many binary ones, some end like this by chance.
+      if (line.at(-2) === CARRIAGE_RETURN && line.at(-1) === 0) {
+        const remedy = 'save it as UTF-8 (--encoding binary sends bytes as they are)';
+        throw new LineError(lineNumber, `it is UTF-16, but the input as a whole is not; ${remedy}`);
+      }
+      this.#onNul(lineNumber);
+      this.#onNul = undefined;
+    } else if (this.#onNotUtf8 && !isUtf8(line)) {
+      this.#onNotUtf8(lineNumber);
+      this.#onNotUtf8 = undefined;
+    }
+  }
+
+  #scan(bytes: Buffer): void {
+    if (this.#encoding === 'latin1' && this.#decoder.encoding?.startsWith('UTF-16')) {
+      throw new TextError('the input', 'not text', 'is UTF-16, not Latin-1; leave out --encoding');
+    }
+    if (this.#encoding === 'latin1' && (this.#decoder.hadMark || bytes.includes(UTF8_MARK))) {
+      throw new TextError(
+        'the input',
+        'not text',
+        'has the byte order mark of UTF-8, so it is not Latin-1; leave out --encoding',
+      );
+    }
+    const isWrong =
+      (this.#onNotUtf8 !== undefined && !isUtf8(bytes)) || (this.#onNul !== undefined && bytes.includes(0));
+    const { lineCount } = this.#scanner;
+    this.#isSuspect ||= isWrong;
+    this.#scanner.push(this.#encoding === 'latin1' ? fromLatin1(bytes) : bytes);
+    if (this.#scanner.lineCount > lineCount) this.#isSuspect = isWrong;
+  }
+}
+
+/** Windows has these letters where Latin-1 has control characters, and its programs call both the same. */
+const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
+
+function fromLatin1(bytes: Buffer): Buffer {
+  return Buffer.from(
+    bytes.toString('latin1').replace(/[\x80-\x9f]/g, (code) => WINDOWS_1252.charAt(code.charCodeAt(0) - 0x80)),
+  );
+}

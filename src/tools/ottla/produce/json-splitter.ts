@@ -1,0 +1,123 @@
+import { LineError } from '../../shared/records/line-scanner.ts';
+
+/** Receives a line or a JSON value, with the number of its first line. */
+export type EntryHandler = (entry: Buffer, lineNumber: number) => void;
+
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const OPEN_ARRAY = 0x5b;
+const BACKSLASH = 0x5c;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+const LINE_FEED = Buffer.from('\n');
+
+const isBlank = (byte: number | undefined): boolean => byte === 0x20 || byte === 0x09 || byte === 0x0d;
+
+function skipBlanks(line: Buffer, from: number): number {
+  let at = from;
+  while (at < line.length && isBlank(line[at])) at++;
+  return at;
+}
+
+/**
+ * Finds the JSON values in lines: one on each line, one over several lines, or the items of an array. It follows only brackets and
+ * strings. A broken value is passed on as soon as it is seen to be broken, and the parser names the mistake.
+ */
+export class JsonSplitter {
+  readonly #onValue: EntryHandler;
+  readonly #splitsArrays: boolean;
+  readonly #maxBytes: number;
+  /** The earlier lines of the value that is open. */
+  #pieces: Buffer[] = [];
+  #sizeBytes = 0;
+  #firstLine = 0;
+  #depth = 0;
+  /** The last byte outside of strings that is not a blank. */
+  #last: number | undefined;
+  /** The first line of the array whose items are the values; undefined outside of it. */
+  #arrayLine: number | undefined;
+
+  /** @param splitsArrays false when an array is one value */
+  constructor(onValue: EntryHandler, splitsArrays: boolean, maxBytes: number) {
+    this.#onValue = onValue;
+    this.#splitsArrays = splitsArrays;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Throws LineError. */
+  push(line: Buffer, lineNumber: number): void {
+    let at = this.#pieces.length > 0 ? this.#readValue(line, 0) : 0;
+    for (at = skipBlanks(line, at); at < line.length; at = skipBlanks(line, at)) {
+      const byte = line[at];
+      const isInArray = this.#arrayLine !== undefined;
+      const isAfterItem = isInArray && this.#last !== COMMA && this.#last !== OPEN_ARRAY;
+      if (isInArray && (byte === COMMA ? isAfterItem : byte === CLOSE_ARRAY && this.#last !== COMMA)) {
+        if (byte === CLOSE_ARRAY) this.#arrayLine = undefined;
+        this.#last = line[at++];
+      } else if (isAfterItem || (isInArray && (byte === COMMA || byte === CLOSE_ARRAY))) {
+        throw new LineError(lineNumber, 'it is not valid JSON: the items of an array need one comma between them');
+      } else if (!isInArray && byte === OPEN_ARRAY && this.#splitsArrays) {
+        this.#arrayLine = lineNumber;
+        this.#last = line[at++];
+      } else if (isInArray || byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
+        this.#firstLine = lineNumber;
+        at = this.#readValue(line, at);
+      } else {
+        this.#onValue(line, lineNumber);
+        return;
+      }
+    }
+  }
+
+  /** Throws LineError when the input ends within the array. */
+  end(): void {
+    if (this.#pieces.length > 0) this.#emit(Buffer.alloc(0));
+    if (this.#arrayLine !== undefined) throw new LineError(this.#arrayLine, 'it begins an array that has no end');
+  }
+
+  /** Reads to the end of a value or of the line, and returns the position there. */
+  #readValue(line: Buffer, start: number): number {
+    const { length } = line;
+    let end = -1;
+    for (let at = start; at < length && end < 0; at++) {
+      const byte = line[at];
+      if (isBlank(byte)) continue;
+      if (this.#depth === 0 && (byte === COMMA || byte === CLOSE_ARRAY)) {
+        end = at;
+        break;
+      }
+      if (byte === QUOTE) {
+        for (at++; at < length && line[at] !== QUOTE; at++) if (line[at] === BACKSLASH) at++;
+        if (at >= length) end = length;
+      } else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
+        const last = this.#last;
+        if (this.#depth++ > 0 && last !== COLON && last !== COMMA && last !== OPEN_ARRAY) end = length;
+      } else if ((byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) && --this.#depth <= 0) {
+        const isFollowed = this.#arrayLine !== undefined || line[skipBlanks(line, at + 1)] === OPEN_OBJECT;
+        end = isFollowed ? at + 1 : length;
+      }
+      this.#last = byte;
+    }
+    if (end >= 0 || this.#depth === 0) {
+      if (end < 0) end = length;
+      this.#emit(end - start === length ? line : line.subarray(start, end));
+      return end;
+    }
+    this.#pieces.push(line.subarray(start), LINE_FEED);
+    // Each line also takes the room of its object.
+    this.#sizeBytes += length - start + 32;
+    if (this.#sizeBytes > this.#maxBytes)
+      throw LineError.tooLong(this.#firstLine, this.#maxBytes, 'the JSON that begins here');
+    return length;
+  }
+
+  #emit(last: Buffer): void {
+    const value = this.#pieces.length === 0 ? last : Buffer.concat([...this.#pieces, last]);
+    if (this.#pieces.length > 0) this.#pieces = [];
+    this.#sizeBytes = 0;
+    this.#depth = 0;
+    this.#onValue(value, this.#firstLine);
+  }
+}

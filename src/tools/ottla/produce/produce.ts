@@ -1,0 +1,377 @@
+import { EMPTY_BUFFER } from '../../../base/bytes.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { TextError } from '../../../base/text/decode.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { Producer } from '../../../client/producer/producer.ts';
+import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
+import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
+import { connectionNews } from '../../shared/connection/connection-news.ts';
+import { allowLargeBatches } from '../../shared/records/large-batches.ts';
+import { LineError, maxLineBytes } from '../../shared/records/line-scanner.ts';
+import {
+  type ClusterOptions,
+  chooseTopic,
+  clientProperties,
+  failureOf,
+  partitionCounts,
+  refusal,
+} from '../../shared/records/topic-client.ts';
+import { TypedLines } from '../../shared/records/typed-lines.ts';
+import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
+import { loadChalk } from '../../shared/terminal/terminal.ts';
+import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
+import { Deliveries } from './deliveries.ts';
+import { Input, type InputSettings } from './input.ts';
+import { type LineOptions, type LineReader, lineReader } from './line-reader.ts';
+import { Schemas } from './schemas.ts';
+
+/** The options of `ottla produce`, as parsed by commander. */
+export interface ProduceOptions extends ClusterOptions, LineOptions {
+  /** `any` lets the producer choose, even when a record names a partition. */
+  readonly partition?: number | 'any';
+  /** The number of partitions for a topic that does not exist yet; true uses the broker's default. */
+  readonly create?: number | true;
+  readonly message?: string;
+  readonly keyMessage?: string;
+  readonly avroJson?: boolean;
+  readonly restoreNumbers?: boolean;
+}
+
+const COMMAND = 'ottla produce';
+/** After a signal, the time limit for sending the records that were already read. */
+const CLOSE_MS = 1500;
+/** The time limit for finding out that a topic has a schema. */
+const HINT_MS = 1000;
+/** A line of `ottla consume` has a record twice in base64, and once decoded. */
+const JSON_BYTES_A_BYTE = 16;
+const MAX_NAMED_FIELDS = 20;
+const MAX_KINDS_OF_REMARKS = 100;
+
+/** Describes the contradiction between options; undefined when there is none. */
+function contradiction(topic: string | undefined, options: ProduceOptions): string | undefined {
+  const { key, keySeparator, schema, input, message, keyMessage, avroJson } = options;
+  if (key !== undefined && keySeparator !== undefined) {
+    return '--key gives all records one key, --key-separator reads it from each line; give one of them';
+  }
+  if (schema === undefined && (message ?? keyMessage ?? avroJson) !== undefined)
+    return '--message, --key-message and --avro-json need --schema';
+  if (topic === undefined && typeof schema === 'string' && input === 'text') {
+    return `name the topic before the options: ${COMMAND} TOPIC --schema`;
+  }
+  return undefined;
+}
+
+/** Sends the lines of the input to a topic, or each record to the topic that it names. Returns the exit code. */
+export async function produce(given: string | undefined, options: ProduceOptions, io: ToolIo): Promise<number> {
+  const problem = contradiction(given, options);
+  if (problem !== undefined) throw refusal(COMMAND, problem);
+  if (options.keySeparator !== undefined && options.input === 'json')
+    io.stderr.write(
+      `${COMMAND}: --key-separator has no effect, because lines of JSON have their keys in the field "key"\n`,
+    );
+  const properties = await clientProperties(COMMAND, options, io);
+  const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
+  const isTyped = io.terminal.stdin && io.terminal.stdout;
+  const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
+  const deliveries = new Deliveries();
+  let interrupted: number | undefined;
+  let producer: Producer | undefined;
+  let sending: Sending | undefined;
+  const logger = connectionNews(COMMAND, io);
+  const schemas = new Schemas(properties, io, logger, {
+    ...options,
+    schema: options.schema === true ? undefined : options.schema,
+    isFromJson: options.input === 'json',
+    onRemark: (kind, text) => sending?.remarkOnce(kind, text),
+  });
+  let stop = (): void => {};
+  const stopped = new Promise<void>((resolve) => {
+    stop = resolve;
+  });
+  const unhook = io.onInterrupt((signal) => {
+    interrupted = EXIT_CODE_OF[signal];
+    sending?.dropWaiting();
+    io.stdin.destroy();
+    stop();
+  });
+  try {
+    producer = await Producer.create(properties, {
+      environment: { clock: io.clock, random: io.random, logger },
+      onBatch: (result) => {
+        deliveries.take(result);
+        progress.advanceTo(deliveries.delivered);
+      },
+    });
+    producer.takesTurns = true;
+    sending = new Sending(producer, topic, options, deliveries, schemas, io);
+    const work = isTyped ? sending.typedLines() : sending.pipedLines();
+    work.catch(() => {});
+    await Promise.race([work, stopped]);
+  } catch (error) {
+    if (interrupted === undefined) throw failureOf(COMMAND, error);
+  } finally {
+    await producer?.close(interrupted === undefined ? Number.POSITIVE_INFINITY : CLOSE_MS);
+    schemas.close();
+    unhook();
+    progress.stop();
+    report(deliveries, progress, interrupted !== undefined, io);
+  }
+  if (interrupted !== undefined) return interrupted;
+  return deliveries.lost === 0 ? 0 : 1;
+}
+
+function report(deliveries: Deliveries, progress: Progress, isInterrupted: boolean, io: ToolIo): void {
+  progress.makeRoom();
+  const text = deliveries.news();
+  if (io.terminal.stderr && text !== '') io.stderr.write(`${text}\n`);
+  if (deliveries.lost === 0) return;
+  const all = deliveries.lost + deliveries.delivered;
+  const reason = isInterrupted ? 'the broker did not accept them in time' : deliveries.reason;
+  io.stderr.write(`${COMMAND}: ${deliveries.lost} of ${all} records were not delivered: ${reason}\n`);
+}
+
+function hadSchema({ keyNotes, valueNotes }: RecordFromJson): boolean {
+  return (keyNotes?.original ?? valueNotes?.original) !== undefined;
+}
+
+/** Turns lines into records and passes them to the producer. */
+class Sending {
+  readonly #producer: Producer;
+  readonly #topic: string | undefined;
+  readonly #options: ProduceOptions;
+  readonly #deliveries: Deliveries;
+  readonly #schemas: Schemas;
+  readonly #io: ToolIo;
+  readonly #read: LineReader;
+  /** The partition counts of the topics that have received records. */
+  readonly #partitionCounts = new Map<string, number>();
+  readonly #unknownFields = new Set<string>();
+  readonly #kindsOfRemarks = new Set<string>();
+  #lineNumber = 0;
+  #emptyCount = 0;
+  #typed: TypedLines | undefined;
+  /** Tells about `--schema`. It is started with the first record that could need it. */
+  #hint: Promise<void> | undefined;
+
+  constructor(
+    producer: Producer,
+    topic: string | undefined,
+    options: ProduceOptions,
+    deliveries: Deliveries,
+    schemas: Schemas,
+    io: ToolIo,
+  ) {
+    this.#producer = producer;
+    this.#topic = topic;
+    this.#options = options;
+    this.#deliveries = deliveries;
+    this.#schemas = schemas;
+    this.#io = io;
+    this.#read = lineReader(options, (name) => {
+      if (this.#unknownFields.has(name) || this.#unknownFields.size >= MAX_NAMED_FIELDS) return;
+      this.#unknownFields.add(name);
+      this.#remark(
+        `line ${this.#lineNumber}: the field ${JSON.stringify(name.slice(0, 100))} is not known and is not sent`,
+      );
+    });
+  }
+
+  #remark(text: string): void {
+    if (this.#typed === undefined) this.#io.stderr.write(`${COMMAND}: ${safeLine(text)}\n`);
+    else this.#typed.print(safeLine(text));
+  }
+
+  /** Remarks on the current line, unless an earlier one had a remark of this kind. */
+  readonly remarkOnce = (kind: string, text: string): void => {
+    if (this.#kindsOfRemarks.has(kind) || this.#kindsOfRemarks.size >= MAX_KINDS_OF_REMARKS) return;
+    this.#kindsOfRemarks.add(kind);
+    this.#remark(`line ${this.#lineNumber}: ${text}`);
+  };
+
+  /** Gives up the typed lines that still wait for the line before them. */
+  dropWaiting(): void {
+    this.#deliveries.dropped(this.#typed?.drop() ?? 0);
+  }
+
+  async pipedLines(): Promise<void> {
+    if (this.#topic !== undefined) await this.#connect(this.#topic);
+    const entries: Buffer[] = [];
+    const lineNumbers: number[] = [];
+    const input = new Input(await this.#inputSettings(), (entry, lineNumber) => {
+      entries.push(entry);
+      lineNumbers.push(lineNumber);
+    });
+    const send = async (read: () => void): Promise<void> => {
+      try {
+        read();
+      } finally {
+        // The entries before a broken line are sent, too.
+        for (let index = 0; index < entries.length; index++) {
+          this.#lineNumber = lineNumbers[index] ?? 0;
+          const wait = this.#send(entries[index] ?? EMPTY_BUFFER);
+          if (wait !== undefined) await wait;
+        }
+        entries.length = 0;
+        lineNumbers.length = 0;
+      }
+    };
+    try {
+      for await (const chunk of this.#io.stdin) {
+        await send(() => input.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk))));
+      }
+      await send(() => input.end());
+    } catch (error) {
+      if (error instanceof RecordFormatError)
+        throw refusal(COMMAND, safeLine(`line ${this.#lineNumber}: ${error.message}`));
+      if (error instanceof TextError)
+        throw refusal(COMMAND, `${error.message} (--encoding binary sends bytes as they are)`);
+      throw error instanceof LineError ? refusal(COMMAND, error.message) : error;
+    }
+    const count = this.#emptyCount;
+    if (count > 0)
+      this.#remark(count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`);
+    await this.#hint;
+  }
+
+  async #inputSettings(): Promise<InputSettings> {
+    const { input, encoding, schema, keySeparator } = this.#options;
+    const isJson = input === 'json' || schema !== undefined;
+    const hasValues = schema !== undefined && keySeparator === undefined;
+    const onNotUtf8 = (lineNumber: number): void =>
+      this.#remark(
+        `line ${lineNumber} is not UTF-8, and its bytes are sent as they are; --encoding latin1 converts them, --encoding binary keeps them`,
+      );
+    const onNul = (lineNumber: number): void =>
+      this.#remark(
+        `line ${lineNumber} has a NUL byte, and is sent as it is; if it is UTF-16, save the input as UTF-8; if it is binary, use --encoding binary`,
+      );
+    const entries = input === 'json' ? 'items' : hasValues ? await this.#schemas.entriesOf(this.#topic ?? '') : 'lines';
+    return {
+      encoding,
+      entries,
+      onNul: entries === 'lines' && !keySeparator?.includes('\0') ? onNul : undefined,
+      maxBytes: maxLineBytes(this.#producer.config.maxRequestSize * (isJson ? JSON_BYTES_A_BYTE : 1)),
+      onNotUtf8: isJson ? undefined : onNotUtf8,
+    };
+  }
+
+  /**
+   * Sends typed lines. A wrong line is reported, and the next line can be typed. The result of each line is printed below it.
+   */
+  async typedLines(): Promise<void> {
+    const { stdout } = this.#io;
+    const chalk = await loadChalk();
+    if (this.#topic !== undefined) {
+      const count = await this.#connect(this.#topic);
+      const size = count === 1 ? '1 partition' : `${count} partitions`;
+      const form = this.#options.schema === undefined ? '' : ' is JSON and';
+      // Before the first line is typed: one plain line is enough to stop readers that expect the schema.
+      if (this.#options.schema === undefined) {
+        this.#hint = this.#suggestSchema(this.#topic);
+        await this.#hint;
+      }
+      stdout.write(`Each line${form} becomes a record of ${this.#topic} (${size}). Ctrl-D ends.\n`);
+    }
+    const typed = new TypedLines(this.#io, '> ');
+    this.#typed = typed;
+    for await (const lines of typed.read()) {
+      const lostBefore = this.#deliveries.lost;
+      for (const line of lines) {
+        try {
+          this.#lineNumber++;
+          await this.#send(Buffer.from(line));
+        } catch (error) {
+          if (!(error instanceof RecordFormatError)) throw error;
+          typed.print(chalk.yellow(`not sent: ${safeLine(error.message)}`));
+        }
+      }
+      await this.#producer.flush();
+      await this.#hint;
+      const text = this.#deliveries.news();
+      if (text !== '') typed.print(chalk.dim(text));
+      if (this.#deliveries.lost > lostBefore && !this.#io.stdin.destroyed) {
+        typed.print(chalk.yellow(`not delivered: ${this.#deliveries.reason}`));
+      }
+    }
+  }
+
+  async #connect(topic: string): Promise<number> {
+    const counts = await partitionCounts(COMMAND, this.#producer.client, [topic], this.#options.create);
+    const count = counts.get(topic) ?? 0;
+    const { partition } = this.#options;
+    if (typeof partition === 'number' && partition >= count) {
+      throw refusal(COMMAND, `${topic} has no partition ${partition}; its last one is ${count - 1}`);
+    }
+    if (this.#options.schema !== undefined) await this.#schemas.prepare(topic);
+    this.#partitionCounts.set(topic, count);
+    await this.#producer.connectTopic(topic);
+    if (!this.#io.terminal.stdin) void allowLargeBatches(this.#producer, topic);
+    return count;
+  }
+
+  /**
+   * Resolves when the next line may be sent. Returns undefined when that is possible at once, because a promise for each line
+   * would take more time than the line.
+   */
+  #send(line: Buffer): Promise<void> | undefined {
+    const record = this.#read(line);
+    if (record === undefined) return undefined;
+    if (line.length === 0) this.#emptyCount++;
+    const topic = this.#topic ?? record.topic;
+    if (topic === undefined) throw new RecordFormatError('it names no topic; give one: ottla produce TOPIC');
+    const count = this.#partitionCounts.get(topic);
+    if (count === undefined || this.#options.schema !== undefined || hadSchema(record))
+      return this.#sendLater(topic, record);
+    return this.#sendTo(topic, count, record);
+  }
+
+  async #sendLater(topic: string, record: RecordFromJson): Promise<void> {
+    const count = this.#partitionCounts.get(topic) ?? (await this.#connect(topic));
+    const isCopy = this.#options.schema === undefined;
+    // The check is only advice: the record is sent also when it fails.
+    if (isCopy && hadSchema(record))
+      await this.#schemas.checkCopy(topic, record, this.#producer.client, this.remarkOnce).catch(() => {});
+    await this.#sendTo(topic, count, isCopy ? record : await this.#schemas.encode(topic, record));
+  }
+
+  /** Tells once that a topic has a schema, because readers would fail on records without it. */
+  async #suggestSchema(topic: string): Promise<void> {
+    const { client } = this.#producer;
+    const answer = this.#schemas.existFor(topic, client);
+    // Without an answer there is no hint. The records are sent all the same.
+    const isThere = await Promise.race([answer, client.sleep(HINT_MS)]).catch(() => false);
+    if (isThere !== true) return;
+    const text = `${topic} has a schema; --schema encodes the lines with it`;
+    if (this.#typed === undefined) this.#io.stderr.write(`${COMMAND}: ${text}\n`);
+    else this.#typed.print((await loadChalk()).yellow(text));
+  }
+
+  #sendTo(topic: string, partitionCount: number, record: RecordFromJson): Promise<void> | undefined {
+    const { key, value, headers, timestampMs } = record;
+    const partition = this.#partitionOf(record.partition, topic, partitionCount);
+    if (this.#hint === undefined && value !== null && !this.#hasSchema(record)) this.#hint = this.#suggestSchema(topic);
+    try {
+      const hasRoom = this.#producer.send(topic, { key, value, headers, timestampMs, partition });
+      return hasRoom ? undefined : this.#producer.drained();
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      // The record is too large. The other records can still be sent.
+      this.#deliveries.refused(error, this.#lineNumber);
+      return undefined;
+    }
+  }
+
+  #hasSchema({ value, headers }: RecordFromJson): boolean {
+    return this.#options.schema !== undefined || mayHaveSchema({ key: null, value, headers });
+  }
+
+  #partitionOf(recordPartition: number | undefined, topic: string, count: number): number | undefined {
+    const { partition = recordPartition } = this.#options;
+    if (partition === 'any' || partition === undefined) return undefined;
+    if (partition < count) return partition;
+    const size = count === 1 ? '1 partition' : `${count} partitions`;
+    throw new RecordFormatError(
+      `it belongs to partition ${partition}, and ${topic} has ${size}; --partition any chooses one`,
+    );
+  }
+}

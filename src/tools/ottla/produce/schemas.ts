@@ -1,0 +1,100 @@
+import type { Logger } from '../../../base/logger.ts';
+import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
+import { allowedTo } from '../../../client/refusals/allowed.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import type { EncoderOptions, OnRemark, TopicDecoder, TopicEncoder } from '../../../registry/index.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { InputSettings } from './input.ts';
+
+const SCHEMAS_TOPIC = '_schemas';
+
+type Access = 'readable' | 'none' | 'hidden';
+
+/** The schemas of the topics that `ottla produce` writes to. They are read from the cluster when they are needed. */
+export class Schemas {
+  readonly #properties: Properties;
+  readonly #io: ToolIo;
+  readonly #logger: Logger;
+  readonly #options: EncoderOptions;
+  readonly #encoders = new Map<string, TopicEncoder>();
+  #registry: Promise<typeof import('../../../registry/index.ts')> | undefined;
+  #access: Promise<Access> | undefined;
+  #decoder: Promise<TopicDecoder> | undefined;
+
+  constructor(properties: Properties, io: ToolIo, logger: Logger, options: EncoderOptions) {
+    this.#properties = properties;
+    this.#io = io;
+    this.#logger = logger;
+    this.#options = options;
+  }
+
+  /** Finds the schemas of a topic, before its records are encoded. Throws Error when there are none. */
+  async prepare(topic: string): Promise<void> {
+    const { TopicEncoder: Encoder } = await import('../../../registry/index.ts');
+    this.#encoders.set(topic, await Encoder.create(await this.#open(), topic, this.#options));
+  }
+
+  /** The way to cut the input into values of a prepared topic. An array is a list of values, unless the schema speaks of arrays. */
+  async entriesOf(topic: string): Promise<InputSettings['entries']> {
+    const shapes = (await this.#encoders.get(topic)?.valueShapes()) ?? new Set();
+    if (shapes.has('array')) return 'value';
+    return shapes.has('object') || !(shapes.has('string') || shapes.has('bytes')) ? 'items' : 'lines';
+  }
+
+  /** Encodes the key and value of a record. Throws RecordFormatError when they do not fit. */
+  async encode(topic: string, record: RecordFromJson): Promise<RecordFromJson> {
+    const encoder = this.#encoders.get(topic);
+    if (encoder === undefined) return record;
+    try {
+      return await encoder.encode(record);
+    } catch (error) {
+      throw new RecordFormatError(error instanceof Error ? error.message : String(error));
+    }
+  }
+
+  /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes two requests. */
+  async existFor(topic: string, client: KafkaClient): Promise<boolean> {
+    return (
+      (await this.#accessOf(client)) === 'readable' && (await (await this.#open()).idsOf(`${topic}-value`)).length > 0
+    );
+  }
+
+  /** Tells when the readers of a record that is sent as it is would not see what its line shows. */
+  async checkCopy(topic: string, record: RecordFromJson, client: KafkaClient, remark: OnRemark): Promise<void> {
+    const access = await this.#accessOf(client);
+    this.#registry ??= import('../../../registry/index.ts');
+    await (await this.#registry).remarkOnCopy(
+      access === 'readable' ? await this.#open() : access,
+      topic,
+      record,
+      remark,
+    );
+  }
+
+  #accessOf(client: KafkaClient): Promise<Access> {
+    this.#access ??= (async () => {
+      if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return 'hidden';
+      const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
+      return found === undefined || found instanceof Error ? 'none' : 'readable';
+    })();
+    return this.#access;
+  }
+
+  close(): void {
+    void this.#decoder?.then(
+      (decoder) => decoder.close(),
+      () => {},
+    );
+  }
+
+  #open(): Promise<TopicDecoder> {
+    const { clock, random } = this.#io;
+    const options = { properties: this.#properties, environment: { clock, random, logger: this.#logger } };
+    this.#decoder ??= import('../../../registry/index.ts').then(
+      (registry) => new registry.TopicDecoder(options, () => clock.monotonicMs()),
+    );
+    return this.#decoder;
+  }
+}

@@ -1,0 +1,42 @@
+import { duration } from '../../shared/options/duration.ts';
+import { collect, type Example, notEmpty, ownCommand, runOwnCommand } from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'is a broker there?', line: 'ottla ready' },
+  { does: 'wait for one in a script, ten seconds at most', line: 'ottla ready --wait 10s && npm test' },
+  { does: 'wait until a topic can be used', line: 'ottla ready --wait 10s --topic orders' },
+];
+
+/** The options of `ottla ready`. */
+export interface ReadyOptions {
+  readonly bootstrapServer?: string;
+  readonly commandConfig?: string;
+  /** The time limit in ms. */
+  readonly wait: number;
+  readonly topic: readonly string[];
+}
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  let exitCode = 0;
+  const program = ownCommand(
+    'ottla ready',
+    'Checks whether a broker is ready. The exit code tells scripts the result.',
+    EXAMPLES,
+    io,
+  );
+  program
+    .option('--bootstrap-server <host:port,...>', 'brokers to ask (default: those that run here)', notEmpty)
+    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+    .option('--wait <duration>', 'keep trying for this long, e.g. 10s (default: try once)', duration, 0)
+    .option('--topic <name>', 'a topic that must exist, with a leader for each partition; repeatable', collect, [])
+    .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n')
+    .action(async (options: ReadyOptions) => {
+      const { waitUntilReady } = await import('./readiness.ts');
+      exitCode = await waitUntilReady(options, io);
+    });
+  const code = await runOwnCommand(program, argv);
+  return code === 0 ? exitCode : code;
+}
+
+export const tool: Tool = { name: 'ready', summary: 'check whether a broker is ready, or wait for it', run };

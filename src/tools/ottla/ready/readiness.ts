@@ -1,0 +1,84 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { silentLogger } from '../../../base/logger.ts';
+import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { KafkaClient } from '../../../client/index.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { defaultAddress } from '../../shared/connection/default-address.ts';
+import { isListening } from '../../shared/local-nodes/local-broker.ts';
+import { readCommandConfig } from '../../shared/options/command-config.ts';
+import { failedLoginText } from '../../shared/refusals/failed-login.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import type { ReadyOptions } from './command.ts';
+
+const POLL_MS = 100;
+/** The time limit for an answer. A broker that accepts connections but does not answer is not ready. */
+const ANSWER_MS = 2000;
+
+async function topicProblem(admin: KafkaClient, topics: readonly string[]): Promise<string | undefined> {
+  const names = (await listTopics(admin, { timeoutMs: ANSWER_MS })).map(({ name }) => name);
+  const missing = topics.filter((topic) => !names.includes(topic));
+  if (missing.length > 0) return `there is no topic ${missing.join(', ')}`;
+  if (topics.length === 0) return undefined;
+  for (const [topic, result] of await describeTopics(admin, topics, { timeoutMs: ANSWER_MS })) {
+    if (result instanceof KafkaError) return result.message;
+    if (result.partitions.some(({ leader }) => leader === null)) return `topic ${topic} has a partition without leader`;
+  }
+  return undefined;
+}
+
+/** Returns the reason why the brokers cannot be used yet; undefined when they can. Rejects when they refuse the client. */
+async function problemOf(
+  addresses: string,
+  settings: Properties,
+  topics: readonly string[],
+  io: ToolIo,
+): Promise<string | undefined> {
+  const places = addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
+  const answers = await Promise.all(places.map(({ host, port }) => isListening(host, port)));
+  if (!answers.some(Boolean)) return 'no broker is running';
+  const properties = new Map([
+    ...settings,
+    ['bootstrap.servers', addresses],
+    ['request.timeout.ms', String(ANSWER_MS)],
+    ['default.api.timeout.ms', String(ANSWER_MS)],
+  ]);
+  let admin: KafkaClient | undefined;
+  try {
+    const { clock, random } = io;
+    admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
+    return await topicProblem(admin, topics);
+  } catch (error) {
+    if (error instanceof KafkaError && failedLoginText(addresses, error) !== undefined) throw error;
+    const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
+    if (isSilent) return 'it accepts connections but does not answer like a broker';
+    return error instanceof Error ? error.message : String(error);
+  } finally {
+    admin?.close();
+  }
+}
+
+/** Tries until the brokers are ready or the time is over. Returns the exit code. */
+export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise<number> {
+  const deadlineMs = io.clock.monotonicMs() + options.wait;
+  const settings = readCommandConfig(options.commandConfig, io);
+  for (;;) {
+    // The address is looked up each time, because the broker may start later and on any port.
+    const addresses = options.bootstrapServer ?? (await defaultAddress(io, options.commandConfig)).bootstrapServers;
+    const problem = await problemOf(addresses, settings, options.topic, io).catch((error: KafkaError) => {
+      const stderr = `ottla: ${addresses} cannot be asked: ${error.message}\n`;
+      throw new ToolExit(1, { stderr, reason: failedLoginText(addresses, error) });
+    });
+    if (problem === undefined) {
+      io.stdout.write(`ottla: ${addresses} is ready\n`);
+      return 0;
+    }
+    if (io.clock.monotonicMs() + POLL_MS > deadlineMs) {
+      io.stderr.write(`ottla: ${addresses} is not ready: ${problem}\n`);
+      return 1;
+    }
+    await new Promise<void>((resolve) => {
+      io.clock.schedule(POLL_MS, resolve);
+    });
+  }
+}

@@ -1,0 +1,98 @@
+import { resolve } from 'node:path';
+import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
+import { readSettingsFile } from '../../shared/options/command-config.ts';
+import type { SecurityOptions } from '../../shared/options/security-options.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { propertiesFromEnvironment } from './environment.ts';
+import type { InitialController } from './initial-controllers.ts';
+
+/** The command line of `ottla serve`. */
+export interface ServeOptions extends SecurityOptions {
+  readonly port?: number;
+  readonly host?: string;
+  readonly dataDir?: string;
+  readonly ephemeral?: boolean;
+  /** True to stop the broker when the process that started it ends. */
+  readonly exitWithParent?: boolean;
+  /** True to report clients, topics, rebalances and refused requests. */
+  readonly verbose?: boolean;
+  readonly config?: string;
+  readonly override: Readonly<Record<string, string>>;
+  readonly topic: readonly string[];
+  readonly clusterId?: string;
+  readonly directoryId?: string;
+  readonly initialControllers?: readonly InitialController[];
+  /** The present addresses of the controllers; they replace those in the metadata log. */
+  readonly controllersAt?: readonly InitialController[];
+  /** True to serve the page to everybody who reaches the port, false for no page. By default only this machine gets it. */
+  readonly page?: boolean;
+  /** Host names that browsers may use for this broker. */
+  readonly allowedHost: readonly string[];
+  /** More ports for the schema registry. */
+  readonly schemaRegistry: readonly number[];
+  /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
+  readonly openSchemaRegistry?: readonly number[];
+  /** See FaultFile. */
+  readonly faults?: string;
+  /** True to stop the broker when its stdin ends, which shows that the process that started it has ended. */
+  readonly untilStdinEnds?: boolean;
+  /** True to begin messages with the time instead of "ottla: ", because they are written to a log file. */
+  readonly logTimes?: boolean;
+  readonly output: 'text' | 'json';
+}
+
+const DEFAULT_HOST = '127.0.0.1';
+const DEFAULT_PORT = 9092;
+
+/**
+ * Collects the broker's properties from the file, the KAFKA_* variables, --override, and --port, --host and --data-dir; later
+ * sources win. Throws an error with a readable message when the file cannot be read.
+ */
+export function brokerProperties(
+  options: ServeOptions,
+  temporaryDir: string | undefined,
+  io: ToolIo,
+): { properties: Map<string, string>; hasListeners: boolean } {
+  const properties = new Map<string, string>();
+  const sources = [
+    options.config === undefined ? new Map<string, string>() : readSettingsFile(options.config, io),
+    propertiesFromEnvironment(io.env),
+    new Map(Object.entries(options.override)),
+  ];
+  for (const source of sources) for (const [name, value] of source) properties.set(name, value);
+
+  const dataDir = temporaryDir ?? (options.dataDir === undefined ? undefined : resolve(io.cwd, options.dataDir));
+  if (dataDir !== undefined) {
+    properties.set('log.dirs', dataDir);
+    properties.delete('metadata.log.dir');
+  } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
+    const folder = defaultFolder('broker', io.env);
+    if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
+    properties.set('log.dirs', folder);
+  }
+  const hasListeners = properties.has('listeners');
+  if (options.port !== undefined || options.host !== undefined || !hasListeners) {
+    const host = options.host ?? DEFAULT_HOST;
+    const address = `${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;
+    properties.set('listeners', withBrokerAddress(properties, address));
+  }
+  return { properties, hasListeners };
+}
+
+/** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or a login, and so its protection. */
+function withBrokerAddress(properties: ReadonlyMap<string, string>, address: string): string {
+  const listOf = (name: string): string[] =>
+    (properties.get(name) ?? '').split(',').flatMap((text) => text.trim() || []);
+  const nameOf = (listener: string): string => listener.replace(/\s*:.*/s, '').toUpperCase();
+  const controllers = new Set(listOf('controller.listener.names').map(nameOf));
+  const others = listOf('listeners').filter((text) => controllers.has(nameOf(text)));
+  const first =
+    listOf('listeners')
+      .map(nameOf)
+      .find((name) => !controllers.has(name)) ?? 'PLAINTEXT';
+  const protocol =
+    listOf('listener.security.protocol.map')
+      .find((pair) => nameOf(pair) === first)
+      ?.replace(/.*:/, '') ?? first;
+  return [`${/SASL|SSL/i.test(protocol) ? first : 'PLAINTEXT'}://${address}`, ...others].join(',');
+}

@@ -1,0 +1,96 @@
+import type { TopicOverview, TopicReader } from '../../../inspect/topic-overview.ts';
+import { terminalTable } from '../../shared/terminal/terminal.ts';
+
+const UNITS = [
+  [1e12, 'TB'],
+  [1e9, 'GB'],
+  [1e6, 'MB'],
+  [1e3, 'KB'],
+] as const;
+const DURATIONS = [
+  [86_400_000, 'day'],
+  [3_600_000, 'hour'],
+  [60_000, 'minute'],
+  [1000, 'second'],
+] as const;
+const MOST_READERS = 3;
+
+/** Formats a size: `1.2 MB`. */
+export function sizeText(bytes: number): string {
+  for (const [unit, name] of UNITS) {
+    if (bytes < unit) continue;
+    const value = bytes / unit;
+    return `${value < 10 ? Math.floor(value * 10) / 10 : Math.floor(value)} ${name}`;
+  }
+  return `${bytes} B`;
+}
+
+/** Formats a duration in its largest whole unit: `7 days`, `90 minutes`. */
+export function durationText(ms: number): string {
+  const [unit, name] = DURATIONS.find(([unitMs]) => ms >= unitMs && ms % unitMs === 0) ?? [1, 'ms'];
+  const count = ms / unit;
+  return `${count} ${name}${count === 1 || name === 'ms' ? '' : 's'}`;
+}
+
+/** Describes the retention: `7 days`, `compacted`, `7 days or 1 GB a partition`. */
+export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: TopicOverview): string {
+  const limits = [
+    ...(retentionMs >= 0 ? [durationText(retentionMs)] : []),
+    ...(retentionBytes >= 0 ? [`${sizeText(retentionBytes)} a partition`] : []),
+  ];
+  const deletes = cleanupPolicy.includes('delete');
+  const parts = [
+    ...(cleanupPolicy.includes('compact') ? ['compacted'] : []),
+    ...(deletes ? [limits.length === 0 ? 'for ever' : limits.join(' or ')] : []),
+  ];
+  return parts.join(', ');
+}
+
+function readerText({ group, lag }: TopicReader): string {
+  return lag === null || lag === 0 ? group : `${group} (${lag} behind)`;
+}
+
+function readersText(readers: readonly TopicReader[]): string {
+  const shown = readers.slice(0, MOST_READERS).map(readerText).join(', ');
+  return readers.length <= MOST_READERS ? shown : `${shown} and ${readers.length - MOST_READERS} more`;
+}
+
+const COLUMNS = [
+  'Topic',
+  'Partitions',
+  'Records',
+  { title: 'Size', leaveOut: 2 },
+  { title: 'Kept', leaveOut: 1 },
+  { title: 'Read by', leaveOut: 3, shorten: 'end' },
+] as const;
+
+/** Formats the topics as a table with at most `columns` columns; the width is unlimited without it. */
+export function overviewTable(topics: readonly TopicOverview[], columns?: number): Promise<string> {
+  const rows = topics.map((topic) => [
+    topic.topic,
+    String(topic.partitions),
+    String(topic.records ?? '-'),
+    topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes),
+    retentionText(topic),
+    readersText(topic.readBy),
+  ]);
+  return terminalTable(COLUMNS, rows, columns);
+}
+
+/** Tells a person what transactions do to the numbers of the table; empty when no topic has any. */
+export function transactionsNote(topics: readonly TopicOverview[]): string {
+  const line = (isMeant: (topic: TopicOverview) => boolean, text: string): string => {
+    const names = topics.filter(isMeant).map(({ topic }) => topic);
+    return names.length === 0 ? '' : `${names.join(', ')}: ${text}\n`;
+  };
+  return (
+    line(
+      ({ isEstimate }) => isEstimate === true,
+      'the numbers may include aborted records, and one for the end of each transaction',
+    ) +
+    line(
+      ({ openTransactions = 0 }) => openTransactions > 0,
+      'a transaction is open, and readers of committed records wait for it (ottla transactions list)',
+    )
+  );
+}

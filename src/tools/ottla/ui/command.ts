@@ -1,0 +1,48 @@
+import {
+  collect,
+  collectPairs,
+  type Example,
+  notEmpty,
+  ownCommand,
+  runOwnCommand,
+  wholeNumber,
+} from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { UiOptions } from './ui.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'the topics, records and groups of any Kafka', line: 'ottla ui --bootstrap-server kafka.example.com:9092' },
+  {
+    does: 'one that asks for a login',
+    line: 'ottla ui --bootstrap-server kafka.example.com:9093 --command-config client.properties',
+  },
+];
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  let exitCode = 0;
+  const program = ownCommand(
+    'ottla ui',
+    'Shows any Kafka in the browser. (ottla serve has this page built in.)',
+    EXAMPLES,
+    io,
+  );
+  program
+    .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
+    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {})
+    .option(
+      '--port <port>',
+      'port of the page, 0 for a free one (default: 8080, or the next free one)',
+      wholeNumber(0, 65_535),
+    )
+    .option('--host <host>', 'address to listen on; 0.0.0.0 for all', notEmpty, '127.0.0.1')
+    .option('--allowed-host <name>', 'a host name that browsers may use for the page; repeatable', collect, [])
+    .action(async (options: UiOptions) => {
+      const { serveUi } = await import('./ui.ts');
+      exitCode = await serveUi(options, io);
+    });
+  const code = await runOwnCommand(program, argv);
+  return code === 0 ? exitCode : code;
+}
+
+export const tool: Tool = { name: 'ui', summary: 'show any Kafka in the browser', run };

@@ -1,0 +1,113 @@
+import { createServer, type Server } from 'node:net';
+import { resolve as resolvePath } from 'node:path';
+import { packageVersion } from '../../../base/package-version.ts';
+import { allowedTo } from '../../../client/refusals/allowed.ts';
+import { isLoopback, schemeOf } from '../../../page/http/security.ts';
+import { withOwnAdmin } from '../../shared/connection/ottla-session.ts';
+import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
+import { commandConfigPath } from '../../shared/options/command-config.ts';
+import { clientProperties, refusal } from '../../shared/records/topic-client.ts';
+import { principalOf } from '../../shared/refusals/missing-permissions.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+export interface UiOptions {
+  readonly bootstrapServer?: string;
+  readonly commandConfig?: string;
+  readonly commandProperty: Readonly<Record<string, string>>;
+  readonly port?: number;
+  readonly host: string;
+  readonly allowedHost: readonly string[];
+}
+
+const COMMAND = 'ottla ui';
+const USUAL_PORT = 8080;
+/** The number of ports to try after the usual one. */
+const MORE_PORTS = 20;
+
+/** Serves the page for another Kafka until it is interrupted. */
+export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
+  const properties = await clientProperties(COMMAND, options, io);
+  checkHost(options.host, properties);
+  const bootstrapServer = properties.get('bootstrap.servers') ?? '';
+  // A wrong password or missing settings end the command here.
+  const { isLimited, principal } = await withOwnAdmin(COMMAND, { ...options, bootstrapServer }, io, async (admin) => ({
+    isLimited: (await allowedTo(admin)).isLimited,
+    principal: principalOf(admin),
+  }));
+  const { Page } = await import('../../../page/index.ts');
+  const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
+  const commandConfig = commandConfigPath(options.commandConfig, io);
+  const page = new Page({
+    clock: io.clock,
+    random: io.random,
+    logger: {
+      info: () => {},
+      warn,
+      error: (message, cause) => warn(cause === undefined ? message : `${message}: ${cause}`),
+    },
+    clientProperties: properties,
+    commandConfig: commandConfig && resolvePath(io.cwd, commandConfig),
+    principal,
+    allowedHosts: options.allowedHost,
+    version: packageVersion(),
+    command: 'ottla',
+  });
+  const server = createServer((socket) => page.accept(socket));
+  const port = await listen(server, options);
+  const host = /^(?:127\.0\.0\.1|0\.0\.0\.0)$/.test(options.host) ? 'localhost' : options.host;
+  const lent = proofIn(properties);
+  const rights = lent ? ` (without a login of its own: every user of this machine can use it with your ${lent})` : '';
+  io.stdout.write(`${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${rights}\n`);
+  const own = runningNodes(io.env).find(({ bootstrapServers }) => bootstrapServers === bootstrapServer);
+  if (own !== undefined && !isLimited && io.terminal.stderr) {
+    const scheme = schemeOf({ securityProtocol: properties.get('security.protocol')?.toUpperCase() ?? '' });
+    warn(`this broker has its own page, which shows more: ${scheme}://${own.bootstrapServers}`);
+  }
+  await new Promise<void>((resolve) => {
+    const unhook = io.onInterrupt(() => {
+      unhook();
+      resolve();
+    });
+  });
+  server.close();
+  page.close();
+  return 0;
+}
+
+/** The way in which the settings prove a user to the cluster. */
+function proofIn(properties: ReadonlyMap<string, string>): 'login' | 'certificate' | undefined {
+  if (/^\s*SASL/i.test(properties.get('security.protocol') ?? '')) return 'login';
+  return properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key') ? 'certificate' : undefined;
+}
+
+/** The page asks for no login, so it must not lend the user's password or certificate to other machines. */
+function checkHost(host: string, properties: ReadonlyMap<string, string>): void {
+  const lent = proofIn(properties);
+  if (isLoopback(host) || lent === undefined) return;
+  const why = `everybody who reaches it could use the cluster with your ${lent}`;
+  const advice = 'Leave out --host; from another machine, use a tunnel: ssh -L 8080:localhost:8080 THIS-MACHINE';
+  throw refusal(COMMAND, `the page cannot listen on ${host}: ${why}. ${advice}`);
+}
+
+/** Takes the port of the command line, or the first free one from the usual port on. */
+async function listen(server: Server, { host, port }: UiOptions): Promise<number> {
+  const last = port ?? USUAL_PORT + MORE_PORTS;
+  for (let candidate = port ?? USUAL_PORT; ; candidate++) {
+    try {
+      await new Promise<void>((resolve, reject) => {
+        server.once('error', reject);
+        server.listen({ host, port: candidate }, () => {
+          server.off('error', reject);
+          resolve();
+        });
+      });
+      const address = server.address();
+      return typeof address === 'object' && address !== null ? address.port : candidate;
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code === 'EADDRINUSE' && candidate < last) continue;
+      const why = code === 'EADDRINUSE' ? 'the port is in use' : message;
+      throw refusal(COMMAND, `cannot listen on ${host}:${candidate}: ${why}`);
+    }
+  }
+}

@@ -1,0 +1,203 @@
+import type { Timer } from '../../../base/clock.ts';
+import type { KafkaError } from '../../../base/kafka-error.ts';
+import type { NodeNews } from '../../../client/environment.ts';
+import { startAdvice } from '../local-nodes/local-broker.ts';
+import { failedLoginText } from '../refusals/failed-login.ts';
+import { localExportLine } from '../refusals/local-settings.ts';
+import { makeRoomForLine } from '../terminal/progress.ts';
+import type { ToolIo } from '../tool.ts';
+
+/** Nothing is shown about a broker that answers within this time. */
+const QUIET_MS = 600;
+const UPDATE_MS = 1000;
+/** An address where nothing listens is retried for this long, because a broker may be starting there. */
+const PATIENCE_MS = 10_000;
+const LACKS_SETTINGS = / speaks TLS| requires? a login|a certificate that is not trusted/;
+
+interface Address extends NodeNews {
+  /** The protocol that was detected at the port, see `protocolAt`. */
+  protocol?: 'TLS' | 'HTTP' | undefined;
+  isExamined?: boolean;
+}
+
+/**
+ * Tells a person at a terminal about the state of the broker. It replaces the warnings that Kafka's clients log at every attempt.
+ * Until a broker answers, one status line describes the address and is updated. The tool ends when it is clear that no broker
+ * will answer. Later, one line is printed when a broker is lost and another when it is back.
+ */
+export class BrokerWatch {
+  readonly #io: ToolIo;
+  /** The last news about each address, by `host:port`. */
+  readonly #addresses = new Map<string, Address>();
+  readonly #lostBrokers = new Set<string>();
+  #sinceMs = 0;
+  #timer: Timer | undefined;
+  #isSettled = false;
+  /** True when the status line has been shown. */
+  #isShown = false;
+
+  constructor(io: ToolIo) {
+    this.#io = io;
+  }
+
+  readonly hear = (news: NodeNews): void => {
+    const name = nameOf(news);
+    const before = this.#addresses.get(name);
+    // The start of a new attempt must not replace the news that an earlier attempt failed.
+    if (news.state !== 'connecting' || before === undefined) {
+      this.#addresses.set(name, { ...before, ...news, error: news.error });
+    }
+    if (news.state === 'serving') this.#served(name);
+    else if (this.#isSettled) this.#failedLater(name, news);
+    else {
+      this.#begin();
+      if ((protocolToldBy(news.error) ?? failedLoginText(name, news.error)) !== undefined) this.#tellOrEnd();
+    }
+  };
+
+  /** Ends the watch when its client closes. If no broker has answered by then, the reason stays on the screen. */
+  readonly end = (): void => {
+    this.#timer?.cancel();
+    const addresses = [...this.#addresses.values()];
+    const isClear = this.#isShown || (addresses.length > 0 && addresses.every(({ error }) => error !== undefined));
+    if (!this.#isSettled && isClear) this.#settle();
+    this.#isSettled = true;
+  };
+
+  #served(name: string): void {
+    this.#isSettled = true;
+    this.#timer?.cancel();
+    this.#io.showStatus?.('');
+    if (this.#lostBrokers.delete(name)) this.#printLine(`the broker at ${name} is back`);
+  }
+
+  #failedLater(name: string, { state, error, isBootstrap }: NodeNews): void {
+    if (state !== 'failed' || this.#lostBrokers.has(name)) return;
+    // The bootstrap addresses are tried again when no broker can be reached. That was reported already.
+    if (isBootstrap && this.#lostBrokers.size > 0) return;
+    this.#lostBrokers.add(name);
+    const why = isUnknownHost(error) ? ': no host has that name' : '';
+    this.#printLine(failedLoginText(name, error) ?? `the broker at ${name} cannot be reached${why}; waiting for it`);
+  }
+
+  #printLine(text: string): void {
+    makeRoomForLine(this.#io);
+    this.#io.stderr.write(`${text}\n`);
+  }
+
+  #begin(): void {
+    if (this.#timer !== undefined) return;
+    this.#sinceMs = this.#io.clock.monotonicMs();
+    this.#timer = this.#io.clock.schedule(QUIET_MS, () => void this.#update(), true);
+  }
+
+  async #update(): Promise<void> {
+    await Promise.all([...this.#addresses.values()].map((address) => this.#examine(address)));
+    this.#tellOrEnd();
+  }
+
+  #tellOrEnd(): void {
+    if (this.#isSettled) return;
+    const texts = [...this.#addresses.values()].map((address) => textOf(address, this.#io));
+    const elapsedMs = this.#io.clock.monotonicMs() - this.#sinceMs;
+    const isAbsent = texts.every(({ hope }) => hope !== 'some');
+    const isOver = texts.every(({ hope }) => hope === 'none') || (isAbsent && elapsedMs >= PATIENCE_MS);
+    // No status line with a pipe: its reader may draw on the same screen. Scripts may also rely on the timeouts of Kafka's tools.
+    const isPiped = !this.#io.terminal.stdout && this.#io.terminal.isStdoutFile !== true;
+    if (isOver || isPiped) {
+      this.#settle();
+      if (!isPiped) this.#io.end?.(1);
+      return;
+    }
+    const left = isAbsent ? ` (trying, ${Math.ceil((PATIENCE_MS - elapsedMs) / 1000)} s left)` : ' (waiting)';
+    const room = this.#io.columns - 1 - left.length;
+    const text = this.#reason();
+    this.#isShown = true;
+    this.#io.showStatus?.((text.length > room ? `${text.slice(0, room - 1)}…` : text) + left);
+    this.#timer?.cancel();
+    this.#timer = this.#io.clock.schedule(UPDATE_MS, () => void this.#update(), true);
+  }
+
+  #reason(): string {
+    return [...new Set([...this.#addresses.values()].map((address) => textOf(address, this.#io).text))].join('; ');
+  }
+
+  /** Stops the search for a broker and prints the reason. */
+  #settle(): void {
+    this.#isSettled = true;
+    for (const name of this.#addresses.keys()) this.#lostBrokers.add(name);
+    const reason = this.#reason();
+    this.#printLine(reason);
+    const line = LACKS_SETTINGS.test(reason) ? localExportLine([...this.#addresses.keys()], this.#io) : undefined;
+    if (line !== undefined) this.#printLine(`This broker runs here, and has written such a file:\n  ${line}`);
+  }
+
+  // A port that accepts connections but does not answer may belong to any program, so its protocol is tested.
+  async #examine(address: Address): Promise<void> {
+    const { host, port, state, isTls, isBroker = false, isExamined = false, error } = address;
+    if (state === 'connecting' || isTls || isBroker || isExamined || isAbsence(error)) return;
+    address.isExamined = true;
+    const { protocolAt } = await import('./port-protocol.ts');
+    const protocol = await protocolAt(host, port, this.#io.clock);
+    const current = this.#addresses.get(nameOf(address));
+    if (current !== undefined) Object.assign(current, { protocol, isExamined: true });
+  }
+}
+
+/** The code of the system error that caused a failed connection. */
+function codeOf(error: KafkaError | undefined): unknown {
+  const cause = error?.cause;
+  return cause instanceof Error && 'code' in cause ? cause.code : undefined;
+}
+
+export function isUnknownHost(error: KafkaError | undefined): boolean {
+  return ['ENOTFOUND', 'EAI_AGAIN'].includes(String(codeOf(error)));
+}
+
+/** True when the system refused the connection: no host or no process was found at the address. */
+function isAbsence(error: KafkaError | undefined): boolean {
+  return codeOf(error) !== undefined && codeOf(error) !== 'ECONNRESET' && codeOf(error) !== 'EPIPE';
+}
+
+interface Finding {
+  readonly text: string;
+  /** Tells whether waiting may help: 'some' = the program may become ready, 'little' = a broker may start there. */
+  readonly hope: 'some' | 'little' | 'none';
+}
+
+const LOCAL = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
+
+/** Returns `host:port`. Brokers announce 127.0.0.1 where people type localhost, so both get the same name. */
+function nameOf({ host, port }: NodeNews): string {
+  return `${LOCAL.test(host) ? 'localhost' : host}:${port}`;
+}
+
+/** The other protocol that the client recognised in the answer of a port; it does not try that port again. */
+function protocolToldBy(error: KafkaError | undefined): Address['protocol'] {
+  if (error?.message.includes('it speaks HTTP') === true) return 'HTTP';
+  return error?.message.includes('it speaks TLS') === true ? 'TLS' : undefined;
+}
+
+function textOf(address: Address, { env }: ToolIo): Finding {
+  const { host, port, state, error, isBroker = false } = address;
+  const { protocol = protocolToldBy(error) } = address;
+  const name = nameOf(address);
+  const failedLogin = failedLoginText(name, error);
+  if (failedLogin !== undefined) return { text: failedLogin, hope: 'none' };
+  if (protocol === 'HTTP') return { text: `${name} is an HTTP server, not a Kafka broker`, hope: 'none' };
+  if (protocol === 'TLS') {
+    const advice =
+      'put security.protocol=SSL (or SASL_SSL) into a file and name it with --command-config or OTTLA_COMMAND_CONFIG';
+    return { text: `${name} speaks TLS: ${advice}`, hope: 'none' };
+  }
+  if (isBroker) {
+    const advice = 'it may require a login: security.protocol=SASL_PLAINTEXT, sasl.mechanism and sasl.jaas.config';
+    return { text: `the broker at ${name} closes the connection; ${advice}`, hope: 'little' };
+  }
+  if (isAbsence(error)) {
+    const advice = LOCAL.test(host) ? `; ${startAdvice(port, env)}` : '';
+    return { text: `no broker at ${name}${advice}`, hope: 'little' };
+  }
+  if (state === 'connecting') return { text: `${name} does not answer`, hope: 'little' };
+  return { text: `${name} accepts connections and does not answer`, hope: 'some' };
+}

@@ -1,0 +1,26 @@
+import { silentLogger } from '../../../base/logger.ts';
+import type { ClientLogger, NodeNews } from '../../../client/environment.ts';
+import { isRetriable } from '../../../network/errors.ts';
+import type { ToolIo } from '../tool.ts';
+import { clientLogger } from './client-logger.ts';
+
+/** While a broker is away there is a warning every second. After a longer pause the broker was back in between. */
+const NEWS_PAUSE_MS = 5000;
+
+/**
+ * The logger of ottla's own commands. It reports a lost broker once, while Kafka's clients log two warnings a second. At a
+ * terminal it tells more.
+ */
+export function connectionNews(command: string, io: ToolIo): ClientLogger {
+  if (io.terminal.stderr) return clientLogger(io);
+  const lastFailureMs = new Map<string, number>();
+  const nodeNews = ({ state, host, port, error }: NodeNews): void => {
+    if (state !== 'failed' || !isRetriable(error)) return;
+    const address = `${host}:${port}`;
+    const nowMs = io.clock.monotonicMs();
+    const isNews = nowMs - (lastFailureMs.get(address) ?? Number.NEGATIVE_INFINITY) > NEWS_PAUSE_MS;
+    lastFailureMs.set(address, nowMs);
+    if (isNews) io.stderr.write(`${command}: the broker at ${address} does not answer; trying again until it does\n`);
+  };
+  return { ...silentLogger, nodeNews };
+}

@@ -1,0 +1,69 @@
+import { silentLogger } from '../../../base/logger.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { KafkaClient } from '../../../client/index.ts';
+import { javaMessageOf } from '../java/errors.ts';
+import { isListening, startAdvice } from '../local-nodes/local-broker.ts';
+import { readCommandConfig } from '../options/command-config.ts';
+import type { ClusterOptions } from '../records/topic-client.ts';
+import { systemFailureOf } from '../system-failure.ts';
+import { ToolExit, type ToolIo } from '../tool.ts';
+import { clientLogger } from './client-logger.ts';
+import { chooseAddress } from './default-address.ts';
+
+/** A running broker answers within milliseconds, so a minute would be too long to wait for a missing one. */
+const TIMEOUT_MS = '10000';
+
+/** Refuses addresses where nothing listens, so that no client keeps retrying them. Throws ToolExit. */
+export async function checkReachable(command: string, addresses: string, io: ToolIo): Promise<void> {
+  const endpoints = addresses.split(',').flatMap((address) => parseHostPort(address.trim()) ?? []);
+  if (endpoints.length === 0) {
+    const received = JSON.stringify(addresses);
+    throw new ToolExit(1, { stderr: `${command}: a broker's address is HOST:PORT, received ${received}\n` });
+  }
+  const answers = await Promise.all(endpoints.map(({ host, port }) => isListening(host, port)));
+  if (answers.some(Boolean)) return;
+  const { lookup } = await import('node:dns/promises');
+  const hosts = [...new Set(endpoints.map(({ host }) => host))];
+  const found = await Promise.all(hosts.map((host) => lookup(host).catch(() => undefined)));
+  if (!found.some(Boolean)) {
+    throw new ToolExit(1, { stderr: `${command}: there is no host named ${hosts.join(' or ')}\n` });
+  }
+  const advice = startAdvice(endpoints[0]?.port ?? 0, io.env);
+  throw new ToolExit(1, { stderr: `${command}: no broker at ${addresses}; ${advice}\n` });
+}
+
+/**
+ * Runs `use` with an admin client for one of ottla's own commands. A failure is one sentence and exit code 1. Without
+ * an address in the options or in the file of settings, the default address is used.
+ */
+export async function withOwnAdmin<T>(
+  command: string,
+  options: Partial<ClusterOptions>,
+  io: ToolIo,
+  use: (admin: KafkaClient) => Promise<T>,
+): Promise<T> {
+  let admin: KafkaClient | undefined;
+  try {
+    const fromFile = readCommandConfig(options.commandConfig, io);
+    const addresses = options.bootstrapServer ?? fromFile.get('bootstrap.servers') ?? (await chooseAddress(io));
+    await checkReachable(command, addresses, io);
+    const properties = new Map([
+      ['default.api.timeout.ms', TIMEOUT_MS],
+      ['request.timeout.ms', TIMEOUT_MS],
+      ...fromFile,
+      ...Object.entries(options.commandProperty ?? {}),
+      ['bootstrap.servers', addresses],
+    ]);
+    admin = await KafkaClient.create('admin', properties, {
+      clock: io.clock,
+      random: io.random,
+      logger: io.terminal.stderr ? clientLogger(io) : silentLogger,
+    });
+    return await use(admin);
+  } catch (error) {
+    if (error instanceof ToolExit) throw error;
+    throw new ToolExit(1, { stderr: `${command}: ${systemFailureOf(error) ?? javaMessageOf(error)}\n` });
+  } finally {
+    admin?.close();
+  }
+}

@@ -1,0 +1,57 @@
+import type { KafkaClient } from '../../../client/client.ts';
+import { exceptionName } from '../../../network/errors.ts';
+import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { JoptError } from '../options/jopt-error.ts';
+import { plainError } from '../plain-error.ts';
+import { sayFailure, type ToolIo } from '../tool.ts';
+
+/** The data that every action of kafka-consumer-groups needs. */
+export interface GroupsContext {
+  readonly client: KafkaClient;
+  readonly io: ToolIo;
+  /** The time limit of each call, from `--timeout`. */
+  readonly timeoutMs: number;
+  /** True for `--output json`. */
+  readonly json: boolean;
+}
+
+/** The text in a column that has no value. */
+export const MISSING = '-';
+
+/** Formats a failure like Java's Throwable.toString. */
+export function throwableText(error: unknown): string {
+  if (error instanceof JoptError) return `${error.className}: ${error.message}`;
+  const className = error instanceof JavaException ? error.className : exceptionName(error);
+  return `${className}: ${javaMessageOf(error)}`;
+}
+
+/** Formats a failure with its causes, like the start of a Java stack trace. */
+function traceText(error: unknown): string {
+  return javaTrace(error, throwableText(error));
+}
+
+/** Wraps a failure in a java.lang.RuntimeException. */
+export function runtimeException(error: unknown): JavaException {
+  return new JavaException('java.lang.RuntimeException', throwableText(error), { cause: error });
+}
+
+/** Wraps a failure like the futures of Kafka's admin client do. */
+export function futureException(error: unknown): JavaException {
+  return new JavaException(EXECUTION_EXCEPTION, throwableText(error), { cause: error });
+}
+
+const EXECUTION_EXCEPTION = executionException(new Error()).className;
+
+/** Prints an empty line and `Error: …` on stdout, and the failure with its causes on stderr. A terminal gets one sentence. */
+export function printError(io: ToolIo, message: string, error?: unknown): void {
+  if (!(io.terminal.stdout && io.terminal.stderr)) io.stdout.write(`\nError: ${message}\n`);
+  if (io.terminal.stderr) sayFailure(io, error === undefined ? plainError(message) : reasonOf(error));
+  else if (error !== undefined) io.stderr.write(`${traceText(error)}\n`);
+}
+
+/** The length of the longest text, but at least `minimum`. */
+export function columnWidth(minimum: number, texts: Iterable<string>): number {
+  let width = minimum;
+  for (const text of texts) width = Math.max(width, text.length);
+  return width;
+}

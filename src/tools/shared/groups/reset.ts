@@ -1,0 +1,402 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { inHashMapOrder } from '../../../base/java/hash.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { alterConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
+import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
+import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
+import { namedError } from '../../../network/errors.ts';
+import { requireConsumerGroup } from '../../kafka/consumer-groups/describe.ts';
+import { illegalArgument, JavaException } from '../java/errors.ts';
+import { logLine } from '../java/log-line.ts';
+import { readToolFile } from '../json-file.ts';
+import { printJson } from '../json-output.ts';
+import { warnOfFile } from '../options/command-config.ts';
+import { type Progress, withProgress } from '../terminal/progress.ts';
+import { askYesNo, draw, terminalTable } from '../terminal/terminal.ts';
+import { ToolExit, type ToolIo } from '../tool.ts';
+import { comparePartitions, inPartitionHashOrder } from '../topics/partitions.ts';
+import { columnWidth, futureException, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
+import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
+import { committedOffsets, logOffsets, partitionNames, topicsOf, withTopicName } from './offsets.ts';
+import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
+
+/** The offsets that `--reset-offsets` sets. */
+export type ResetScenario =
+  | { readonly kind: 'to-offset'; readonly offset: number }
+  | { readonly kind: 'to-earliest' | 'to-latest' | 'to-current' }
+  | { readonly kind: 'shift-by'; readonly count: number }
+  | { readonly kind: 'to-datetime' | 'by-duration' | 'from-file'; readonly text: string };
+
+export interface ResetRequest {
+  readonly groups: readonly string[];
+  /** The values of all `--group` options. The format of a CSV plan depends on their number. */
+  readonly groupOptions: readonly string[];
+  readonly allTopics: boolean;
+  /** The values of `--topic`: `topic` or `topic:0,1`. */
+  readonly topics: readonly string[];
+  /** undefined when no scenario was given. This is only an error when offsets are planned for a group. */
+  readonly scenario: ResetScenario | undefined;
+  readonly execute: boolean;
+  readonly exportCsv: boolean;
+  /** True when a person is asked whether to execute the plan after it was shown. */
+  readonly asksBack: boolean;
+  /** Ends the tool with a message and the usage table, or asks the user for the missing option. */
+  readonly refuseOrAsk: (message: string, missing: 'scope' | 'scenario') => never;
+}
+
+export const NO_SCENARIO =
+  "Option '[reset-offsets]' requires one of the following scenarios: [[to-current], [to-earliest], [to-offset], " +
+  '[shift-by], [from-file], [to-datetime], [by-duration], [to-latest]]';
+const RESETTER_LOGGER = 'org.apache.kafka.tools.GroupOffsetsResetter';
+
+/** Parses partitions such as `topic:0,2`. Throws IllegalArgumentException. */
+export function parseTopicPartitions(text: string): TopicPartition[] {
+  const parts = text.split(':');
+  while (parts.length > 1 && parts.at(-1) === '') parts.pop();
+  const [topic, numbers] = parts;
+  if (parts.length !== 2 || topic === undefined || numbers === undefined) {
+    throw illegalArgument(`Invalid topic arg '${text}', expected topic name and partitions`);
+  }
+  return numbers.split(',').map((number) => {
+    if (/^[+-]?\d+$/.test(number) && Math.abs(Number(number)) <= 0x7fffffff)
+      return { topic, partition: Number(number) };
+    throw illegalArgument(`Invalid partition '${number}' specified in topic arg '${text}''`);
+  });
+}
+
+/** Offsets by `topic-partition`. */
+type OffsetsByPartition = ReadonlyMap<string, number>;
+
+export interface GroupPlan {
+  readonly group: string;
+  /** The offsets before the change. Only a terminal shows them. */
+  readonly before: OffsetsByPartition;
+  readonly offsets: readonly PlannedOffset[];
+}
+
+/** Runs `--reset-offsets`: plans the new offsets, sets them unless it is a dry run, and prints the plan. */
+export async function resetOffsets(context: GroupsContext, request: ResetRequest): Promise<void> {
+  const { client, timeoutMs, io } = context;
+  const described = await describeConsumerGroups(client, request.groups, { timeoutMs });
+  const plans: GroupPlan[] = [];
+  await withProgress(io, { what: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
+    for (const [group, description] of described) {
+      const before = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
+      plans.push({ group, before, offsets: await planOf(context, request, group, description, progress) });
+      progress.advanceTo(plans.length);
+    }
+  });
+  await printPlans(context, request, plans);
+  if (!request.asksBack || plans.every(({ offsets }) => offsets.length === 0)) return;
+  await askBeforeReset(io);
+  for (const { group, offsets } of plans) if (offsets.length > 0) await setOffsets(context, group, offsets);
+}
+
+/** Asks a person who has seen the plan. The answer no ends the tool. */
+export async function askBeforeReset(io: ToolIo): Promise<void> {
+  if (!(await askYesNo(io, 'Set these offsets?'))) throw new ToolExit(1, { reason: 'no offsets were changed' });
+}
+
+export async function currentOffsets(context: GroupsContext, group: string): Promise<OffsetsByPartition> {
+  return new Map(
+    [...(await committedOffsets(context, group))].map(([name, { committed }]) => [name, committed.offset]),
+  );
+}
+
+async function planOf(
+  context: GroupsContext,
+  request: ResetRequest,
+  group: string,
+  description: Result<GroupDescription>,
+  progress: Progress,
+): Promise<readonly PlannedOffset[]> {
+  if (description instanceof KafkaError && description.errorName !== 'GROUP_ID_NOT_FOUND') {
+    throw runtimeException(futureException(description));
+  }
+  if (!(description instanceof KafkaError))
+    requireConsumerGroup(description, (error) => runtimeException(futureException(error)));
+  const state = description instanceof KafkaError ? 'Dead' : description.state;
+  if (state === 'Empty' || state === 'Dead') return resetGroup(context, request, group);
+  const must = `Assignments can only be reset if the group '${group}' is inactive`;
+  progress.makeRoom();
+  printError(context.io, `${must}, but the current state is ${state}.`);
+  return [];
+}
+
+/** Prints the new offsets as a table, as CSV or as JSON. */
+export async function printPlans(
+  { io, json }: GroupsContext,
+  request: Pick<ResetRequest, 'exportCsv' | 'groupOptions'>,
+  plans: readonly GroupPlan[],
+  fixedWidths?: { readonly group: number; readonly topic: number; readonly offset: number },
+): Promise<void> {
+  const sorted = plans.flatMap((plan) => plan.offsets);
+  if (json) {
+    printJson(io, sorted);
+    return;
+  }
+  const offsets = inKafkaOrder(plans);
+  if (request.exportCsv) {
+    const withGroup = request.groupOptions.length !== 1;
+    io.stdout.write(`${offsets.map((planned) => csvLine(planned, withGroup)).join('')}\n`);
+    return;
+  }
+  if (io.terminal.stdout) {
+    const rows = plans.flatMap(({ group, before, offsets }) =>
+      offsets.map(({ topic, partition, offset }) => {
+        const old = before.get(partitionName(topic, partition));
+        return [group, topic, `${partition}`, old === undefined ? MISSING : `${old}`, `${offset}`];
+      }),
+    );
+    const head = [{ title: 'Group', leaveOut: 1 }, 'Topic', 'Partition', 'Old offset', 'New offset'];
+    if (rows.length > 0) draw(io, await terminalTable(head, rows, io.columns));
+    return;
+  }
+  const groupWidth =
+    fixedWidths?.group ??
+    columnWidth(
+      15,
+      plans.map((plan) => plan.group),
+    );
+  const topicWidth =
+    fixedWidths?.topic ??
+    columnWidth(
+      15,
+      offsets.map((planned) => planned.topic),
+    );
+  const row = (group: string, topic: string, partition: string, offset: string) => {
+    io.stdout.write(
+      `\n${group.padEnd(groupWidth)} ${topic.padEnd(topicWidth)} ${partition.padEnd(10)} ${offset.padEnd(fixedWidths?.offset ?? 0)}`,
+    );
+  };
+  if (plans.length > 0) row('GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET');
+  for (const { group, topic, partition, offset } of offsets) row(group, topic, String(partition), String(offset));
+  io.stdout.write('\n');
+}
+
+/** Orders the offsets like Kafka's tool, which keeps them in Java hash maps by group and by partition. */
+function inKafkaOrder(plans: readonly GroupPlan[]): PlannedOffset[] {
+  return inHashMapOrder(plans, ({ group }) => group).flatMap(({ offsets }) => inPartitionHashOrder(offsets));
+}
+
+async function resetGroup(context: GroupsContext, request: ResetRequest, group: string): Promise<PlannedOffset[]> {
+  const partitions = await scopeOf(context, request, group);
+  await checkPartitions(context, partitions);
+  const scenario = request.scenario ?? request.refuseOrAsk(NO_SCENARIO, 'scenario');
+  const planned = await planOffsets(context, {
+    scenario,
+    group,
+    groupOptions: request.groupOptions,
+    partitions,
+    currentOffsets: () => currentOffsets(context, group),
+  });
+  if (request.execute) await setOffsets(context, group, planned);
+  return planned;
+}
+
+export async function setOffsets(
+  { client, timeoutMs }: GroupsContext,
+  group: string,
+  planned: readonly PlannedOffset[],
+) {
+  const results = await alterConsumerGroupOffsets(client, group, planned, { timeoutMs });
+  const failed = [...results].filter(([, result]) => result instanceof KafkaError);
+  const error = failed[0]?.[1];
+  if (error === undefined) return;
+  const text = `Failed altering group offsets for the following partitions: [${failed.map(([name]) => name).join(', ')}]`;
+  throw error.errorName.endsWith('_AUTHORIZATION_FAILED') ? new KafkaError(error.errorName, text) : error;
+}
+
+async function scopeOf(context: GroupsContext, request: ResetRequest, group: string): Promise<TopicPartition[]> {
+  if (request.allTopics) return [...(await committedOffsets(context, group)).values()];
+  if (request.topics.length > 0) return partitionsOfTopics(context, request.topics);
+  if (request.scenario?.kind !== 'from-file') {
+    request.refuseOrAsk('One of the reset scopes should be defined: --all-topics, --topic.', 'scope');
+  }
+  return [];
+}
+
+/** The partitions that the values of `--topic` mean. */
+export async function partitionsOfTopics(context: GroupsContext, texts: readonly string[]): Promise<TopicPartition[]> {
+  const named = texts.filter((text) => text.includes(':')).flatMap(parseTopicPartitions);
+  const whole = texts.filter((text) => !text.includes(':'));
+  if (whole.length === 0) return named;
+  const { client, timeoutMs } = context;
+  for (const [topic, result] of await describeTopics(client, whole, { timeoutMs })) {
+    if (result instanceof KafkaError) throw await withTopicName(context, [topic], result);
+    for (const { partition } of result.partitions) named.push({ topic: result.name, partition });
+  }
+  return named;
+}
+
+/** Throws when a partition does not exist or has no leader. */
+export async function checkPartitions(context: GroupsContext, partitions: readonly TopicPartition[]): Promise<void> {
+  if (partitions.length === 0) return;
+  const { all, withLeader } = partitionNames(
+    await topicsOf(context, partitions).catch(async (error: unknown) => {
+      throw await withTopicName(
+        context,
+        partitions.map(({ topic }) => topic),
+        error,
+      );
+    }),
+  );
+  const names = partitions.map(({ topic, partition }) => partitionName(topic, partition));
+  const missing = names.filter((name) => !all.has(name));
+  if (missing.length > 0) {
+    throw namedError('UNKNOWN_TOPIC_OR_PARTITION', `The partitions "${missing.join(',')}" do not exist`);
+  }
+  const leaderless = names.filter((name) => !withLeader.has(name));
+  if (leaderless.length > 0) {
+    throw namedError('LEADER_NOT_AVAILABLE', `The partitions "${leaderless.join(',')}" have no leader`);
+  }
+}
+
+type Offset = TopicPartition & { readonly offset: number };
+
+/** The facts from which the new offsets of a group of any kind are planned. */
+interface PlanInput extends Pick<ResetRequest, 'groupOptions'> {
+  readonly scenario: ResetScenario;
+  readonly group: string;
+  readonly partitions: readonly TopicPartition[];
+  readonly currentOffsets: () => Promise<OffsetsByPartition>;
+}
+
+/** The new offsets of a group, sorted by partition. Nothing is changed. */
+export async function planOffsets(context: GroupsContext, input: PlanInput): Promise<PlannedOffset[]> {
+  const offsets = await newOffsets(context, input);
+  return offsets.map((offset) => ({ group: input.group, ...offset })).sort(comparePartitions);
+}
+
+async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Offset[]> {
+  const { scenario, partitions } = input;
+  switch (scenario.kind) {
+    case 'to-offset':
+      return clamped(
+        context,
+        withOffset(partitions, () => scenario.offset),
+      );
+    case 'to-earliest':
+      return at(context, partitions, OffsetSpec.EARLIEST);
+    case 'to-latest':
+      return at(context, partitions, OffsetSpec.LATEST);
+    case 'shift-by':
+      return shifted(context, await input.currentOffsets(), partitions, scenario.count);
+    case 'to-datetime':
+      return atTime(context, partitions, timeOf(scenario.kind, scenario.text));
+    case 'by-duration': {
+      const durationMs = timeOf(scenario.kind, scenario.text);
+      return atTime(context, partitions, Math.floor(context.io.clock.nowMs() - durationMs));
+    }
+    case 'from-file':
+      return fromFile(context, input, scenario.text);
+    case 'to-current':
+      return current(context, await input.currentOffsets(), partitions);
+  }
+}
+
+function withOffset(partitions: readonly TopicPartition[], offsetOf: (name: string) => number): Offset[] {
+  return partitions.map(({ topic, partition }) => ({
+    topic,
+    partition,
+    offset: offsetOf(partitionName(topic, partition)),
+  }));
+}
+
+async function at(context: GroupsContext, partitions: readonly TopicPartition[], timestamp: number): Promise<Offset[]> {
+  const offsets = await logOffsets(context, partitions, timestamp);
+  return withOffset(partitions, (name) => offsets.get(name) ?? 0);
+}
+
+// Kafka's tool wraps a ParseException, but not the exception of Duration.parse.
+export function timeOf(option: 'to-datetime' | 'by-duration', text: string): number {
+  try {
+    return option === 'to-datetime' ? parseDateTime(text) : parseDurationMs(text);
+  } catch (error) {
+    if (!(error instanceof TimeFormatError)) throw error;
+    // Kafka's messages do not explain the format. A person sees the innermost cause, so the explanation goes there.
+    const cause = new Error(`--${option} was ${JSON.stringify(text)}. ${timeProblem(option, text)}`);
+    const exception = new JavaException(error.exception, error.message, { cause });
+    throw error.exception === 'java.text.ParseException' ? runtimeException(exception) : exception;
+  }
+}
+
+async function atTime(context: GroupsContext, partitions: readonly TopicPartition[], timeMs: number) {
+  const found = await logOffsets(context, partitions, timeMs);
+  const missing = partitions.filter(({ topic, partition }) => (found.get(partitionName(topic, partition)) ?? -1) < 0);
+  for (const { topic, partition } of missing) {
+    const what = `Partition ${partition} from topic ${topic} is empty.`;
+    context.io.stdout.write(`\nWarn: ${what} Falling back to latest known offset.\n`);
+  }
+  const ends = await logOffsets(context, missing, OffsetSpec.LATEST);
+  return withOffset(partitions, (name) => ends.get(name) ?? found.get(name) ?? 0);
+}
+
+async function shifted(
+  context: GroupsContext,
+  committed: OffsetsByPartition,
+  partitions: readonly TopicPartition[],
+  count: number,
+) {
+  const shiftedOffsets = withOffset(partitions, (name) => {
+    const found = committed.get(name);
+    if (found !== undefined) return found + count;
+    throw illegalArgument(`Cannot shift offset for partition ${name} since there is no current committed offset`);
+  });
+  return clamped(context, shiftedOffsets);
+}
+
+async function current(context: GroupsContext, committed: OffsetsByPartition, partitions: readonly TopicPartition[]) {
+  const missing = partitions.filter(({ topic, partition }) => !committed.has(partitionName(topic, partition)));
+  const ends = await logOffsets(context, missing, OffsetSpec.LATEST);
+  return withOffset(partitions, (name) => committed.get(name) ?? ends.get(name) ?? 0);
+}
+
+async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInput, path: string) {
+  const plan = readPlan(context, path, groupOptions).get(group);
+  if (plan === undefined) {
+    printError(context.io, `No reset plan for group ${group} found.`);
+    return [];
+  }
+  if (plan.some(({ offset }) => offset < 0)) throw illegalArgument('Invalid negative offset');
+  const latest = new Map(plan.map((planned) => [partitionName(planned.topic, planned.partition), planned]));
+  return clamped(context, [...latest.values()]);
+}
+
+/** The plan of each run, by group. A plan for many groups is read once. */
+const PLANS = new WeakMap<GroupsContext, Map<string, PlannedOffset[]>>();
+
+function readPlan(context: GroupsContext, path: string, groups: readonly string[]): Map<string, PlannedOffset[]> {
+  const byGroup = PLANS.get(context) ?? new Map<string, PlannedOffset[]>();
+  if (PLANS.has(context)) return byGroup;
+  const warn = (problem: string) => warnOfFile(context.io, `${path} ${problem}`);
+  try {
+    for (const planned of parsePlan(readToolFile(path, context.io), groups, warn))
+      getOrInsert(byGroup, planned.group, () => []).push(planned);
+  } catch (error) {
+    throw error instanceof JavaException ? runtimeException(error) : error;
+  }
+  PLANS.set(context, byGroup);
+  return byGroup;
+}
+
+/** Replaces offsets outside the log by the nearest end of the log, and prints a warning. */
+async function clamped(context: GroupsContext, requested: readonly Offset[]): Promise<Offset[]> {
+  const starts = await logOffsets(context, requested, OffsetSpec.EARLIEST);
+  const ends = await logOffsets(context, requested, OffsetSpec.LATEST);
+  return requested.map(({ topic, partition, offset }) => {
+    const name = partitionName(topic, partition);
+    const start = starts.get(name) ?? 0;
+    const end = ends.get(name) ?? offset;
+    const move = (side: string, value: number) => {
+      const text = `New offset (${offset}) is ${side} offset for topic partition ${name}. Value will be set to ${value}.`;
+      logLine(context.io, 'WARN', text, RESETTER_LOGGER);
+      return { topic, partition, offset: value };
+    };
+    if (offset > end) return move('higher than latest', end);
+    if (offset < start) return move('lower than earliest', start);
+    return { topic, partition, offset };
+  });
+}

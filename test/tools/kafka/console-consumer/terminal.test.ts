@@ -1,0 +1,56 @@
+/** Goal: the console tools print short messages for people at a terminal, and the texts of Kafka's tools for programs. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
+import { KafkaClient } from '../../../../src/client/index.ts';
+import { tool as consumer } from '../../../../src/tools/kafka/console-consumer/command.ts';
+import { tool as producer } from '../../../../src/tools/kafka/console-producer/command.ts';
+import { freePort } from '../../../support/processes.ts';
+import { ToolBench } from '../../../support/tool-bench.ts';
+import { runCaptured } from '../../../support/tool-io.ts';
+
+let bench: ToolBench;
+
+beforeAll(async () => {
+  bench = await ToolBench.start([{ name: 'orders', partitions: 3 }]);
+});
+afterAll(() => bench.close());
+
+const READ_ALL = ['--topic', 'orders', '--from-beginning', '--timeout-ms', '1000'];
+
+test('typed lines can be edited and are spread over the partitions', async () => {
+  const typed = await bench.run(producer, ['--topic', 'orders'], { stdin: 'abc\x1b[D\x1b[DX\r2\r3\r', terminal: true });
+  expect(typed).toMatchObject({ code: 0, stderr: '' });
+  const print = ['--formatter-property', 'print.partition=true', '--max-messages', '3'];
+  const { stdout } = await bench.run(consumer, ['--topic', 'orders', '--from-beginning', ...print]);
+  expect(stdout.split('\n').toSorted()).toEqual(['', 'Partition:0\taXbc', 'Partition:1\t2', 'Partition:2\t3']);
+});
+
+test('at a terminal, a timeout after the last record is not an error', async () => {
+  const atTerminal = await bench.run(consumer, READ_ALL, { terminal: true });
+  expect(atTerminal.code).toBe(0);
+  expect(atTerminal.stderr).toMatch(/^Processed a total of \d messages\n$/);
+  const piped = await bench.run(consumer, READ_ALL);
+  expect(piped.stderr).toMatch(
+    /^The consumer rebalance protocol \(KIP-848\)[^\n]*\n\[[^\]]*\] ERROR Error processing message, terminating consumer process: [^\n]*\norg\.apache\.kafka\.common\.errors\.TimeoutException\nProcessed a total of \d messages\n$/,
+  );
+});
+
+test('a timeout before a broker has answered leaves the reason on the screen', async () => {
+  const nowhere = ['--bootstrap-server', `localhost:${await freePort()}`];
+  const { stderr } = await runCaptured(consumer, [...nowhere, '--topic', 't', '--timeout-ms', '700'], {
+    terminal: true,
+  });
+  expect(stderr).toMatch(
+    /^no broker at localhost:\d+; "ottla serve --port \d+" starts one\nProcessed a total of 0 messages\n$/,
+  );
+});
+
+test('a misspelt topic is reported and not created', async () => {
+  const { stderr } = await bench.run(consumer, ['--topic', 'ordres', '--timeout-ms', '1500'], { terminal: true });
+  expect(stderr).toBe(
+    'no topic is named "ordres"; did you mean orders?\nWaiting until it is created.\nProcessed a total of 0 messages\n',
+  );
+  const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
+  expect((await listTopics(client)).map(({ name }) => name)).toEqual(['orders']);
+  client.close();
+});
