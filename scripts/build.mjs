@@ -85,8 +85,8 @@ const packagesStayOutside = {
 
 /** Parts of ottla that are loaded when they are first used, by their source files. Each is a bundle. */
 const LATE_PARTS = new Map([
-  [join(root, 'src/page/index.ts'), 'page'],
-  [join(root, 'src/page/site.ts'), 'site'],
+  [join(root, 'src/node/http/index.ts'), 'page'],
+  [join(root, 'src/node/http/site.ts'), 'site'],
   [join(root, 'src/registry/index.ts'), 'registry'],
 ]);
 

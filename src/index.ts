@@ -20,7 +20,7 @@ export type { FaultOptions } from './testing/faults.ts';
 export type { GroupExpectation } from './testing/group-expectation.ts';
 export type { ClearOptions } from './testing/options.ts';
 export type { Content, RecordToWrite, StoredRecord } from './testing/records.ts';
-export type { AclRule, ClientOptions, SecurityOptions } from './testing/security.ts';
+export type { AclRule, ClientOptions, SecurityOptions } from './testing/security-options.ts';
 export { type Broker, type StartBrokerOptions, startBroker } from './testing/start-broker.ts';
 export { type RunningCluster, type StartClusterOptions, startCluster } from './testing/start-cluster.ts';
 export type { SuiteHelpers, WaitOptions } from './testing/suite-helpers.ts';

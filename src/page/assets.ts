@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import type { Answer } from './http/answer.ts';
-import { pagePolicy } from './http/security.ts';
-import type { CheckedRequest } from './http/server.ts';
+import type { Answer } from '../http/answer.ts';
+import { pagePolicy } from '../http/cross-site.ts';
+import type { CheckedRequest } from '../http/server.ts';
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/index.html': 'text/html; charset=utf-8',

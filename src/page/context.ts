@@ -5,8 +5,8 @@ import type { BrokerServer } from '../broker/broker-server.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Allowed } from '../client/refusals/allowed.ts';
 import type { Terminal } from '../doctor/words.ts';
+import type { Route } from '../http/answer.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
-import type { Route } from './http/answer.ts';
 
 /** The things that the parts of the page share. */
 export interface PageContext {

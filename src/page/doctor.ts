@@ -3,14 +3,14 @@ import type { ClientProblem } from '../broker/listeners/client-problems.ts';
 import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';
+import { askPage } from '../http/client.ts';
+import { interBrokerAddress } from '../node/http/client-settings.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
-import { interBrokerAddress } from './access/own-client.ts';
 import type { Diagnosis } from './api.ts';
 import { processFacts } from './cluster/process-facts.ts';
 import type { PageContext, PagePart } from './context.ts';
 import { otherPages } from './hello.ts';
-import { askPage } from './http/ask-page.ts';
 
 const MIN_AGE_MS = 5000;
 /** The part of the processor's time that diagnoses may take. In large clusters they come less often. */

@@ -1,9 +1,9 @@
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { connectOptions } from '../doctor/words.ts';
+import { schemeOf } from '../http/cross-site.ts';
 import type { Hello } from './api.ts';
 import type { PageContext, PagePart } from './context.ts';
-import { schemeOf } from './http/security.ts';
 
 /** The first answer: who is there? */
 export const hello: PagePart = (context) => [

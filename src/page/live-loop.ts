@@ -1,7 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import { isRetriable } from '../client/index.ts';
+import type { EventStream } from '../http/answer.ts';
 import type { PageContext } from './context.ts';
-import type { EventStream } from './http/answer.ts';
 
 const UPDATE_MS = 1000;
 /** The part of the time that updates may take. In large clusters they come less often. */

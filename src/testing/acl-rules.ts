@@ -13,7 +13,7 @@ import {
   OPERATIONS_BY_RESOURCE,
 } from '../protocol/acls.ts';
 import { unknownOption } from './options.ts';
-import type { AclRule, SecurityOptions } from './security.ts';
+import type { AclRule, SecurityOptions } from './security-options.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
 const RESOURCE_TYPES = [

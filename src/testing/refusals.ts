@@ -27,7 +27,7 @@ export async function clusterRefusals(
   { nodes }: LaunchedCluster,
   properties: Readonly<Record<string, string>>,
 ): Promise<string[]> {
-  const { askPage, routeOf } = await import('../page/http/ask-page.ts');
+  const { askPage, routeOf } = await import('../http/client.ts');
   const client = await KafkaClient.create('admin', new Map(Object.entries(properties)));
   const route = await routeOf(client).finally(() => client.close());
   const answers = nodes.map(async ({ host, port, state }) => {

@@ -11,16 +11,16 @@ import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-opti
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
 import { ownName } from '../cluster/processes/command-name.ts';
-import type { SecuredBroker } from '../node/secure-broker.ts';
-import { prepareSecurity, protectionWarning } from '../node/start-security.ts';
-import { PageDoor } from '../page/door.ts';
+import { PageDoor } from '../node/http/entry.ts';
+import { prepareSecurity, protectionWarning } from '../node/security/prepare.ts';
+import type { SecuredBroker } from '../node/security/secure-broker.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
 import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
 import { type FaultOptions, Faults } from './faults.ts';
 import { type ClearOptions, checkClear, reviewOptions, warnProcess } from './options.ts';
 import { brokerRefusals } from './refusals.ts';
-import { choiceOf, type SecurityOptions, wrongSecurity } from './security.ts';
+import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 

@@ -5,7 +5,7 @@ import type { SecurityChoice } from '../security/setup/choice.ts';
 import { createRules } from './acl-rules.ts';
 import { reviewOptions } from './options.ts';
 import { clusterRefusals } from './refusals.ts';
-import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security.ts';
+import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 

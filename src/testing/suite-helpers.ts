@@ -8,7 +8,7 @@ import { type GroupExpectation, groupStanding, isExpected, standingText } from '
 import { type ClearOptions, checkClear, checkOptions } from './options.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from './records.ts';
 import { encodeRecords } from './schemas.ts';
-import { type ClientOptions, clientOptionsOf } from './security.ts';
+import { type ClientOptions, clientOptionsOf } from './security-options.ts';
 import { TopicReader } from './topic-reader.ts';
 
 /** The time limit of a wait. */

@@ -9,8 +9,8 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { KafkaClient } from '../../src/client/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker, StartBrokerOptions } from '../../src/index.ts';
+import { PageDoor } from '../../src/node/http/entry.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
-import { PageDoor } from '../../src/page/door.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';

@@ -3,7 +3,7 @@ import { afterEach } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { Page } from '../../src/page/index.ts';
+import { Page } from '../../src/node/http/index.ts';
 
 /** Serves pages for a Kafka that is not in this process, as `ottla ui` does. They are closed after each test. */
 export function pageServers(

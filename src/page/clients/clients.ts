@@ -1,8 +1,8 @@
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import { type Answer, type EventStream, HttpError } from '../../http/answer.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
-import { type Answer, type EventStream, HttpError } from '../http/answer.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { findConnection, summariseClient, summariseClients } from './client-summaries.ts';
 import type { Wiretap } from './wiretap.ts';

@@ -1,8 +1,8 @@
+import { Slices } from '../../base/slices.ts';
+import type { EventStream } from '../../http/answer.ts';
 import type { ClusterEvent, ClusterHistory, ClusterView } from '../api.ts';
 import type { PageContext } from '../context.ts';
-import type { EventStream } from '../http/answer.ts';
 import { LiveLoop } from '../live-loop.ts';
-import { Slices } from '../slices.ts';
 import { activeController } from './active-controller.ts';
 import { viewOfImage, viewOfKafka } from './cluster-view.ts';
 import type { MetadataHistory } from './history.ts';

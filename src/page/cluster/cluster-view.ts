@@ -1,5 +1,6 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import type { Slices } from '../../base/slices.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { describeTopics, listTopics } from '../../client/admin/topics/list-topics.ts';
@@ -7,7 +8,6 @@ import type { KafkaClient } from '../../client/index.ts';
 import type { Allowed } from '../../client/refusals/allowed.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { ClusterNode, ClusterView } from '../api.ts';
-import type { Slices } from '../slices.ts';
 
 const MAX_PARTITIONS = 200;
 

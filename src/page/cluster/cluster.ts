@@ -1,5 +1,5 @@
+import { HttpError } from '../../http/answer.ts';
 import type { PagePart } from '../context.ts';
-import { HttpError } from '../http/answer.ts';
 import { ClusterFeed } from './cluster-feed.ts';
 import { MetadataHistory } from './history.ts';
 import { commandNode } from './node-commands.ts';

@@ -1,11 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
+import { Slices } from '../../base/slices.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { HttpError } from '../../http/answer.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { ClusterEvent, ClusterView } from '../api.ts';
-import { HttpError } from '../http/answer.ts';
-import { Slices } from '../slices.ts';
 import { type Change, changesOf, changeTexts } from './change-texts.ts';
 import { viewOfImage } from './cluster-view.ts';
 import { MetadataFiles } from './metadata-files.ts';

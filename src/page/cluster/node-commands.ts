@@ -1,14 +1,14 @@
+import { Slices } from '../../base/slices.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import { HttpError, type PageRequest } from '../../http/answer.ts';
+import { schemeOf } from '../../http/cross-site.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
 import type { PageContext } from '../context.ts';
-import { HttpError, type PageRequest } from '../http/answer.ts';
-import { schemeOf } from '../http/security.ts';
-import { Slices } from '../slices.ts';
 
 type Action = NodeCommand['action'];
 

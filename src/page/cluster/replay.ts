@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { Slices } from '../../base/slices.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';
@@ -7,7 +8,6 @@ import { Reader } from '../../protocol/reader.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
-import { Slices } from '../slices.ts';
 import type { BatchFile, MetadataFiles, SnapshotFile } from './metadata-files.ts';
 
 /** The controller that became active with an epoch. */

@@ -3,7 +3,7 @@ import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
 import { partitionName } from '../../client/index.ts';
 import { commandLine } from '../../doctor/words.ts';
-import { interBrokerAddress } from '../access/own-client.ts';
+import { interBrokerAddress } from '../../node/http/client-settings.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';

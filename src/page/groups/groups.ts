@@ -1,8 +1,8 @@
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import { partitionName } from '../../client/index.ts';
+import type { EventStream, PageRequest } from '../../http/answer.ts';
 import type { GroupsEvent, TimelineEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
-import type { EventStream, PageRequest } from '../http/answer.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { registryDecoding } from '../records/schema-decoding.ts';

@@ -2,8 +2,8 @@
 
 import { partitionName } from '../../client/types.ts';
 import { count, counted, durationText, nameText } from '../../doctor/words.ts';
+import { askPage, type OtherPage } from '../../http/client.ts';
 import type { ExplainedDeliveries, PartitionDeliveries } from '../api.ts';
-import { askPage, type OtherPage } from '../http/ask-page.ts';
 import { byPartition } from './group-summary.ts';
 import { memberName } from './member-name.ts';
 

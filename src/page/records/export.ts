@@ -1,9 +1,9 @@
 import type { Clock } from '../../base/clock.ts';
+import { Slices } from '../../base/slices.ts';
 import { recordToJson } from '../../client/record-json.ts';
+import type { Download } from '../../http/answer.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
-import type { Download } from '../http/answer.ts';
-import { Slices } from '../slices.ts';
 import { LogRecord } from './log-record.ts';
 import { batchesIn } from './logs.ts';
 import type { LogRange } from './newest-first.ts';

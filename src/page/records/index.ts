@@ -1,9 +1,9 @@
+import { Slices } from '../../base/slices.ts';
 import { connectOptions } from '../../doctor/words.ts';
+import { type Answer, HttpError, type PageRequest, type Route } from '../../http/answer.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
-import { type Answer, HttpError, type PageRequest, type Route } from '../http/answer.ts';
-import { Slices } from '../slices.ts';
 import { commandFor, describeRecord, type FoundRecord, findRecord, readersOf } from './detail.ts';
 import { exportRecords } from './export.ts';
 import { LiveRecords } from './live.ts';

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from '../../base/clock.ts';
+import { Slices } from '../../base/slices.ts';
 import { isRetriable } from '../../client/index.ts';
+import type { EventStream } from '../../http/answer.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
-import type { EventStream } from '../http/answer.ts';
-import { Slices } from '../slices.ts';
 import { type ClusterLogs, isInternalTopic, type ReadableLog } from './logs.ts';
 import { type LogRange, NewestFirst } from './newest-first.ts';
 import type { Query } from './query.ts';

@@ -1,7 +1,7 @@
+import type { Slices } from '../../base/slices.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary } from '../api.ts';
-import type { Slices } from '../slices.ts';
 import { LogRecord } from './log-record.ts';
 import { batchesIn, type ReadableLog } from './logs.ts';
 import type { Query } from './query.ts';

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 import { type Random, randomUuid } from '../../base/random.ts';
+import { Slices } from '../../base/slices.ts';
+import { type EventStream, HttpError } from '../../http/answer.ts';
 import type { SearchProgress } from '../api.ts';
-import { type EventStream, HttpError } from '../http/answer.ts';
-import { Slices } from '../slices.ts';
 import type { NewestFirst } from './newest-first.ts';
 
 /** A search pauses when it has found this many records. */

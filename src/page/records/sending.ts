@@ -1,11 +1,11 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
+import { HttpError } from '../../http/answer.ts';
 import { errorOf } from '../../network/errors.ts';
 import type { RecordDecoder } from '../../registry/index.ts';
 import { schemaHeader, withSchemaHeader } from '../../registry/serde/schema-marks.ts';
 import type { RecordPlace } from '../api.ts';
 import type { PageContext } from '../context.ts';
-import { HttpError } from '../http/answer.ts';
 import type { LogRecord } from './log-record.ts';
 
 /** Waiting for longer than this helps nobody who looks at a dialog. */

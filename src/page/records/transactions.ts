@@ -1,14 +1,14 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import type { Slices } from '../../base/slices.ts';
 import { listTransactions } from '../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
+import { HttpError } from '../../http/answer.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary, TransactionalRecord, TransactionState } from '../api.ts';
-import { HttpError } from '../http/answer.ts';
-import type { Slices } from '../slices.ts';
 import type { LogRecord } from './log-record.ts';
 import { batchesIn, type ProducedAt, type ReadableLog } from './logs.ts';
 

@@ -3,7 +3,7 @@ import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '
 import { createPartitions, createTopics, deleteTopics, describeTopics } from '../../client/admin/topics/list-topics.ts';
 import { deleteRecords } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { HttpError } from '../http/answer.ts';
+import { HttpError } from '../../http/answer.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

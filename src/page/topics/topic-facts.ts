@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { Slices } from '../../base/slices.ts';
 import { describeLogDirs } from '../../client/admin/cluster/cluster.ts';
 import { describeTopics, listTopics } from '../../client/admin/topics/list-topics.ts';
 import { listOffsets, OffsetSpec } from '../../client/admin/topics/offsets.ts';
@@ -7,7 +8,6 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { isInternalTopic } from '../records/logs.ts';
-import { Slices } from '../slices.ts';
 
 /** A partition while its facts are collected. */
 type PartitionFacts = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] };

@@ -1,6 +1,6 @@
+import type { EventStream } from '../../http/answer.ts';
 import type { TopicSummary, TopicsEvent } from '../api.ts';
 import type { PageContext } from '../context.ts';
-import type { EventStream } from '../http/answer.ts';
 import { LiveLoop } from '../live-loop.ts';
 import type { TopicReaders } from './readers.ts';
 import { GrowthRates, readTopics, summaryOf } from './topic-facts.ts';

@@ -1,6 +1,6 @@
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
+import type { Answer, PageRequest, Route } from '../../http/answer.ts';
 import type { PagePart } from '../context.ts';
-import type { Answer, PageRequest, Route } from '../http/answer.ts';
 import { addPartitions, changeConfigs, createTopic, deleteTopic, emptyTopic } from './changes.ts';
 import { TopicReaders } from './readers.ts';
 import { followTopic } from './topic-detail.ts';

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { type Access, clientVariables } from '../../security/setup/client-settings.ts';
 import type { FaultOptions } from '../faults.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
-import { choiceOf } from '../security.ts';
+import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 

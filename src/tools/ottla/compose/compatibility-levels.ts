@@ -3,7 +3,7 @@ import { clientOf } from '../../../cluster/cluster-client.ts';
 import { wantedLevel } from '../../../cluster/compose/planning/schema-registry.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { launcherAddress } from '../../../cluster/layout.ts';
-import { callPage, type OtherPage, routeOf } from '../../../page/http/ask-page.ts';
+import { callPage, type OtherPage, routeOf } from '../../../http/client.ts';
 import { registryUrl, type ServedRegistry } from './context.ts';
 
 const TIMEOUT_MS = 60_000;

@@ -2,9 +2,9 @@ import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Finding } from '../../../doctor/types.ts';
+import { askPage, type OtherPage, routeOf } from '../../../http/client.ts';
+import { PAGE_IS_OFF } from '../../../http/cross-site.ts';
 import type { Diagnosis } from '../../../page/api.ts';
-import { askPage, type OtherPage, routeOf } from '../../../page/http/ask-page.ts';
-import { PAGE_IS_OFF } from '../../../page/http/security.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 

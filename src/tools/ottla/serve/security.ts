@@ -1,7 +1,7 @@
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
-import type { SecuredBroker } from '../../../node/secure-broker.ts';
-import { prepareSecurity } from '../../../node/start-security.ts';
+import { prepareSecurity } from '../../../node/security/prepare.ts';
+import type { SecuredBroker } from '../../../node/security/secure-broker.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { ServeOptions } from './properties.ts';

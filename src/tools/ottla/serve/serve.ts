@@ -12,7 +12,7 @@ import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import { BrokerServer } from '../../../broker/broker-server.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
-import { protectionWarning } from '../../../node/start-security.ts';
+import { protectionWarning } from '../../../node/security/prepare.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
 import { announceFlagsChange } from '../../flags-change.ts';
 import { systemFailure, systemFailureOf } from '../../shared/options/ottla-command.ts';

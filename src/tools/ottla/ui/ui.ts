@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
 import { packageVersion } from '../../../base/package-version.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
-import { isLoopback, schemeOf } from '../../../page/http/security.ts';
+import { isLoopback, schemeOf } from '../../../http/cross-site.ts';
 import { withOwnAdmin } from '../../shared/connection/ottla-session.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
@@ -34,7 +34,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
     isLimited: (await allowedTo(admin)).isLimited,
     principal: principalOf(admin),
   }));
-  const { Page } = await import('../../../page/index.ts');
+  const { Page } = await import('../../../node/http/index.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
   const commandConfig = commandConfigPath(options.commandConfig, io);
   const page = new Page({

@@ -1,0 +1,27 @@
+import type { Clock } from './clock.ts';
+
+/** The longest time without a break. The page shares the event loop with the broker. */
+const SLICE_MS = 4;
+
+/** Divides a long job into short slices, so that the broker can serve its clients between them. */
+export class Slices {
+  readonly #clock: Clock;
+  #startMs: number;
+  /** True when nobody waits for the result any more. The job checks it after each {@link rest}. */
+  isStopped = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
+  }
+
+  /** True when the job has to wait for {@link rest} before it goes on. */
+  get isOver(): boolean {
+    return this.#clock.monotonicMs() - this.#startMs > SLICE_MS;
+  }
+
+  async rest(): Promise<void> {
+    await new Promise<void>((resolve) => void this.#clock.schedule(1, resolve, true));
+    this.#startMs = this.#clock.monotonicMs();
+  }
+}

@@ -1,0 +1,76 @@
+import type { Permissions } from '../security/acls/authorizer.ts';
+
+/** A request to a route of the page. */
+export interface PageRequest {
+  readonly method: string;
+  /** The parts of the path that the route names, decoded. */
+  readonly params: Readonly<Record<string, string>>;
+  readonly query: URLSearchParams;
+  /** The permissions of the user; undefined for one who may do everything. */
+  readonly permissions: Permissions | undefined;
+  /** Reads the whole body. Throws {@link HttpError} when it is too large. */
+  body(): Promise<Buffer>;
+  /** Reads the body as JSON. Throws {@link HttpError} when it is not a JSON object. */
+  json(): Promise<Readonly<Record<string, unknown>>>;
+  /** Calls `run` once when the connection is closed or the response is complete. */
+  onClose(run: () => void): void;
+}
+
+/** Sends server-sent events to one browser tab. */
+export interface EventStream {
+  /**
+   * Sends an event, unless the browser has not read the earlier ones: then it is dropped, and false is returned. A stream
+   * so never holds much memory.
+   */
+  send(event: string, data: unknown): boolean;
+  readonly isClosed: boolean;
+  onClose(run: () => void): void;
+  /** Ends the stream. Browsers then connect again, unless the last event told them not to. */
+  end(): void;
+}
+
+/** Writes a file for the user piece by piece. */
+export interface Download {
+  /** Resolves when the browser has read enough to go on; false when it is gone. */
+  write(text: string): Promise<boolean>;
+}
+
+export type Answer =
+  | { readonly json: unknown; readonly status?: number }
+  | {
+      readonly content: string | Buffer;
+      readonly contentType: string;
+      readonly status?: number;
+      readonly headers?: Readonly<Record<string, string>>;
+    }
+  | { readonly events: (stream: EventStream) => void | Promise<void> }
+  | { readonly fileName: string; readonly contentType: string; readonly write: (file: Download) => Promise<void> };
+
+export interface Route {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  /** The path; a part that begins with a colon matches any text: `/_/topics/:topic`. */
+  readonly path: string;
+  readonly handle: (request: PageRequest) => Answer | Promise<Answer>;
+}
+
+/** An error that becomes the answer to a request: a status and a text that says what was wrong. */
+export class HttpError extends Error {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+
+  constructor(status: number, message: string, headers: Readonly<Record<string, string>> = {}) {
+    super(message);
+    this.status = status;
+    this.headers = headers;
+  }
+}
+
+/**
+ * The status for an error that a client can understand; undefined for an unexpected one. Errors come from several bundles, whose
+ * classes are not the same, so this looks at their fields: those of {@link HttpError}, and the `errorName` of a KafkaError.
+ */
+export function statusOf(error: unknown): number | undefined {
+  if (!(error instanceof Error)) return undefined;
+  if ('status' in error && typeof error.status === 'number') return error.status;
+  return 'errorName' in error ? 422 : undefined;
+}

@@ -1,0 +1,282 @@
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { Clock, Timer } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
+import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
+import { type Area, areaOf } from '../page/access.ts';
+import type { Permissions } from '../security/acls/authorizer.ts';
+import { type Answer, type Download, HttpError, type PageRequest, statusOf } from './answer.ts';
+import { type RequestHead, refusalOf, SECURITY_HEADERS, schemeOf } from './cross-site.ts';
+import { ResponseEvents } from './event-stream.ts';
+import { RECHECK_MS } from './logins.ts';
+
+/** A request must be complete within this time, so that slow clients do not hold connections. */
+const REQUEST_TIMEOUT_MS = 15_000;
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+const MAX_HEADER_BYTES = 32 * 1024;
+const TOO_LONG_TEXT = `the address and the headers of a request have at most ${MAX_HEADER_BYTES} bytes together\n`;
+const TOO_LONG = `HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain\r\nContent-Length: ${TOO_LONG_TEXT.length}\r\nConnection: close\r\n\r\n${TOO_LONG_TEXT}`;
+const MAX_CONNECTIONS = 256;
+const MAX_EVENT_STREAMS = 64;
+/** Node.js starts all requests that a connection sends ahead, and each of them takes kilobytes. */
+const MAX_OPEN_REQUESTS = 16;
+
+/** The client of a broker's listener. */
+export interface Peer extends Pick<ConnectionInfo, 'listener' | 'principal' | 'remoteAddress'> {
+  /** The parts that this client does not get, whoever it is. */
+  readonly closedAreas: readonly Area[];
+}
+
+/** A request that passed the checks, with its path and query. */
+export interface CheckedRequest extends Omit<PageRequest, 'params'> {
+  /** The path as it was sent, still encoded. */
+  readonly path: string;
+  readonly headers: IncomingMessage['headers'];
+}
+
+/** Answers a request; undefined = there is nothing at this path. */
+export type RequestHandler = (request: CheckedRequest) => Promise<Answer | undefined>;
+
+export interface HttpServerOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly allowedHosts: ReadonlySet<string>;
+  /** Throws {@link HttpError} when a client may not send a request. Called again and again while a response lasts. */
+  readonly admit: (request: RequestHead, peer: Peer | undefined) => Promise<Permissions | undefined> | undefined;
+  readonly handle: RequestHandler;
+}
+
+/** An HTTP server for connections that others accept. An error in a request never leaves it. */
+export class HttpServer {
+  readonly #options: HttpServerOptions;
+  readonly #server: Server;
+  readonly #connections = new Set<Duplex>();
+  readonly #peers = new WeakMap<Duplex, Peer>();
+  /** The connections that have not been let in yet, the oldest first. They give way when there are too many. */
+  readonly #strangers = new Set<Duplex>();
+  /** The timers of the connections that have not sent a request yet. */
+  readonly #silent = new WeakMap<Duplex, Timer>();
+  /** The number of requests of each connection whose response has not ended. */
+  readonly #openRequests = new WeakMap<Duplex, number>();
+  #eventStreams = 0;
+
+  constructor(options: HttpServerOptions) {
+    this.#options = options;
+    this.#server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
+      const { socket } = request;
+      response.once('close', () => this.#countRequests(socket, -1));
+      if (this.#countRequests(socket, 1) > MAX_OPEN_REQUESTS) socket.pause().destroy();
+      else this.#serve(request, response).catch((error: unknown) => this.#fail(request, response, error));
+    });
+    this.#server.on('clientError', (error, socket) => {
+      const isTooLong = 'code' in error && error.code === 'HPE_HEADER_OVERFLOW';
+      if (socket.writable) socket.end(isTooLong ? TOO_LONG : 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
+      else socket.destroy();
+    });
+  }
+
+  accept(connection: Duplex, peer: Peer | undefined): void {
+    if (connection.destroyed) return;
+    if (peer !== undefined) this.#peers.set(connection, peer);
+    connection.on('error', () => {});
+    const [stranger] = this.#strangers;
+    if (stranger !== undefined && this.#connections.size >= MAX_CONNECTIONS) {
+      this.#forget(stranger);
+      stranger.destroy();
+    }
+    if (this.#connections.size >= MAX_CONNECTIONS) {
+      connection.end('HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\n');
+      return;
+    }
+    this.#connections.add(connection);
+    this.#strangers.add(connection);
+    connection.once('close', () => this.#forget(connection));
+    this.#server.emit('connection', connection);
+    this.#limitTime(connection);
+  }
+
+  #countRequests(connection: Duplex, change: number): number {
+    const count = (this.#openRequests.get(connection) ?? 0) + change;
+    this.#openRequests.set(connection, count);
+    return count;
+  }
+
+  #forget(connection: Duplex): void {
+    this.#connections.delete(connection);
+    this.#strangers.delete(connection);
+  }
+
+  /** Closes all connections. */
+  close(): void {
+    for (const connection of this.#connections) connection.destroy();
+  }
+
+  // Node's own time limits need a server that listens. This one covers the first request; later ones have the idle time of
+  // Kafka's connections.
+  #limitTime(connection: Duplex): void {
+    const timer = this.#options.clock.schedule(REQUEST_TIMEOUT_MS, () => connection.destroy(), true);
+    this.#silent.set(connection, timer);
+    connection.once('close', () => timer.cancel());
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    this.#silent.get(request.socket)?.cancel();
+    const { method = 'GET', url = '/', headers } = request;
+    for (const [name, value] of Object.entries(SECURITY_HEADERS))
+      if (value !== undefined) response.setHeader(name, value);
+    const queryAt = url.indexOf('?');
+    const path = queryAt < 0 ? url : url.slice(0, queryAt);
+    const head = { method, path, headers };
+    const peer = this.#peers.get(request.socket);
+    const refusal = refusalOf(head, this.#options.allowedHosts, schemeOf(peer?.listener));
+    if (refusal !== undefined) throw new HttpError(403, refusal);
+    const permissions = await this.#options.admit(head, peer);
+    // The client may have gone during its login. Then no event would end its work.
+    if (request.socket.destroyed) return;
+    if (areaOf(head) !== 'health') this.#strangers.delete(request.socket);
+    this.#admitAgain(head, peer, response);
+    const answer = await this.#options.handle({
+      method,
+      path,
+      headers,
+      permissions,
+      query: new URLSearchParams(queryAt < 0 ? '' : url.slice(queryAt + 1)),
+      body: () => readBody(request, this.#options.clock),
+      json: async () => jsonObject(await readBody(request, this.#options.clock)),
+      onClose: (run) => void response.once('close', run),
+    });
+    if (answer === undefined) throw new HttpError(404, `there is nothing at ${path.slice(0, 200)}`);
+    await this.#send(answer, response, method === 'HEAD');
+  }
+
+  /** Ends a long response, such as an event stream, when its user is no longer let in. */
+  #admitAgain(head: RequestHead, peer: Peer | undefined, response: ServerResponse): void {
+    const { clock, admit } = this.#options;
+    let timer: Timer | undefined;
+    const check = async (): Promise<void> => {
+      await admit(head, peer);
+      if (!response.destroyed && !response.writableEnded) schedule();
+    };
+    const schedule = (): void => {
+      timer = clock.schedule(RECHECK_MS, () => void check().catch(() => response.destroy()), true);
+    };
+    schedule();
+    response.once('close', () => timer?.cancel());
+  }
+
+  async #send(answer: Answer, response: ServerResponse, isHead: boolean): Promise<void> {
+    if ('events' in answer) {
+      if (this.#eventStreams >= MAX_EVENT_STREAMS) {
+        throw new HttpError(503, `${MAX_EVENT_STREAMS} tabs are open already; close one of them`);
+      }
+      this.#eventStreams++;
+      response.once('close', () => this.#eventStreams--);
+      await answer.events(new ResponseEvents(response, this.#options.clock));
+    } else if ('fileName' in answer) await sendFile(answer, response);
+    else {
+      const isJson = 'json' in answer;
+      const content = isJson ? JSON.stringify(answer.json) : answer.content;
+      response.writeHead(answer.status ?? 200, {
+        'Content-Type': isJson ? 'application/json; charset=utf-8' : answer.contentType,
+        'Content-Length': Buffer.byteLength(content),
+        'Cache-Control': 'no-store',
+        ...(isJson ? {} : answer.headers),
+      });
+      response.end(isHead ? undefined : content);
+    }
+  }
+
+  #fail(request: IncomingMessage, response: ServerResponse, error: unknown): void {
+    const status = statusOf(error);
+    if (status === undefined) this.#options.logger.error('a request to the page failed unexpectedly', error);
+    if (response.headersSent) {
+      response.destroy();
+      return;
+    }
+    // The rest of a refused body is not read.
+    if (!request.complete || status === 401 || status === 429) response.shouldKeepAlive = false;
+    const isForPerson = request.headers.accept?.startsWith('text/html') === true;
+    response.writeHead(status ?? 500, {
+      'Content-Type': `${isForPerson ? 'text/plain' : 'application/json'}; charset=utf-8`,
+      'Cache-Control': 'no-store',
+      ...(error instanceof HttpError ? error.headers : {}),
+    });
+    const isExpected = status !== undefined && error instanceof Error;
+    const text = isExpected ? error.message : 'an unexpected error; the log of the broker has details';
+    // Clients of schema registries read these two fields.
+    const isOfPage = request.url?.startsWith('/_/') === true;
+    const json = isOfPage ? { error: text } : { error_code: status ?? 500, message: text };
+    response.end(isForPerson ? `${text}\n` : JSON.stringify(json));
+  }
+}
+
+async function sendFile(
+  { fileName, contentType, write }: Extract<Answer, { fileName: string }>,
+  response: ServerResponse,
+): Promise<void> {
+  const safeName = fileName.replaceAll(/[^\w.-]/g, '_');
+  response.writeHead(200, {
+    'Content-Type': contentType,
+    'Content-Disposition': `attachment; filename="${safeName}"`,
+    'Cache-Control': 'no-store',
+  });
+  const file: Download = {
+    write: (text) =>
+      new Promise((resolve) => {
+        if (response.destroyed) resolve(false);
+        else if (response.write(text)) resolve(true);
+        else {
+          const finish = (): void => {
+            response.off('drain', finish);
+            response.off('close', finish);
+            resolve(!response.destroyed);
+          };
+          response.once('drain', finish);
+          response.once('close', finish);
+        }
+      }),
+  };
+  await write(file);
+  response.end();
+}
+
+/** Reads a body. Throws {@link HttpError} when it is too large or too slow. */
+function readBody(request: IncomingMessage, clock: Clock): Promise<Buffer> {
+  const tooLarge = `a body has at most ${MAX_BODY_BYTES} bytes`;
+  if (Number(request.headers['content-length'] ?? 0) > MAX_BODY_BYTES) {
+    return Promise.reject(new HttpError(413, tooLarge));
+  }
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    const timer = clock.schedule(REQUEST_TIMEOUT_MS, () => fail(408, 'the body did not arrive in time'), true);
+    const fail = (status: number, message: string): void => {
+      timer.cancel();
+      request.pause();
+      reject(new HttpError(status, message));
+    };
+    request.on('data', (chunk: Buffer) => {
+      sizeBytes += chunk.length;
+      if (sizeBytes > MAX_BODY_BYTES) fail(413, tooLarge);
+      else chunks.push(chunk);
+    });
+    request.once('end', () => {
+      timer.cancel();
+      resolve(Buffer.concat(chunks));
+    });
+    request.once('error', () => fail(400, 'the connection was closed before the body was complete'));
+  });
+}
+
+function jsonObject(body: Buffer): Readonly<Record<string, unknown>> {
+  let value: unknown;
+  try {
+    value = JSON.parse(body.toString());
+  } catch {
+    throw new HttpError(400, 'the body is not JSON');
+  }
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    throw new HttpError(400, 'the body must be a JSON object');
+  }
+  return value as Readonly<Record<string, unknown>>;
+}

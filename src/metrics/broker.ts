@@ -1,0 +1,185 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
+import type { BrokerServer } from '../broker/broker-server.ts';
+import type { TopicTraffic } from '../broker/partitions/topic-traffic.ts';
+import type { MetadataLoader } from '../metadata/metadata-loader.ts';
+import { type Exposition, labelsOf } from './exposition.ts';
+import type { Reporters } from './reporters.ts';
+
+const RUNNING = 3;
+const STARTING = 1;
+const CONTROLLED_SHUTDOWN = 6;
+
+const TOPIC_COUNTERS = [
+  ['recordsIn', 'messagesin', 'Records that were written'],
+  ['bytesIn', 'bytesin', 'Bytes that were written'],
+  ['bytesOut', 'bytesout', 'Bytes that consumers read'],
+  ['appends', 'totalproducerequests', 'Writes to partitions'],
+  ['reads', 'totalfetchrequests', 'Reads of partitions'],
+  ['failedAppends', 'failedproducerequests', 'Writes that failed on the side of the broker'],
+  ['failedReads', 'failedfetchrequests', 'Reads that failed on the side of the broker'],
+] as const;
+
+/** The traffic of this broker by topic, and a series without a topic for all of it, as in Kafka. */
+export function writeTraffic(exposition: Exposition, traffic: TopicTraffic): void {
+  const { total } = traffic;
+  const topics = [...traffic.topics].map(([topic, counts]) => ({ labels: labelsOf({ topic }), counts }));
+  for (const [count, name, help] of TOPIC_COUNTERS) {
+    const family = exposition.counter(`kafka_server_brokertopicmetrics_${name}_total`, help);
+    for (const { labels, counts } of topics) family.add(counts[count], labels);
+    family.add(total[count]);
+  }
+  const broker = (name: string, help: string, value: number): void =>
+    exposition.counter(`kafka_server_replicamanager_${name}_total`, help).add(value);
+  broker('isrshrinks', 'Replicas that fell out of sync, in led partitions', total.isrShrinks);
+  broker('isrexpands', 'Replicas that came back in sync, in led partitions', total.isrExpands);
+}
+
+/** Returns the reason why a broker does not serve its clients as it should; undefined when it does. */
+export function troubleOf({ node, internals }: BrokerServer): string | undefined {
+  const { loader, raft, logManager } = internals;
+  const us = loader.image.brokers.get(node.nodeId);
+  const offline = node.logDirs.filter((directory) => !logManager.directoryIds.has(directory));
+  if (offline.length > 0) return `the data folder ${offline.join(', ')} has failed`;
+  if (raft.leaderAndEpoch.leaderId === undefined) return 'the cluster has no active controller';
+  if (us === undefined) return 'the broker is not registered';
+  if (us.inControlledShutdown) return 'the broker is stopping';
+  if (us.fenced) return 'the controller has fenced the broker, because its heartbeats did not arrive';
+  return undefined;
+}
+
+/** The state of this broker and its disks. */
+export function writeBroker(exposition: Exposition, { node, internals }: BrokerServer): void {
+  const { loader, logManager } = internals;
+  const us = loader.image.brokers.get(node.nodeId);
+  const state = us === undefined || us.fenced ? STARTING : us.inControlledShutdown ? CONTROLLED_SHUTDOWN : RUNNING;
+  exposition.gauge('kafka_server_kafkaserver_brokerstate', '3 while the broker serves clients').add(state);
+  exposition
+    .gauge('kafka_log_logmanager_offlinelogdirectorycount', 'Data folders that have failed')
+    .add(node.logDirs.length - logManager.directoryIds.size);
+}
+
+/** The cluster's brokers, and the work of the controller. */
+export function writeCluster(
+  exposition: Exposition,
+  { node, internals }: BrokerServer,
+  reporters: Reporters,
+  uncleanElections: number,
+): void {
+  const { image } = internals.loader;
+  const us = image.brokers.get(node.nodeId)?.listeners[0];
+  if (us !== undefined) {
+    exposition
+      .gauge('kafka_broker_info', 'The address of a broker')
+      .add(1, labelsOf({ id: node.nodeId, address: `${us.host}:${us.port}` }));
+  }
+  if (!reporters.isForCluster) return;
+  let offline = 0;
+  let imbalanced = 0;
+  for (const { partitions } of image.topics()) {
+    for (const { leader, replicas } of partitions) {
+      if (leader < 0) offline++;
+      else if (leader !== replicas[0]) imbalanced++;
+    }
+  }
+  const fenced = [...image.brokers.values()].filter((broker) => broker.fenced).length;
+  const active = image.brokers.size - fenced;
+  const hasController = internals.raft.leaderAndEpoch.leaderId !== undefined;
+  const gauge = (name: string, help: string, value: number): void =>
+    exposition.gauge(`kafka_controller_kafkacontroller_${name}`, help).add(value);
+  exposition.gauge('kafka_brokers', 'Brokers that serve clients').add(active);
+  gauge('activecontrollercount', '1 when the cluster has an active controller', Number(hasController));
+  gauge('activebrokercount', 'Brokers that serve clients', active);
+  gauge('fencedbrokercount', 'Registered brokers that do not serve clients', fenced);
+  gauge('globaltopiccount', 'Topics', image.topicCount);
+  gauge('globalpartitioncount', 'Partitions', image.partitionCount);
+  gauge('offlinepartitionscount', 'Partitions without a leader', offline);
+  gauge('preferredreplicaimbalancecount', 'Partitions that are not led by their first replica', imbalanced);
+  exposition
+    .counter('kafka_controller_controllerstats_uncleanleaderelections_total', 'Elections of replicas out of sync')
+    .add(uncleanElections);
+}
+
+/** Counts the elections of leaders that were not in sync, which lose records. Returns the function that gives the number. */
+export function countUncleanElections(loader: MetadataLoader): () => number {
+  let count = 0;
+  loader.addPublisher((image, changes) => {
+    for (const [topicId, partitions] of changes.partitions) {
+      for (const [index, before] of partitions) {
+        const leader = image.partition(topicId, index)?.leader ?? -1;
+        if (before === undefined || leader < 0 || leader === before.leader) continue;
+        if (!before.isr.includes(leader) && !before.elr.includes(leader)) count++;
+      }
+    }
+  });
+  return () => count;
+}
+
+/** The open connections of clients and other brokers. */
+export function writeConnections(exposition: Exposition, { internals }: BrokerServer): void {
+  const byListener = new Map<string, number>();
+  const bySoftware = new Map<string, number>();
+  for (const { info } of internals.listeners.connections()) {
+    const { clientSoftwareName, clientSoftwareVersion } = info;
+    const listener = info.listener.name;
+    const software = labelsOf({ clientSoftwareName, clientSoftwareVersion, listener });
+    byListener.set(listener, getOrInsert(byListener, listener, () => 0) + 1);
+    bySoftware.set(software, getOrInsert(bySoftware, software, () => 0) + 1);
+  }
+  const connections = exposition.gauge('kafka_server_socket_server_metrics_connection_count', 'Open connections');
+  const software = exposition.gauge(
+    'kafka_server_socket_server_metrics_connections_software',
+    'Open connections by the library of the client',
+  );
+  for (const [listener, count] of byListener) connections.add(count, labelsOf({ listener }));
+  for (const [labels, count] of bySoftware) software.add(count, labels);
+}
+
+/** Writes the quotas, and the pauses that they have caused. Series belong to quotas, because clients choose their own ids. */
+export function writeQuotas(exposition: Exposition, { internals: { listeners } }: BrokerServer): void {
+  const limits = exposition.gauge('kafka_server_quota_limit', 'The value of a quota');
+  const counts = exposition.counter('kafka_server_quota_throttled_total', 'Requests and connections above a quota');
+  const times = exposition.counter('kafka_server_quota_throttle_seconds_total', 'The pauses that a quota has caused');
+  const label = (name: string | null | undefined): string => (name === null ? '<default>' : (name ?? ''));
+  for (const { key, entity, limit, throttleCount, throttleTimeMs } of listeners.clientQuotas.all()) {
+    const { user, clientId, ip } = entity;
+    const labels = labelsOf({ quota: key, user: label(user), client_id: label(clientId), ip: label(ip) });
+    limits.add(limit, labels);
+    counts.add(throttleCount, labels);
+    times.add(throttleTimeMs / 1000, labels);
+  }
+  const accepts = exposition.counter(
+    'kafka_server_socket_server_metrics_connection_accept_throttle_seconds_total',
+    'The time for which max.connection.creation.rate has held new connections back',
+  );
+  for (const [listener, { throttleTimeMs }] of listeners.acceptThrottles) {
+    accepts.add(throttleTimeMs / 1000, labelsOf({ listener }));
+  }
+}
+
+/** The metadata quorum. Dashboards use two spellings of these names. */
+export class QuorumMetrics {
+  #lastMs = 0;
+  #lastEndOffset: number | undefined;
+
+  write(exposition: Exposition, { internals: { raft } }: BrokerServer, nowMs: number): void {
+    const { leader, highWatermark, logEndOffset, state } = raft.status;
+    const rate =
+      this.#lastEndOffset === undefined || nowMs <= this.#lastMs
+        ? 0
+        : Math.max(0, logEndOffset - this.#lastEndOffset) / ((nowMs - this.#lastMs) / 1000);
+    this.#lastMs = nowMs;
+    this.#lastEndOffset = logEndOffset;
+    for (const prefix of ['kafka_server_raftmetrics', 'kafka_server_raft_metrics']) {
+      const gauge = (name: string, help: string, value: number, labels = ''): void =>
+        exposition.gauge(`${prefix}_${name}`, help).add(value, labels);
+      gauge('current_leader', 'The id of the active controller; -1 when it is unknown', leader.leaderId ?? -1);
+      gauge('current_epoch', 'The epoch of the quorum', leader.epoch);
+      gauge('current_vote', 'The id of the node that this node voted for; -1 for none', raft.votedKey?.id ?? -1);
+      gauge('current_state', 'The role of this node in the quorum', 1, labelsOf({ current_state: state }));
+      gauge('high_watermark', 'The offset up to which metadata is committed', highWatermark);
+      gauge('log_end_offset', 'The end of the metadata log', logEndOffset);
+      gauge('append_records_rate', 'Metadata records that the leader wrote, a second', raft.isLeader ? rate : 0);
+      gauge('fetch_records_rate', 'Metadata records that a follower copied, a second', raft.isLeader ? 0 : rate);
+    }
+  }
+}

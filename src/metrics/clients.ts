@@ -1,0 +1,36 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
+import type { Slices } from '../base/slices.ts';
+import type { ReportingClient } from '../broker/requests/telemetry/client-telemetry.ts';
+import { type Exposition, labelsOf, type MetricFamily } from './exposition.ts';
+
+const HELP = 'A metric that clients have sent (KIP-714).';
+
+/** Makes a name that Prometheus accepts. */
+function plainName(name: string): string {
+  return name.replaceAll(/\W/g, '_').replace(/^(?![a-zA-Z])/, 'x');
+}
+
+/** Writes the metrics that clients have sent. Their prefix keeps them apart from those of the broker. */
+export async function writeClients(
+  exposition: Exposition,
+  clients: readonly ReportingClient[],
+  slices: Slices,
+): Promise<void> {
+  const families = new Map<string, MetricFamily>();
+  for (const { id, attributes: client, points } of clients) {
+    const own = [
+      ['client_id', client.get('client_id') ?? ''],
+      ['client_instance_id', id],
+    ];
+    for (const { name, kind, attributes, value } of [...points.values()]) {
+      if (!Number.isFinite(value)) continue;
+      const fullName = `kafka_client_${plainName(name.replace(/^org\.apache\.kafka\./, ''))}`;
+      const family = getOrInsert(families, fullName, () =>
+        kind === 'gauge' ? exposition.gauge(fullName, HELP) : exposition.counter(fullName, HELP),
+      );
+      const labels = attributes.map(([key, text]) => [plainName(key), text]);
+      family.add(value, labelsOf(Object.fromEntries([...labels, ...own])));
+      if (slices.isOver) await slices.rest();
+    }
+  }
+}

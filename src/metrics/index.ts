@@ -1,0 +1,109 @@
+import { Slices } from '../base/slices.ts';
+import type { BrokerServer } from '../broker/broker-server.ts';
+import { type Answer, HttpError } from '../http/answer.ts';
+import { isSecured } from '../http/guard.ts';
+import type { PageContext, PagePart } from '../page/context.ts';
+import {
+  countUncleanElections,
+  QuorumMetrics,
+  troubleOf,
+  writeBroker,
+  writeCluster,
+  writeConnections,
+  writeQuotas,
+  writeTraffic,
+} from './broker.ts';
+import { writeClients } from './clients.ts';
+import { Exposition } from './exposition.ts';
+import { GroupMetrics } from './groups.ts';
+import { writeReplicas, writeTopics } from './partitions.ts';
+import { ProcessMetrics } from './process.ts';
+import { Reporters } from './reporters.ts';
+import { RequestMetrics } from './requests.ts';
+import { visibleMetrics } from './visible.ts';
+
+const TEXT = 'text/plain; charset=utf-8';
+
+/** Metrics for Prometheus, and the state of the broker for health checks of containers. */
+export const metrics: PagePart = (context) => {
+  const { broker } = context;
+  let collector: Collector | undefined;
+  const health = { method: 'GET', handle: () => healthAnswer(broker) } as const;
+  return [
+    { ...health, path: '/healthz' },
+    { ...health, path: '/readyz' },
+    {
+      method: 'GET',
+      path: '/metrics',
+      handle: async ({ permissions }) => {
+        if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
+        collector ??= new Collector(context, broker);
+        const all = await collector.collect();
+        const content =
+          permissions === undefined ? all : await visibleMetrics(all, permissions, new Slices(context.clock));
+        return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
+      },
+    },
+  ];
+};
+
+function healthAnswer(broker: BrokerServer | undefined): Answer {
+  const trouble = broker === undefined ? undefined : troubleOf(broker);
+  if (broker === undefined || trouble === undefined) return { content: 'ok\n', contentType: TEXT };
+  // Everybody may ask, so a secured broker does not tell the reason.
+  return { content: `${isSecured(broker) ? 'not ready' : trouble}\n`, contentType: TEXT, status: 503 };
+}
+
+/** Collects the metrics of a broker. */
+class Collector {
+  readonly #context: PageContext;
+  readonly #broker: BrokerServer;
+  readonly #requests: RequestMetrics;
+  readonly #groups: GroupMetrics;
+  readonly #quorum = new QuorumMetrics();
+  readonly #process: ProcessMetrics;
+  readonly #uncleanElections: () => number;
+  #current: Promise<Buffer> | undefined;
+
+  constructor(context: PageContext, broker: BrokerServer) {
+    const { listeners, loader } = broker.internals;
+    this.#context = context;
+    this.#broker = broker;
+    this.#requests = new RequestMetrics(listeners, context.clock);
+    this.#groups = new GroupMetrics(context, broker);
+    this.#process = new ProcessMetrics(context.clock);
+    this.#uncleanElections = countUncleanElections(loader);
+    context.onClose(() => this.#requests.close());
+  }
+
+  /** The metrics as text. Scrapes at the same time share one answer. */
+  collect(): Promise<Buffer> {
+    this.#current ??= this.#collect().finally(() => {
+      this.#current = undefined;
+    });
+    return this.#current;
+  }
+
+  async #collect(): Promise<Buffer> {
+    const { clock } = this.#context;
+    const broker = this.#broker;
+    const { replicaManager } = broker.internals;
+    const exposition = new Exposition();
+    const slices = new Slices(clock);
+    const reporters = new Reporters(broker);
+    const partitions = [...replicaManager.partitions()];
+    writeTraffic(exposition, replicaManager.traffic);
+    writeBroker(exposition, broker);
+    writeCluster(exposition, broker, reporters, this.#uncleanElections());
+    writeConnections(exposition, broker);
+    writeQuotas(exposition, broker);
+    this.#requests.write(exposition);
+    this.#quorum.write(exposition, broker, clock.monotonicMs());
+    await writeReplicas(exposition, partitions, slices);
+    await writeTopics(exposition, broker, reporters, slices);
+    await this.#groups.write(exposition, slices);
+    await writeClients(exposition, broker.telemetry.clients(), slices);
+    await this.#process.write(exposition);
+    return exposition.content;
+  }
+}

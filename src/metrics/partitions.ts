@@ -1,0 +1,100 @@
+import type { Slices } from '../base/slices.ts';
+import type { BrokerServer } from '../broker/broker-server.ts';
+import type { Partition } from '../broker/partitions/partition.ts';
+import type { TopicImage } from '../metadata/metadata-image.ts';
+import { type Exposition, labelsOf } from './exposition.ts';
+import type { Reporters } from './reporters.ts';
+
+/** The number of partitions after which the time is checked. */
+const PARTITIONS_PER_CHECK = 64;
+
+// The names of topics need no escapes, and these labels are written thousands of times.
+
+/** The partitions that have a replica on this broker, with the names of Kafka's own metrics. */
+export async function writeReplicas(
+  exposition: Exposition,
+  partitions: readonly Partition[],
+  slices: Slices,
+): Promise<void> {
+  const size = exposition.gauge('kafka_log_log_size', 'Bytes of the records on disk');
+  const start = exposition.gauge('kafka_log_log_logstartoffset', 'The first offset');
+  const end = exposition.gauge('kafka_log_log_logendoffset', 'The offset of the next record');
+  const replicas = exposition.gauge('kafka_cluster_partition_replicascount', 'Replicas; 0 on followers');
+  const underReplicated = exposition.gauge(
+    'kafka_cluster_partition_underreplicated',
+    '1 when a replica is not in sync',
+  );
+  const underMinIsr = exposition.gauge(
+    'kafka_cluster_partition_underminisr',
+    '1 when writes with acks=all are refused',
+  );
+  const atMinIsr = exposition.gauge('kafka_cluster_partition_atminisr', '1 when no more replica may be lost');
+  const counts = { leader: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 };
+  for (const [i, { topic, partition, log, leadership, isr, registration }] of partitions.entries()) {
+    if (i % PARTITIONS_PER_CHECK === 0 && slices.isOver) await slices.rest();
+    const labels = `{topic="${topic}",partition="${partition}"}`;
+    const isLeader = leadership !== undefined;
+    const minIsr = leadership?.minInsyncReplicas ?? 0;
+    const isUnderReplicated = isLeader && isr.length < registration.replicas.length;
+    const isUnderMinIsr = isLeader && isr.length < minIsr;
+    const isAtMinIsr = isLeader && isr.length === minIsr;
+    size.add(log.sizeBytes, labels);
+    start.add(log.logStartOffset, labels);
+    end.add(log.logEndOffset, labels);
+    replicas.add(isLeader ? registration.replicas.length : 0, labels);
+    underReplicated.add(Number(isUnderReplicated), labels);
+    underMinIsr.add(Number(isUnderMinIsr), labels);
+    atMinIsr.add(Number(isAtMinIsr), labels);
+    counts.leader += Number(isLeader);
+    counts.underReplicated += Number(isUnderReplicated);
+    counts.underMinIsr += Number(isUnderMinIsr);
+    counts.atMinIsr += Number(isAtMinIsr);
+  }
+  const gauge = (name: string, help: string, value: number): void =>
+    exposition.gauge(`kafka_server_replicamanager_${name}`, help).add(value);
+  gauge('partitioncount', 'Partitions with a replica on this broker', partitions.length);
+  gauge('leadercount', 'Partitions that this broker leads', counts.leader);
+  gauge('underreplicatedpartitions', 'Led partitions with a replica that is not in sync', counts.underReplicated);
+  gauge('underminisrpartitioncount', 'Led partitions that refuse writes with acks=all', counts.underMinIsr);
+  gauge('atminisrpartitioncount', 'Led partitions that may lose no more replica', counts.atMinIsr);
+}
+
+/** The topics of the cluster, with the names of kafka_exporter. */
+export async function writeTopics(
+  exposition: Exposition,
+  { internals }: BrokerServer,
+  reporters: Reporters,
+  slices: Slices,
+): Promise<void> {
+  const gauge = (name: string, help: string) => exposition.gauge(`kafka_topic_${name}`, help);
+  const count = gauge('partitions', 'Partitions of a topic');
+  const current = gauge('partition_current_offset', 'The offset of the next record for consumers');
+  const oldest = gauge('partition_oldest_offset', 'The first offset');
+  const leader = gauge('partition_leader', 'The id of the leader; -1 when there is none');
+  const isPreferred = gauge('partition_leader_is_preferred', '1 when the first replica leads');
+  const replicas = gauge('partition_replicas', 'Replicas');
+  const inSync = gauge('partition_in_sync_replica', 'Replicas in sync');
+  const isUnderReplicated = gauge('partition_under_replicated_partition', '1 when a replica is not in sync');
+  // The topics may change during a rest.
+  const topics: readonly TopicImage[] = [...internals.loader.image.topics()];
+  let written = 0;
+  for (const { name: topic, partitions } of topics) {
+    const first = partitions[0];
+    if (first !== undefined && reporters.isFor(first)) count.add(partitions.length, labelsOf({ topic }));
+    for (const [partition, registration] of partitions.entries()) {
+      if (++written % PARTITIONS_PER_CHECK === 0 && slices.isOver) await slices.rest();
+      if (!reporters.isFor(registration)) continue;
+      const labels = `{topic="${topic}",partition="${partition}"}`;
+      const log = internals.replicaManager.get(topic, partition)?.log;
+      if (log !== undefined) {
+        current.add(log.highWatermark, labels);
+        oldest.add(log.logStartOffset, labels);
+      }
+      leader.add(registration.leader, labels);
+      isPreferred.add(Number(registration.leader === registration.replicas[0]), labels);
+      replicas.add(registration.replicas.length, labels);
+      inSync.add(registration.isr.length, labels);
+      isUnderReplicated.add(Number(registration.isr.length < registration.replicas.length), labels);
+    }
+  }
+}

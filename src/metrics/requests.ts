@@ -1,0 +1,177 @@
+import type { Clock, Timer } from '../base/clock.ts';
+import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
+import { readRequestHeader, readResponseHeader } from '../protocol/header.ts';
+import { apis } from '../protocol/messages/all.ts';
+import { Reader } from '../protocol/reader.ts';
+import type { MessageSchema } from '../protocol/schema.ts';
+import { includesVersion } from '../protocol/versions.ts';
+import { type Exposition, labelsOf } from './exposition.ts';
+
+const FETCH = 1;
+/** The client id of a follower that copies records. Kafka's followers use it, too. */
+const FOLLOWER = /^broker-\d+-fetcher-\d+$/;
+/** Errors are looked for in responses up to this size. A longer one has records or long lists, and takes time to decode. */
+const MAX_DECODED_BYTES = 4096;
+/** The number of latest durations from which the quantiles are computed. */
+const MAX_DURATIONS = 512;
+const QUANTILES = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
+/** Requests are no longer observed when nobody has asked for the metrics for this time. */
+const IDLE_MS = 5 * 60_000;
+
+/** The part of the broker's listeners that is used here. */
+interface RequestSource {
+  observe(observer: (frame: Buffer) => (response: readonly Uint8Array[] | undefined) => void): () => void;
+}
+
+/** The requests of one type. */
+class RequestStatistics {
+  /** The number of requests by version. */
+  readonly counts = new Map<number, number>();
+  readonly errors = new Map<number, number>();
+  readonly #durations = new Float64Array(MAX_DURATIONS);
+  answered = 0;
+  totalMs = 0;
+
+  received(version: number): void {
+    this.counts.set(version, (this.counts.get(version) ?? 0) + 1);
+  }
+
+  took(ms: number): void {
+    this.#durations[this.answered % MAX_DURATIONS] = ms;
+    this.answered++;
+    this.totalMs += ms;
+  }
+
+  failed(errorCode: number): void {
+    this.errors.set(errorCode, (this.errors.get(errorCode) ?? 0) + 1);
+  }
+
+  /** The latest durations in ascending order. */
+  get durations(): Float64Array {
+    return this.#durations.slice(0, this.answered).sort();
+  }
+}
+
+/** Counts the requests of clients and other brokers, from the first call of {@link write} on. */
+export class RequestMetrics {
+  readonly #listeners: RequestSource;
+  readonly #clock: Clock;
+  readonly #statistics = new Map<string, RequestStatistics>();
+  #stop: (() => void) | undefined;
+  #idleTimer: Timer | undefined;
+
+  constructor(listeners: RequestSource, clock: Clock) {
+    this.#listeners = listeners;
+    this.#clock = clock;
+  }
+
+  close(): void {
+    this.#idleTimer?.cancel();
+    this.#stop?.();
+    this.#stop = undefined;
+  }
+
+  #keepObserving(): void {
+    this.#stop ??= this.#listeners.observe(this.#observe);
+    this.#idleTimer?.cancel();
+    this.#idleTimer = this.#clock.schedule(IDLE_MS, () => this.close(), true);
+  }
+
+  readonly #observe = (frame: Buffer) => {
+    const startedMs = this.#clock.monotonicMs();
+    const api = frame.length < 4 ? undefined : apis.get(frame.readInt16BE(0));
+    const version = api === undefined ? -1 : frame.readInt16BE(2);
+    if (api === undefined || !includesVersion(api.request.versions, version)) return () => {};
+    const all = this.#of(api.request.name);
+    all.received(version);
+    // Kafka also counts the requests of consumers and those of followers separately.
+    const part =
+      api.request.apiKey === FETCH ? this.#of(isFromFollower(frame) ? 'FetchFollower' : 'FetchConsumer') : undefined;
+    part?.received(version);
+    return (response: readonly Uint8Array[] | undefined) => {
+      const tookMs = this.#clock.monotonicMs() - startedMs;
+      const errors = response === undefined ? [] : errorsIn(response, api.response, version);
+      for (const statistics of part === undefined ? [all] : [all, part]) {
+        statistics.took(tookMs);
+        for (const errorCode of errors) statistics.failed(errorCode);
+      }
+    };
+  };
+
+  #of(name: string): RequestStatistics {
+    let found = this.#statistics.get(name);
+    if (found === undefined) {
+      found = new RequestStatistics();
+      this.#statistics.set(name, found);
+    }
+    return found;
+  }
+
+  write(exposition: Exposition): void {
+    this.#keepObserving();
+    const requests = exposition.counter(
+      'kafka_network_requestmetrics_requests_total',
+      'Requests since the first scrape',
+    );
+    const errors = exposition.counter(
+      'kafka_network_requestmetrics_errors_total',
+      'Errors in responses by their names',
+    );
+    const times = exposition.summary(
+      'kafka_network_requestmetrics_totaltimems',
+      'Milliseconds from the receipt of a request to its response',
+    );
+    for (const [request, statistics] of this.#statistics) {
+      for (const [version, count] of statistics.counts) requests.add(count, labelsOf({ request, version }));
+      for (const [code, count] of statistics.errors) errors.add(count, labelsOf({ request, error: errorNameOf(code) }));
+      const { durations, answered, totalMs } = statistics;
+      if (answered === 0) continue;
+      for (const quantile of QUANTILES) {
+        times.add(durations[Math.floor(quantile * durations.length)] ?? 0, labelsOf({ request, quantile }));
+      }
+      times.add(totalMs, labelsOf({ request }), '_sum');
+      times.add(answered, labelsOf({ request }), '_count');
+    }
+  }
+}
+
+function isFromFollower(frame: Buffer): boolean {
+  try {
+    return FOLLOWER.test(readRequestHeader(new Reader(frame)).clientId ?? '');
+  } catch {
+    // The broker refuses this request.
+    return false;
+  }
+}
+
+const NO_ERRORS: readonly number[] = [ErrorCode.NONE];
+
+/** The errors in a response; NONE when there are none. */
+function errorsIn(chunks: readonly Uint8Array[], schema: MessageSchema, version: number): readonly number[] {
+  let sizeBytes = 0;
+  for (const chunk of chunks) sizeBytes += chunk.length;
+  if (sizeBytes > MAX_DECODED_BYTES) return NO_ERRORS;
+  const found: number[] = [];
+  try {
+    const [first] = chunks;
+    const isWhole = chunks.length === 1 && Buffer.isBuffer(first);
+    const reader = new Reader(isWhole ? first : Buffer.concat(chunks), 4);
+    readResponseHeader(schema, version, reader);
+    findErrors(schema.decode(reader, version), found);
+  } catch {
+    // Old clients log in with tokens that are no requests, and the answers are no responses.
+  }
+  return found.length === 0 ? NO_ERRORS : found;
+}
+
+// This runs for each response. `for … in` makes no lists.
+function findErrors(value: Readonly<Record<string, unknown>>, found: number[]): void {
+  for (const name in value) {
+    const inner = value[name];
+    if (typeof inner === 'object') {
+      if (inner !== null && !ArrayBuffer.isView(inner)) findErrors(inner as Record<string, unknown>, found);
+    } else if (name === 'errorCode' && typeof inner === 'number' && inner !== ErrorCode.NONE) {
+      if (!found.includes(inner)) found.push(inner);
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** Leaves out the series that Kafka's protocol would not show to a user. It judges by labels, so it also covers new metrics. */
+import { getOrInsert } from '../base/get-or-insert.ts';
+import type { Slices } from '../base/slices.ts';
+import { CLUSTER_NAME, type ResourceType } from '../protocol/acls.ts';
+import { operationBit, type Permissions } from '../security/acls/authorizer.ts';
+
+/** The labels that name a resource, in ottla's metrics and in those that clients send. */
+const RESOURCE_LABELS: ReadonlyMap<string, ResourceType> = new Map([
+  ['topic', 'TOPIC'],
+  ['consumergroup', 'GROUP'],
+  ['group', 'GROUP'],
+  ['group_id', 'GROUP'],
+  ['transactional_id', 'TRANSACTIONAL_ID'],
+]);
+const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
+const LINES_PER_CHECK = 256;
+
+export async function visibleMetrics(content: Buffer, permissions: Permissions, slices: Slices): Promise<string> {
+  const seesQuotas = (permissions.on('CLUSTER', CLUSTER_NAME) & operationBit('DESCRIBE_CONFIGS')) !== 0;
+  const allowed = new Map<string, boolean>();
+  const isAllowed = ([label, name = '', value = '']: RegExpMatchArray): boolean =>
+    getOrInsert(allowed, label, () => {
+      if (name === 'quota') return seesQuotas;
+      const type = RESOURCE_LABELS.get(name);
+      const resource = value.replaceAll(/\\(.)/g, (_, character: string) => (character === 'n' ? '\n' : character));
+      return type === undefined || (permissions.on(type, resource) & operationBit('DESCRIBE')) !== 0;
+    });
+  const kept: string[] = [];
+  for (const [i, line] of content.toString().split('\n').entries()) {
+    if (i % LINES_PER_CHECK === 0 && slices.isOver) await slices.rest();
+    if (line.startsWith('#') || [...line.matchAll(LABEL)].every(isAllowed)) kept.push(line);
+  }
+  return kept.join('\n');
+}

@@ -1,0 +1,60 @@
+/** The way of the page's and the registry's own clients to the cluster of their broker. */
+import type { Clock } from '../../base/clock.ts';
+import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { ClientEnvironment, NodeAddress } from '../../client/environment.ts';
+import { OwnStream } from './in-process-stream.ts';
+
+type ListenerConfig = BrokerServer['node']['listeners'][number];
+
+/** The address of a listener for clients in the broker's own process. It works whatever the broker advertises. */
+function addressHere(broker: BrokerServer, { name, boundHost }: ListenerConfig): NodeAddress {
+  const isSpecial = ['', '0.0.0.0', '::', 'localhost'].includes(boundHost);
+  return { host: isSpecial ? '127.0.0.1' : boundHost, port: broker.port(name) };
+}
+
+function interBrokerListener({ node }: BrokerServer): ListenerConfig | undefined {
+  return node.listeners.find(({ name }) => name === node.interBrokerListenerName);
+}
+
+/** The settings of the clients. They use the listener on which brokers reach each other. */
+export function ownProperties(broker: BrokerServer): Map<string, string> {
+  const listener = interBrokerListener(broker);
+  const { host, port } =
+    listener === undefined ? { host: '127.0.0.1', port: broker.port() } : addressHere(broker, listener);
+  return new Map([['bootstrap.servers', `${host.includes(':') ? `[${host}]` : host}:${port}`]]);
+}
+
+/** In a secured cluster the clients are a part of the broker: they reach it without a socket, and other brokers as it does. */
+export function ownEnvironment(
+  broker: BrokerServer,
+  clientId: string,
+  clock: Clock,
+): Pick<ClientEnvironment, 'addressOf' | 'host'> {
+  const addressOf = (node: NodeAddress) => localAddress(node, broker);
+  const { listeners, authorizer, brokerRoute, ownConnection } = broker.internals;
+  if (authorizer === undefined && interBrokerListener(broker)?.securityProtocol === 'PLAINTEXT') return { addressOf };
+  const connect = () => new OwnStream(listeners, connectionOf(), clock);
+  const connectionOf = () => {
+    const info = ownConnection(clientId);
+    // A controller on another node gets this user with forwarded requests, and would not know the node's own principal.
+    const [superUser] = broker.node.authorizer?.superUsers ?? [];
+    const [, type, name] = /^([^:]*):(.*)$/s.exec(superUser ?? '') ?? [];
+    return type === undefined || name === undefined ? info : { ...info, principal: { type, name } };
+  };
+  return { addressOf, host: { nodeId: broker.node.nodeId, connect, route: brokerRoute } };
+}
+
+/** Replaces the address that this broker advertises. */
+function localAddress(node: NodeAddress, broker: BrokerServer): NodeAddress {
+  const own = broker.node.listeners.find(
+    ({ name, type, advertised }) =>
+      type === 'broker' && advertised?.host === node.host && (advertised.port || broker.port(name)) === node.port,
+  );
+  return own === undefined ? node : addressHere(broker, own);
+}
+
+/** The address of another broker on the listener on which brokers reach each other; undefined when it is gone. */
+export function interBrokerAddress({ node, internals }: BrokerServer, nodeId: number): NodeAddress | undefined {
+  const { listeners = [] } = internals.loader.image.brokers.get(nodeId) ?? {};
+  return listeners.find(({ name }) => name === node.interBrokerListenerName);
+}

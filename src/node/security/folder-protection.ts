@@ -1,0 +1,160 @@
+/** A data folder remembers its protection, so that a start with forgotten options does not open it to everybody. */
+import { join } from 'node:path';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import type { BrokerServer } from '../../broker/broker-server.ts';
+import { listenerSettings } from '../../broker/config/listener-settings.ts';
+import { storageError } from '../../broker/storage/data-dir.ts';
+
+export interface Protection {
+  /** True when clients log in, with SASL or with a certificate: at some listener, and at all of them. */
+  readonly login: boolean;
+  readonly loginEverywhere: boolean;
+  readonly tls: boolean;
+  readonly acls: boolean;
+}
+
+/** The content of ottla-security.json. */
+export interface SecurityState extends Protection {
+  readonly nodePassword: string;
+  /** The users that ottla has put into the metadata log. Users of kafka-configs are not among them. */
+  readonly userNames: readonly string[];
+  /** True when Kafka's properties gave the protection, and not ottla's options. */
+  readonly isByProperties: boolean;
+}
+
+/** The user's consent to a start with less protection. */
+export interface Waiver {
+  readonly noUsers: boolean;
+  readonly noTls: boolean;
+  readonly noAcls: boolean;
+  /** True when the user has named the listeners. As in Kafka, properties may then change what properties gave. */
+  readonly namesListeners: boolean;
+  /** The front whose option names the messages use. */
+  readonly front: 'command' | 'library';
+}
+
+const WORDS = {
+  command: {
+    users: '--user',
+    tls: '--tls',
+    acls: '--acls',
+    noUsers: '--no-users',
+    noTls: '--no-tls',
+    noAcls: '--no-acls',
+  },
+  library: {
+    users: 'users',
+    tls: 'tls: true',
+    acls: 'acls: true',
+    noUsers: 'noUsers: true',
+    noTls: 'tls: false',
+    noAcls: 'acls: false',
+  },
+} as const;
+
+/** Throws KafkaError INVALID_CONFIG for a damaged file, and KAFKA_STORAGE_ERROR for one that cannot be read. */
+export function readState(fileSystem: FileSystem, directory: string): SecurityState | undefined {
+  const path = join(directory, SECURITY_FILE_NAMES.state);
+  let text: string;
+  try {
+    if (!fileSystem.exists(path)) return undefined;
+    text = fileSystem.readFile(path).toString();
+  } catch (error) {
+    throw storageError(directory, error);
+  }
+  try {
+    const stored = JSON.parse(text) as Partial<SecurityState>;
+    const { nodePassword, userNames, acls = false, isByProperties = false } = stored;
+    if (nodePassword && Array.isArray(userNames)) {
+      // The files of 854bda8 have neither `login` nor `tls`.
+      const { login = userNames.length > 0, tls = fileSystem.exists(join(directory, SECURITY_FILE_NAMES.ca)) } = stored;
+      return {
+        nodePassword,
+        userNames,
+        login,
+        loginEverywhere: stored.loginEverywhere ?? login,
+        tls,
+        acls,
+        isByProperties,
+      };
+    }
+  } catch {
+    // The parser's message would quote the password.
+  }
+  const remedy = 'Remove it; then check the users with: ottla configs --describe --entity-type users';
+  throw new KafkaError('INVALID_CONFIG', `${path} is damaged. ${remedy}`);
+}
+
+export function writeState(fileSystem: FileSystem, directory: string, state: SecurityState): void {
+  const path = join(directory, SECURITY_FILE_NAMES.state);
+  try {
+    fileSystem.writeFileAtomically(path, `${JSON.stringify(state)}\n`, OWNER_ONLY);
+  } catch (error) {
+    throw storageError(directory, error);
+  }
+}
+
+/** @param ownListener a listener that only ottla itself uses */
+export function protectionOf({ node, config }: BrokerServer, ownListener: string | undefined): Protection {
+  const type = node.roles.has('broker') ? 'broker' : 'controller';
+  const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== ownListener);
+  const hasLogin = ({ name, securityProtocol }: (typeof listeners)[number]): boolean =>
+    securityProtocol.startsWith('SASL') ||
+    (securityProtocol === 'SSL' &&
+      listenerSettings(config, name).string('ssl.client.auth').toLowerCase() === 'required');
+  return {
+    login: listeners.some(hasLogin),
+    loginEverywhere: listeners.length > 0 && listeners.every(hasLogin),
+    tls: listeners.some(({ securityProtocol }) => securityProtocol.endsWith('SSL')),
+    acls: node.authorizer !== undefined,
+  };
+}
+
+/** The protection that a folder remembers after a start. Only the user's word takes something away. */
+export function remembered(
+  before: Protection | undefined,
+  now: Protection,
+  { noUsers, noTls, noAcls }: Waiver,
+): Protection {
+  const kept = (name: keyof Protection, isGivenUp: boolean): boolean =>
+    now[name] || (before?.[name] === true && !isGivenUp);
+  return {
+    login: kept('login', noUsers),
+    loginEverywhere: kept('loginEverywhere', noUsers),
+    tls: kept('tls', noTls || noUsers),
+    acls: kept('acls', noAcls || noUsers),
+  };
+}
+
+/**
+ * Compares the protection of a start with that of the folder. Throws KafkaError INVALID_CONFIG when logins or ACLs are gone and the
+ * user has not said so. Returns a warning for a smaller loss.
+ */
+export function checkProtection(
+  directory: string,
+  before: SecurityState,
+  now: Protection,
+  waiver: Waiver,
+): string | undefined {
+  const words = WORDS[waiver.front];
+  const wanted = remembered(before, now, waiver);
+  const lostLogin = wanted.login !== now.login || wanted.loginEverywhere !== now.loginEverywhere;
+  const lostAcls = wanted.acls !== now.acls;
+  const lostTls = wanted.tls !== now.tls;
+  if (!lostLogin && !lostAcls && !lostTls) return undefined;
+  const users = waiver.front === 'command' ? before.userNames.map((name) => `--user ${name}`) : [words.users];
+  const options = [...(lostLogin ? users : []), ...(lostTls ? [words.tls] : []), ...(lostAcls ? [words.acls] : [])];
+  const missing = before.isByProperties
+    ? 'the properties that it had'
+    : options.join(waiver.front === 'command' ? ' ' : ', ');
+  const [loss, consent] = lostLogin
+    ? ['users, and now everybody who reaches the port could do everything', words.noUsers]
+    : lostAcls
+      ? ['ACLs, and now every user could do everything', words.noAcls]
+      : ['TLS, and now the traffic is not encrypted', words.noTls];
+  const text = `${directory} was served with ${loss}. Add ${missing}, or ${consent} if you mean it`;
+  if ((before.isByProperties && waiver.namesListeners) || !(lostLogin || lostAcls)) return text;
+  throw new KafkaError('INVALID_CONFIG', text);
+}

@@ -1,0 +1,53 @@
+/** The protection of a broker that `ottla serve` or `startBroker` starts. An open broker in an open folder loads no more than this. */
+import { join } from 'node:path';
+import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import type { BrokerEnvironment } from '../../broker/broker-options.ts';
+import type { BrokerServer } from '../../broker/broker-server.ts';
+import { isSecured, type SecurityChoice } from '../../security/setup/choice.ts';
+import type { Waiver } from './folder-protection.ts';
+import type { SecuredBroker } from './secure-broker.ts';
+
+export interface SecurityRequest {
+  readonly choice: SecurityChoice;
+  readonly waiver: Waiver;
+  /** More names for the certificate than those of the listeners. */
+  readonly otherHosts?: readonly string[];
+  /** A listener that only the launcher of a cluster uses. */
+  readonly ownListener?: string;
+}
+
+export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;
+
+export function dataDirsOf(properties: ReadonlyMap<string, string>): string[] {
+  const text = properties.get('log.dirs') ?? properties.get('log.dir') ?? '';
+  return text.split(',').flatMap((directory) => directory.trim() || []);
+}
+
+/** Returns undefined for a broker that has no protection and had none. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR. */
+export async function prepareSecurity(
+  properties: ReadonlyMap<string, string>,
+  request: SecurityRequest,
+  environment: SecurityEnvironment,
+): Promise<SecuredBroker | undefined> {
+  const { state, server } = SECURITY_FILE_NAMES;
+  const hadSome = dataDirsOf(properties).some((directory) =>
+    [state, server].some((name) => environment.fileSystem.exists(join(directory, name))),
+  );
+  const mayHaveSome =
+    Boolean(properties.get('authorizer.class.name')) ||
+    /SASL|SSL/i.test(`${properties.get('listeners')} ${properties.get('listener.security.protocol.map')}`);
+  if (!isSecured(request.choice) && !hadSome && !mayHaveSome) return undefined;
+  const { secureBroker } = await import('./secure-broker.ts');
+  return secureBroker(properties, request, environment);
+}
+
+/** The warning for a started broker that is less protected than its folder was; undefined when there is none. */
+export function protectionWarning(
+  { node, internals }: BrokerServer,
+  secured: SecuredBroker | undefined,
+): string | undefined {
+  if (secured !== undefined) return secured.warning();
+  // A folder of Apache Kafka has no record of its protection, but only an authorizer stores ACLs.
+  if (internals.loader.image.security.acls.size === 0) return undefined;
+  return `${node.logDirs[0]} has ACLs, but this start has no authorizer, so everybody who reaches the port may do everything`;
+}
