@@ -29,7 +29,7 @@ const tools = Object.entries(JSON.parse(readFileSync(join(root, 'src/tools/tools
 const toolFile = (folder) => `
 import { runLoadedTool } from './src/tools/main-of-one.ts';
 import { runGuarded } from './src/tools/shared/run-guarded.ts';
-import { tool as plain } from './${folder}/command.ts';
+import { tool as plain } from './src/tools/${folder}/command.ts';
 export const tool = { ...plain, run: (argv, io) => runGuarded(plain, argv, io) };
 export const run = (argv) => runLoadedTool(plain, argv);
 `;

@@ -2,7 +2,7 @@ import type { ToolModule } from './shared/tool.ts';
 
 /** A command in tools.json. */
 export interface ToolEntry {
-  /** The folder of its command.ts. */
+  /** The folder of its command.ts, from src/tools. */
   readonly folder: string;
   /** The name of its bundle in dist/bundles.txt. */
   readonly bundle: string;
@@ -14,5 +14,5 @@ export interface ToolEntry {
 
 /** Loads a tool from its source. The build replaces this file by one that loads the tool's bundle. */
 export function importTool({ folder }: ToolEntry): Promise<ToolModule> {
-  return import(/* @vite-ignore */ `./${folder.replace('src/tools/', '')}/command.ts`);
+  return import(/* @vite-ignore */ `./${folder}/command.ts`);
 }

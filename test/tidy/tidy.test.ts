@@ -122,7 +122,8 @@ const BROKER_LAYERS = [
 ];
 
 /** Tools that may import the broker's code: they run a broker, read its files, or print the records of its internal topics. */
-const TOOLS_WITH_BROKER = /^tools\/(?:(?:serve|storage|dump-log)\/|console-consumer\/coordinator-formatters\.ts$)/;
+const TOOLS_WITH_BROKER =
+  /^tools\/(?:ottla\/serve\/|kafka\/(?:storage|dump-log)\/|shared\/formatters\/(?:coordinator-|schema-json|wide-reader))/;
 const BROKER_FOLDERS = [
   'node',
   'broker',
@@ -292,7 +293,7 @@ describe('bans', () => {
       'base/(?:system/|package-version)',
       'log/|raft/|records/zstd|page/assets|node/folder-protection|security/certificates/|testing/security',
       'cluster/(?:processes/launcher-lock|faults/cuts|layout|processes/node-process)',
-      'tools/(?:dump-log/|load-bundle|serve/fault-file|compose/project|shared/admin/running-nodes)',
+      'tools/(?:kafka/dump-log/|load-bundle|ottla/(?:serve/fault-file|compose/project)|shared/local-nodes/running-nodes)',
     ].join('|')})`,
   );
   const BANS: Ban[] = [
@@ -420,7 +421,7 @@ describe('conventions', () => {
 
 /** Small files that may stand alone: handlers, messages, parts of tools, and entry points of the build. */
 const STANDING_ALONE =
-  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/main|^testing\/setups\/|index\.ts$/;
+  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/(?:main|import-tool)|^testing\/setups\/|index\.ts$/;
 
 describe('the package', () => {
   test('has a command for every tool, with and without .sh', async () => {
