@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { messageOf } from '../base/errors.ts';
 import { similarName } from '../base/text/closest.ts';
 import { compactJson, depthOfJson, jsonMembers, unquoted } from '../base/text/json-members.ts';
 
@@ -137,7 +138,7 @@ export function recordFromJson(text: string, onUnknownField: OnUnknownField = ()
   try {
     JSON.parse(text);
   } catch (error) {
-    throw new RecordFormatError(`it is not valid JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new RecordFormatError(`it is not valid JSON: ${messageOf(error)}`);
   }
   if (!text.trimStart().startsWith('{')) throw new RecordFormatError('it is not a JSON object');
   const members = membersOf(text);

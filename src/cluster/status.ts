@@ -1,4 +1,5 @@
 import type { Timer } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
@@ -69,7 +70,7 @@ async function askNode(client: KafkaClient, node: NodeSpec): Promise<Answer> {
     unfenced = new Set((await describeCluster(client)).nodes.map(({ id }) => id));
     return { node, unfenced, quorum: await describeMetadataQuorum(client), problem: undefined };
   } catch (error) {
-    return { node, unfenced, quorum: undefined, problem: messageOf(error) };
+    return { node, unfenced, quorum: undefined, problem: problemOf(error) };
   }
 }
 
@@ -98,9 +99,9 @@ async function askAll(cluster: Cluster, nodes: readonly NodeSpec[], patienceMs: 
   return [...answers];
 }
 
-function messageOf(error: unknown): string {
+function problemOf(error: unknown): string {
   if (error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') return 'there was no answer in time';
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }
 
 /**
@@ -155,7 +156,7 @@ async function askBrokers(cluster: Cluster, alive: readonly NodeSpec[], patience
     try {
       return { ...known, best: answer, ...(await replicasFrom(cluster, answer, patienceMs)), problem: answer.problem };
     } catch (error) {
-      problem ??= messageOf(error);
+      problem ??= problemOf(error);
     }
   }
   return { ...known, ...noReplicas(), problem };

@@ -1,3 +1,4 @@
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import type { ValidationRules } from '../records/batch-validator.ts';
@@ -169,7 +170,6 @@ export function guarded<T>(action: string, run: () => T): T {
     return run();
   } catch (error) {
     if (error instanceof KafkaError || error instanceof RangeError) throw error;
-    const why = error instanceof Error ? error.message : String(error);
-    throw new KafkaError('KAFKA_STORAGE_ERROR', `Error while ${action}: ${why}`, { cause: error });
+    throw new KafkaError('KAFKA_STORAGE_ERROR', `Error while ${action}: ${messageOf(error)}`, { cause: error });
   }
 }

@@ -1,3 +1,4 @@
+import { asError } from '../base/errors.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
 import type { LogSegment } from './segments/log-segment.ts';
 import type { SegmentList } from './segments/segment-list.ts';
@@ -112,6 +113,6 @@ function runUnlessFailed(error: Error | undefined, run: () => void): Error | und
     run();
     return undefined;
   } catch (thrown) {
-    return thrown instanceof Error ? thrown : new Error(String(thrown));
+    return asError(thrown);
   }
 }

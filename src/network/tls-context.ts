@@ -1,5 +1,6 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, getCiphers, type SecureContext, type SecureVersion } from 'node:tls';
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Stores } from '../security/key-stores/stores.ts';
 import type { Settings } from './settings.ts';
@@ -98,6 +99,6 @@ function openSslName(javaName: string): string {
 
 /** The few words of an error of OpenSSL that tell the reason. */
 export function tlsReason(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return /error:[0-9A-F]{8}:[^:]*:[^:]*:([^:\n]+)/.exec(message)?.[1] ?? message;
 }

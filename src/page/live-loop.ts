@@ -1,4 +1,5 @@
 import type { Timer } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
 import { isRetriable } from '../client/index.ts';
 import type { EventStream } from '../http/answer.ts';
 import type { PageContext } from './context.ts';
@@ -50,7 +51,7 @@ export class LiveLoop {
     } catch (error) {
       if (isRetriable(error)) this.#tell('lost');
       if (!this.#isFailing) {
-        logger.warn(`the page could not update its data: ${error instanceof Error ? error.message : String(error)}`);
+        logger.warn(`the page could not update its data: ${messageOf(error)}`);
       }
       this.#isFailing = true;
     }

@@ -1,3 +1,4 @@
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { compressLz4, decompressLz4 } from './lz4-frame.ts';
 import { nodeZlib } from './node-zlib.ts';
@@ -77,7 +78,6 @@ export function decompress(codec: CodecName, compressed: Buffer, maxBytes: numbe
     if (error instanceof RangeError && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE') {
       throw new KafkaError('MESSAGE_TOO_LARGE', `${codec} records are larger than ${maxBytes} bytes when decompressed`);
     }
-    const why = error instanceof Error ? error.message : String(error);
-    throw new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with ${codec}: ${why}`);
+    throw new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with ${codec}: ${messageOf(error)}`);
   }
 }

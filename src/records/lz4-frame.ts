@@ -1,4 +1,5 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { loadNative } from '../base/system/native-packages.ts';
 import * as portable from './portable/lz4-block.ts';
@@ -116,7 +117,7 @@ function decompressBlock(block: Buffer, room: number, dictionary: Buffer): Buffe
   try {
     return dictionary.length === 0 ? library().uncompressSync(sized) : library().uncompressSync(sized, dictionary);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     if (why.includes('too small')) throw new KafkaError('MESSAGE_TOO_LARGE', `an lz4 block exceeds ${room} bytes`);
     throw corrupt(why);
   }

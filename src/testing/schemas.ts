@@ -1,4 +1,5 @@
 import { systemClock } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { TopicDecoder } from '../registry/index.ts';
 import type { RecordToProduce } from './records.ts';
@@ -29,7 +30,7 @@ export async function encodeRecords(
     return encoded;
   } catch (error) {
     if (error instanceof KafkaError) throw error;
-    throw new KafkaError('INVALID_RECORD', error instanceof Error ? error.message : String(error));
+    throw new KafkaError('INVALID_RECORD', messageOf(error));
   } finally {
     decoder.close();
   }

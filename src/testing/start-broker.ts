@@ -1,4 +1,5 @@
 import { type Clock, systemClock, type Timer } from '../base/clock.ts';
+import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { packageVersion } from '../base/package-version.ts';
@@ -386,7 +387,7 @@ class EmbeddedBroker implements Broker {
 }
 
 function warnOfEnd(error: unknown): void {
-  warnProcess(`the broker cannot go on: ${error instanceof Error ? error.message : String(error)}`);
+  warnProcess(`the broker cannot go on: ${messageOf(error)}`);
 }
 
 /** Removes the broker's files. Other files in the folder are kept, and so is the data of another broker. */

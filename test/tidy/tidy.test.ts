@@ -210,7 +210,7 @@ describe('imports', () => {
   test('relative imports have the file extension', () => {
     const offenders = sourceFiles.flatMap((file) =>
       importsOf(file)
-        .filter(({ specifier }) => specifier.startsWith('.') && !/\.tsx?$/.test(specifier))
+        .filter(({ specifier }) => specifier.startsWith('.') && !/\.(?:tsx?|json)$/.test(specifier))
         .map(({ specifier, line }) => `${file.path}:${line} imports ${specifier}`),
     );
     expect(offenders).toEqual([]);
@@ -342,6 +342,12 @@ describe('bans', () => {
       what: 'output past ToolIo, which escapes control characters for a terminal',
       pattern: /\bprocess\.std(?:out|err)\.write\b/,
       except: /^$/,
+    },
+    {
+      what: 'copy of messageOf or asError of base/errors.ts',
+      pattern: /(\w+) instanceof Error \? (?:\1\.message : (?:String\()?\1\b|\1 : new Error\()/,
+      except: /^base\/errors\.ts$/,
+      inStrings: true,
     },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },
     { what: 'cast that silences the compiler', pattern: /\bas unknown as\b/, except: /^$/ },

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ClientProblems } from './client-problems.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.ts';
@@ -196,7 +197,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       const httpAcceptor = error instanceof HttpClientError ? this.#options.httpAcceptor() : undefined;
       if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
       else if (error instanceof TlsClientError) this.close(this.#noteTlsClient());
-      else this.close(error instanceof Error ? error.message : String(error));
+      else this.close(messageOf(error));
       return;
     }
     this.#chargePartial();
@@ -338,7 +339,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     try {
       this.#options.handleFrame(isBorrowed(frame) && !isProduce ? Buffer.from(frame) : frame, this.info, sink, this);
     } catch (error) {
-      this.close(error instanceof Error ? error.message : String(error));
+      this.close(messageOf(error));
     }
     if (!isProduce) return;
     this.#options.memory.buffers.giveBack(frame);

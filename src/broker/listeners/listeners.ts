@@ -1,5 +1,6 @@
 import type { Callback } from '../../base/callback.ts';
 import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
@@ -170,7 +171,7 @@ export class Listeners {
         try {
           handle(frame, connection, observed, link);
         } catch (error) {
-          report(undefined, error instanceof Error ? error.message : String(error));
+          report(undefined, messageOf(error));
           throw error;
         }
       };

@@ -1,5 +1,6 @@
 import type { SecureContext } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { KEY_STORE_CONFIGS } from '../../configs/config-tables.ts';
@@ -41,7 +42,7 @@ export class NodeTls {
         this.#listeners.set(name, listener);
         if (listener.isServed) this.acceptors.set(name, listener.makeAcceptor());
       } catch (error) {
-        throw new KafkaError('INVALID_CONFIG', `listener ${name}: ${reasonOf(error)}`);
+        throw new KafkaError('INVALID_CONFIG', `listener ${name}: ${messageOf(error)}`);
       }
     }
   }
@@ -64,7 +65,7 @@ export class NodeTls {
       try {
         listener.checkSuccessor(listener.load(changed));
       } catch (error) {
-        throw new KafkaError('INVALID_REQUEST', `listener ${name} cannot use the new stores: ${reasonOf(error)}`);
+        throw new KafkaError('INVALID_REQUEST', `listener ${name} cannot use the new stores: ${messageOf(error)}`);
       }
     }
   }
@@ -85,14 +86,10 @@ export class NodeTls {
         if (listener.reload(config, this.#hasCaughtUp))
           logger.info(`listener ${name} uses its new key store and trust store`);
       } catch (error) {
-        logger.warn(`listener ${name} keeps its key store and trust store: ${reasonOf(error)}`);
+        logger.warn(`listener ${name} keeps its key store and trust store: ${messageOf(error)}`);
       }
     }
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function invalid(message: string): KafkaError {

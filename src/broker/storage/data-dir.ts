@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { type Random, randomUuid } from '../../base/random.ts';
@@ -236,7 +237,7 @@ export function storageError(directory: string, error: unknown): KafkaError {
         ? 'is on a disk that is full'
         : code === 'ENOTDIR' || code === 'EEXIST'
           ? 'is not a folder'
-          : `cannot be used: ${error instanceof Error ? error.message : String(error)}`;
+          : `cannot be used: ${messageOf(error)}`;
   return new KafkaError('KAFKA_STORAGE_ERROR', `the data folder ${directory} ${why}`, { cause: error });
 }
 

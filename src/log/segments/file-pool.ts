@@ -1,4 +1,5 @@
 import { soon } from '../../base/clock.ts';
+import { asError } from '../../base/errors.ts';
 import type { Descriptors } from '../../base/system/files/descriptors.ts';
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
 
@@ -57,7 +58,7 @@ export class PooledFile {
         return;
       }
     } catch (error) {
-      done(error instanceof Error ? error : new Error(String(error)));
+      done(asError(error));
       return;
     }
     this.#pins++;

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { messageOf } from '../../base/errors.ts';
 import type { Diagnosis, Hello } from '../api.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { Dialog } from './parts/basics.tsx';
@@ -125,7 +126,7 @@ async function start(): Promise<void> {
       return;
     } catch (error) {
       clearTimeout(slow);
-      render(<p class="lost">{error instanceof Error ? error.message : String(error)}</p>, document.body);
+      render(<p class="lost">{messageOf(error)}</p>, document.body);
       await new Promise((resolve) => setTimeout(resolve, 2000));
     }
   }

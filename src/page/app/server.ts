@@ -1,5 +1,6 @@
 import { type ReadonlySignal, signal, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { messageOf } from '../../base/errors.ts';
 import type { Failure, Hello } from '../api.ts';
 
 const RETRY_MS = 2000;
@@ -133,7 +134,7 @@ export function useAnswer<T>(
           hasAnswer = true;
         } catch (error) {
           if (!isShown) return;
-          problem.value = error instanceof Error ? error.message : String(error);
+          problem.value = messageOf(error);
         }
       }
       const delayMs = problem.value === undefined ? everyMs : RETRY_MS;

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.ts';
 import { readRequestHeader, readResponseHeader, skipTags } from '../../protocol/header.ts';
 import { apis } from '../../protocol/messages/all.ts';
 import { Reader } from '../../protocol/reader.ts';
@@ -48,7 +49,7 @@ export class Exchange {
         this.groupId = groupIdOf(request);
         this.#request = toShortJson(request, (bytes) => bytesText([bytes]), topicNameOf);
       } catch (error) {
-        this.#request = `cannot be decoded: ${textOf(error)}`;
+        this.#request = `cannot be decoded: ${messageOf(error)}`;
       }
     }
   }
@@ -87,7 +88,7 @@ export class Exchange {
         response: toShortJson(response, describe, this.#topicNameOf),
       };
     } catch (error) {
-      return { errors: [], response: `cannot be decoded: ${textOf(error)}` };
+      return { errors: [], response: `cannot be decoded: ${messageOf(error)}` };
     }
   }
 }
@@ -95,8 +96,4 @@ export class Exchange {
 // Some clients send an empty id when they have no group.
 function groupIdOf(request: object): string | null {
   return 'groupId' in request && typeof request.groupId === 'string' && request.groupId !== '' ? request.groupId : null;
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { HttpError } from '../../http/answer.ts';
@@ -112,7 +113,7 @@ async function encodedPart(
     return await (await decoder()).encode(Number(schemaId), text, example, { message });
   } catch (error) {
     if (error instanceof KafkaError) throw error;
-    throw new HttpError(400, `the ${part} does not fit its schema: ${error instanceof Error ? error.message : error}`);
+    throw new HttpError(400, `the ${part} does not fit its schema: ${messageOf(error)}`);
   }
 }
 

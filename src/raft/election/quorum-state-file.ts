@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
@@ -50,7 +51,7 @@ function parse(path: string, text: string): ElectionState {
   try {
     state = JSON.parse(text);
   } catch (error) {
-    throw damaged(path, `it is not valid JSON (${error instanceof Error ? error.message : error})`);
+    throw damaged(path, `it is not valid JSON (${messageOf(error)})`);
   }
   if (typeof state !== 'object' || state === null) throw damaged(path, 'it is not a JSON object');
   const version = intField(path, state, 'data_version');

@@ -1,5 +1,6 @@
 /** JSON that keeps what `JSON.parse` changes: all digits of numbers, and the order of keys that look like numbers. */
 
+import { messageOf } from '../../base/errors.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
@@ -29,7 +30,7 @@ export function parseJson(text: string, options: { comments?: boolean } = {}): J
       throw new Error(`it has ${text.length} characters, and ${MAX_TEXT_LENGTH} are allowed`);
     return new JsonParser(text, options.comments ?? false).parseAll();
   } catch (error) {
-    throw new InvalidSchemaError(`The schema is not valid JSON: ${error instanceof Error ? error.message : error}`);
+    throw new InvalidSchemaError(`The schema is not valid JSON: ${messageOf(error)}`);
   }
 }
 
@@ -43,7 +44,7 @@ export function parseRecordJson(text: string): Json {
   try {
     value = parser.parseAll();
   } catch (error) {
-    throw new Error(`The text is not valid JSON: ${error instanceof Error ? error.message : error}`);
+    throw new Error(`The text is not valid JSON: ${messageOf(error)}`);
   }
   if (parser.repeatedName === undefined) return value;
   throw new Error(`An object has the member ${printString(parser.repeatedName.slice(0, 100))} twice`);

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { guidText } from '../guid.ts';
 import { ParsedSchemas } from '../store/parsed-schemas.ts';
@@ -215,7 +216,7 @@ export class RecordDecoder {
       const parsed = this.#schemas.of(schema);
       return { json: parsed.toJson(payload), error: undefined, message: parsed.messageOf?.(payload).name };
     } catch (error) {
-      return { json: undefined, error: error instanceof Error ? error.message : String(error) };
+      return { json: undefined, error: messageOf(error) };
     }
   }
 

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { messageOf } from '../../base/errors.ts';
 import type { PartNotes } from '../../client/record-json.ts';
 import { parseRecordJson, tryParseJson } from '../formats/json-text.ts';
 import { restoreUnedited } from '../formats/restore.ts';
@@ -196,7 +197,7 @@ export class TopicEncoder {
       return await this.#write([id ?? 0, ...fallbacks], text, given, origin, source);
     } catch (error) {
       if (error instanceof TwoEditsError) throw error;
-      throw new Error(`the ${part} does not fit its schema: ${error instanceof Error ? error.message : String(error)}`);
+      throw new Error(`the ${part} does not fit its schema: ${messageOf(error)}`);
     }
   }
 

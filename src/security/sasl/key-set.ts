@@ -1,5 +1,6 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { isJsonObject, parseJsonObject } from './jwt.ts';
@@ -68,7 +69,7 @@ export class KeySet {
       this.#loadedAtMs = clock.monotonicMs();
       this.#hasFailed = false;
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       if (!this.#hasFailed)
         logger.warn(`the keys for bearer tokens cannot be read again, so the old ones stay: ${why}`);
       this.#hasFailed = true;

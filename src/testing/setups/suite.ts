@@ -2,8 +2,10 @@
  * Brokers for all files of a test run. The main process of the run owns them. The worker processes that execute the files
  * request a broker over a local port, with one line of JSON in each direction.
  */
+
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { messageOf } from '../../base/errors.ts';
 import { type Access, clientVariables } from '../../security/setup/client-settings.ts';
 import type { FaultOptions } from '../faults.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
@@ -89,7 +91,7 @@ class RunHost {
       const refusals = (await broker?.refusals()) ?? [];
       return { bootstrapServers, url: hasUrl ? broker?.url : undefined, caFile, dataDir, refusals };
     } catch (error) {
-      return { error: error instanceof Error ? error.message : String(error) };
+      return { error: messageOf(error) };
     }
   }
 

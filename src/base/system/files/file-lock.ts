@@ -13,6 +13,7 @@ import {
 import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
+import { messageOf } from '../../errors.ts';
 import { findProcess, identifySelf, type ProcessIdentity } from '../processes/process-identity.ts';
 
 /** A lock on a file. It ends with {@link FileLock.release} or when the process ends. */
@@ -129,7 +130,7 @@ function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; wea
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'EAGAIN' || code === 'EBUSY') return { isFree: false, weakness: undefined };
-    return { isFree: true, weakness: error instanceof Error ? error.message : String(error) };
+    return { isFree: true, weakness: messageOf(error) };
   }
 }
 

@@ -1,3 +1,4 @@
+import { asError } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Node } from '../../../network/connection.ts';
 import { errorOf } from '../../../network/errors.ts';
@@ -178,7 +179,7 @@ export async function describeApiVersions(
         const { versions } = await client.network.connect(node);
         return { node, versions: { node, apiVersions: versions.apiVersions } };
       } catch (error) {
-        return { node, versions: error instanceof Error ? error : new Error(String(error)) };
+        return { node, versions: asError(error) };
       }
     }),
   );

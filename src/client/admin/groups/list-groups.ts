@@ -1,3 +1,4 @@
+import { asError } from '../../../base/errors.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../../client.ts';
@@ -36,9 +37,7 @@ interface ListGroupsOptions extends CallOptions {
 export async function listGroups(client: KafkaClient, options: ListGroupsOptions = {}): Promise<ListedGroups> {
   const nowMs = client.environment.clock.nowMs();
   await client.assign('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers');
-  const answers = await askEveryBroker(client, (brokerId) =>
-    listAt(client, brokerId, options).catch((error) => (error instanceof Error ? error : new Error(String(error)))),
-  );
+  const answers = await askEveryBroker(client, (brokerId) => listAt(client, brokerId, options).catch(asError));
   const groups = new Map<string, GroupListing>();
   const errors: Error[] = [];
   for (const answer of answers.values()) {

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { ClientError, configError, isRetriable } from '../../../network/errors.ts';
 import type { RecordCursor } from '../../../records/record-cursor.ts';
 import type { KafkaClient } from '../../client.ts';
@@ -290,7 +291,7 @@ export class GroupConsumer {
       if (isRetriable(error) || this.#client.isClosed) return false;
       const { logPrefix } = this.#client.config;
       const positions = offsets.map(offsetText);
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       const text = `Asynchronous auto-commit of offsets {${positions.join(', ')}} failed: ${why}`;
       this.#client.environment.logger.warn(logPrefix + text);
       return false;

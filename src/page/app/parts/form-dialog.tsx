@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
+import { messageOf } from '../../../base/errors.ts';
 import { Dialog } from './basics.tsx';
 
 /**
@@ -31,7 +32,7 @@ export function FormDialog(props: {
       await props.onSubmit(new FormData(event.target as HTMLFormElement));
       props.onClose();
     } catch (error) {
-      problem.value = error instanceof Error ? error.message : String(error);
+      problem.value = messageOf(error);
       isBusy.value = false;
     }
   };

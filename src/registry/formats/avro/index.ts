@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { finish, type Work } from '../../steps.ts';
 import type {
   EncodingChoices,
@@ -64,9 +65,7 @@ class AvroSchema implements ParsedSchema {
     try {
       return problemsOfReading(this.#root, writer.#root).map((problem) => describe(problem, reader));
     } catch (error) {
-      return [
-        `Unexpected exception during compatibility check: ${error instanceof Error ? error.message : String(error)}`,
-      ];
+      return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
     }
   }
 

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { finish, type Work } from '../../steps.ts';
 import type { ComparisonOptions, ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
 import { parseJson, parseRecordJson, printJson } from '../json-text.ts';
@@ -66,9 +67,7 @@ class JsonSchema implements ParsedSchema {
     try {
       return breakingChanges(writer.#root, this.#root, isLenient).map((change) => describe(change, reader));
     } catch (error) {
-      return [
-        `Unexpected exception during compatibility check: ${error instanceof Error ? error.message : String(error)}`,
-      ];
+      return [`Unexpected exception during compatibility check: ${messageOf(error)}`];
     }
   }
 

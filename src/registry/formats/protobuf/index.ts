@@ -1,5 +1,6 @@
 /** Protobuf schemas, as Confluent's registry treats them. Clients register `.proto` text or a FileDescriptorProto in base64. */
 
+import { messageOf } from '../../../base/errors.ts';
 import { finish, type Work } from '../../steps.ts';
 import {
   type EncodingChoices,
@@ -22,7 +23,7 @@ import { printProtoFile } from './schema/printer.ts';
 import { decodeMessage, type MessageValue } from './values/message-decoder.ts';
 import { encodeMessage } from './values/message-encoder.ts';
 import { type FieldType, findValueName, MessageTypes } from './values/message-types.ts';
-import { decodePayload, encodePayload, messageOf } from './values/payload.ts';
+import { decodePayload, encodePayload, namedMessage } from './values/payload.ts';
 
 const FILE_DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
 const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'plain' } as const;
@@ -115,7 +116,7 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   messageOf(payload: Buffer): { name: string; length: number } {
-    return messageOf(payload, this.#linked.file);
+    return namedMessage(payload, this.#linked.file);
   }
 
   #types(): MessageTypes {
@@ -150,7 +151,7 @@ function decodeFile(bytes: Buffer, types: MessageTypes): ProtoFile {
   try {
     return readFileDescriptor(toObject(decodeMessage(types, types.get(FILE_DESCRIPTOR), bytes)), types);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw new InvalidSchemaError(`The schema is neither .proto text nor a FileDescriptorProto in base64: ${reason}`);
   }
 }

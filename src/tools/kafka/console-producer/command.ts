@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { clientLogger } from '../../shared/connection/client-logger.ts';
@@ -42,7 +43,7 @@ function traceHead(error: unknown): string {
   if (error instanceof LineFormatError) return `org.apache.kafka.common.KafkaException: ${error.message}`;
   if (error instanceof SyntaxError) return `java.util.regex.PatternSyntaxException: ${error.message}`;
   const exception = exceptionName(error);
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   const failure = constructionFailure('producer', error);
   if (failure !== error) return javaTrace(failure);
   return exception === 'java.lang.RuntimeException' ? javaTrace(error) : `${exception}: ${message}`;

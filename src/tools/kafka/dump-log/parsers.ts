@@ -1,4 +1,5 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
+import { messageOf } from '../../../base/errors.ts';
 import { decodeMetadataRecord, metadataRecordSchema, printedRecordType } from '../../../metadata/metadata-record.ts';
 import type { RecordCursor } from '../../../records/record-cursor.ts';
 import { coordinatorParser } from '../../shared/formatters/coordinator-parser.ts';
@@ -42,7 +43,7 @@ function metadataParser(cursor: RecordCursor): ParsedRecord {
     const data = schemaJson(metadataRecordSchema(record.type), record.version, record.body);
     return { value: `{"type":"${printedRecordType(record.type)}","version":${record.version},"data":${data}}` };
   } catch (error) {
-    return { value: `Error at ${cursor.offset}, skipping. ${error instanceof Error ? error.message : error}` };
+    return { value: `Error at ${cursor.offset}, skipping. ${messageOf(error)}` };
   }
 }
 

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { type FeatureUpdate, FeatureUpgradeType } from '../../../client/admin/cluster/features.ts';
 import { defaultLevel, FEATURES, METADATA_VERSION, metadataVersionOf } from '../../../configs/features.ts';
 import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
@@ -8,7 +9,7 @@ function releaseLevel(release: string): number {
   try {
     return metadataVersionOf(release, true);
   } catch (error) {
-    throw terse(error instanceof Error ? error.message : String(error));
+    throw terse(messageOf(error));
   }
 }
 

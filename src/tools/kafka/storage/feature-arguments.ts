@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import {
   defaultLevel,
   dependenciesOf,
@@ -34,7 +35,7 @@ function releaseLevel(
     try {
       released = metadataVersionOf(release, allowsUnstable);
     } catch (error) {
-      throw terse(error instanceof Error ? error.message : String(error));
+      throw terse(messageOf(error));
     }
   }
   const level = given.get(METADATA_VERSION);

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import type { TopicPartition } from '../../../client/types.ts';
 import { clientLogger } from '../../shared/connection/client-logger.ts';
@@ -139,7 +140,7 @@ class VerifiableRun {
       await consumer.commit(offsets);
       printEvent(this.#io, 'offsets_committed', { offsets, success: true });
     } catch (error) {
-      const text = error instanceof Error ? error.message : String(error);
+      const text = messageOf(error);
       printEvent(this.#io, 'offsets_committed', { offsets, error: text, success: false });
     }
   }

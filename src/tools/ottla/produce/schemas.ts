@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
@@ -50,7 +51,7 @@ export class Schemas {
     try {
       return await encoder.encode(record);
     } catch (error) {
-      throw new RecordFormatError(error instanceof Error ? error.message : String(error));
+      throw new RecordFormatError(messageOf(error));
     }
   }
 

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
@@ -52,7 +53,7 @@ async function problemOf(
     if (error instanceof KafkaError && failedLoginText(addresses, error) !== undefined) throw error;
     const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
     if (isSilent) return 'it accepts connections but does not answer like a broker';
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   } finally {
     admin?.close();
   }

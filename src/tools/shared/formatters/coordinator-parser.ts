@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import * as consumerRecords from '../../../groups/records/consumer.ts';
 import * as classicRecords from '../../../groups/records/offset-and-classic.ts';
 import * as shareRecords from '../../../groups/records/share.ts';
@@ -111,7 +112,7 @@ function parse(types: ReadonlyMap<number, RecordType>, cursor: RecordCursor): Pa
       value: value === null ? '<DELETE>' : valueText(type, value),
     };
   } catch (error) {
-    return { key: `Error at offset ${cursor.offset}, skipping. ${error instanceof Error ? error.message : error}` };
+    return { key: `Error at offset ${cursor.offset}, skipping. ${messageOf(error)}` };
   }
 }
 

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { openAdminWith } from '../connection/admin-session.ts';
@@ -144,8 +145,7 @@ export async function runGroupsCommand(
     if (error instanceof JavaException && error.className === 'java.lang.IllegalArgumentException') {
       line.refuse(error.message);
     }
-    const text = error instanceof Error ? error.message : String(error);
-    printError(io, `Executing ${kind} group command failed due to ${text}`, error);
+    printError(io, `Executing ${kind} group command failed due to ${messageOf(error)}`, error);
   };
   const context = await openContext(line, io).catch(report);
   if (context === undefined) return;

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
@@ -64,7 +65,7 @@ export function javaMessageOf(error: unknown): string {
     if (error.code === 'EISDIR') return 'Is a directory';
     return error.path;
   }
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }
 
 /** The text of the innermost cause, for people. The outer errors only pass it on. */

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closest } from '../../../base/text/closest.ts';
 import { createTopics, describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
@@ -34,7 +35,7 @@ export function refusal(command: string, sentence: string): ToolExit {
 /** Does the same as {@link refusal} for any thrown value. */
 export function failureOf(command: string, error: unknown): ToolExit {
   if (error instanceof ToolExit) return error;
-  return refusal(command, systemFailureOf(error) ?? (error instanceof Error ? error.message : String(error)));
+  return refusal(command, systemFailureOf(error) ?? messageOf(error));
 }
 
 function settingsFile(command: string, path: string | undefined, io: ToolIo): Properties {

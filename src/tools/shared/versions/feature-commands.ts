@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts';
 import {
   defaultLevel,
   dependenciesOf,
@@ -22,7 +23,7 @@ export function printVersionMapping(release: string | undefined, output: 'text' 
   try {
     level = metadataVersionOf(shown, true);
   } catch (error) {
-    throw terse(error instanceof Error ? error.message : String(error));
+    throw terse(messageOf(error));
   }
   const levels = FEATURES.map((feature) => [feature.name, defaultLevel(feature, level)] as const);
   if (output === 'json') {

@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { messageOf } from '../../../../base/errors.ts';
 import type { ClusterNode, ClusterView, Hello, NodeCommand } from '../../../api.ts';
 import { count } from '../../format.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
@@ -63,7 +64,7 @@ export function Nodes(props: {
     try {
       await request('POST', `/_/cluster/nodes/${id}`, { action });
     } catch (error) {
-      problem.value = error instanceof Error ? error.message : String(error);
+      problem.value = messageOf(error);
     }
     busy.value = '';
   };

@@ -1,6 +1,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { messageOf } from '../../../../base/errors.ts';
 import type { GroupDetail, OffsetChange, OffsetReset } from '../../../api.ts';
 import { count, counted } from '../../format.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
@@ -75,7 +76,7 @@ export function MoveDialog({
         problem.value = '';
       } catch (error) {
         if (!isWanted) return;
-        problem.value = error instanceof Error ? error.message : String(error);
+        problem.value = messageOf(error);
         timer = window.setTimeout(ask, RETRY_MS);
       }
     };

@@ -1,6 +1,7 @@
 import { type Signal, signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
+import { messageOf } from '../../../../base/errors.ts';
 import type { Content, NewContent, NewRecord, RecordDetail, RecordPlace } from '../../../api.ts';
 import { bytes } from '../../format.ts';
 import { Dialog } from '../../parts/basics.tsx';
@@ -150,7 +151,7 @@ export function RecordForm({ topic, original, onClose }: RecordFormProps): JSX.E
       onClose();
       go(to('topics', written.topic, written.partition, written.offset) + location.search);
     } catch (error) {
-      problem.value = error instanceof Error ? error.message : String(error);
+      problem.value = messageOf(error);
       isSending.value = false;
     }
   };

@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { messageOf } from '../../../../base/errors.ts';
 import { Dialog, Failed } from '../../parts/basics.tsx';
 import { go, query, to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
@@ -155,7 +156,7 @@ function Rule({ path }: { readonly path: string }): JSX.Element | null {
       else await request('PUT', path, { compatibility: next });
       problem.value = '';
     } catch (error) {
-      problem.value = error instanceof Error ? error.message : String(error);
+      problem.value = messageOf(error);
     }
     changes.value++;
   };
@@ -192,7 +193,7 @@ function NewVersion(props: {
     try {
       result.value = await action();
     } catch (error) {
-      result.value = reasonsIn(error instanceof Error ? error.message : String(error));
+      result.value = reasonsIn(messageOf(error));
     }
   };
   const path = encodeURIComponent(subject);
@@ -250,7 +251,7 @@ function Deletion(props: { readonly name: string; readonly path: string; readonl
       await request('DELETE', props.path);
       go(to('schema-registry'));
     } catch (error) {
-      problem.value = error instanceof Error ? error.message : String(error);
+      problem.value = messageOf(error);
     }
   };
   return (

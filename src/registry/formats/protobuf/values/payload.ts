@@ -19,13 +19,13 @@ const MAX_LISTED = 20;
 
 /** The payload begins with the place of the message's type in the schema; Confluent calls it the message indexes. */
 export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes): string {
-  const { name, length } = messageOf(payload, file);
+  const { name, length } = namedMessage(payload, file);
   const type = types.get(name);
   return new JsonPrinter(types).printMessage(type.fullName, decodeMessage(types, type, payload.subarray(length)));
 }
 
 /** The full name of a payload's message type, and the length of its message indexes. */
-export function messageOf(payload: Buffer, file: ProtoFile): { name: string; length: number } {
+export function namedMessage(payload: Buffer, file: ProtoFile): { name: string; length: number } {
   const { indexes, length } = readMessageIndexes(payload);
   return { name: findMessageName(file, indexes), length };
 }
@@ -39,7 +39,7 @@ export function encodePayload(
   named?: string,
 ): Buffer {
   // A person may replace a payload that does not fit the schema.
-  const earlier = example && attempt(() => messageOf(example, file));
+  const earlier = example && attempt(() => namedMessage(example, file));
   const chosen = named === undefined || named === earlier?.name ? undefined : findMessage(file, named);
   const name = chosen?.name ?? earlier?.name ?? findMessageName(file, [0]);
   const type = types.get(name);

@@ -1,0 +1,9 @@
+/** Reads values that were thrown. JavaScript can throw anything, not only an Error. */
+
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}
+
+export function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
