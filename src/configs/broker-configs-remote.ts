@@ -18,10 +18,9 @@ export const REMOTE_CONFIGS: readonly ConfigDefinition[] = [
   longConfig('remote.list.offsets.request.timeout.ms', '30000', { check: atLeast(1), updateMode: 'cluster-wide' }),
   longConfig('remote.log.index.file.cache.total.size.bytes', '1073741824', {
     check: atLeast(1),
-    importance: 'low',
     updateMode: 'cluster-wide',
   }),
-  longConfig('remote.log.index.file.cache.ttl.ms', '900000', { check: atLeast(-1), importance: 'low', internal: true }),
+  longConfig('remote.log.index.file.cache.ttl.ms', '900000', { check: atLeast(-1), internal: true }),
   intConfig('remote.log.manager.copier.thread.pool.size', '10', { check: atLeast(1), updateMode: 'cluster-wide' }),
   longConfig('remote.log.manager.copy.max.bytes.per.second', '9223372036854775807', {
     check: atLeast(1),
@@ -37,24 +36,12 @@ export const REMOTE_CONFIGS: readonly ConfigDefinition[] = [
   intConfig('remote.log.manager.fetch.quota.window.num', '11', { check: atLeast(1) }),
   intConfig('remote.log.manager.fetch.quota.window.size.seconds', '1', { check: atLeast(1) }),
   intConfig('remote.log.manager.follower.thread.pool.size', '2', { check: atLeast(1), updateMode: 'cluster-wide' }),
-  longConfig('remote.log.manager.task.interval.ms', '30000', { check: atLeast(1), importance: 'low' }),
-  longConfig('remote.log.manager.task.retry.backoff.max.ms', '30000', {
-    check: atLeast(1),
-    importance: 'low',
-    internal: true,
-  }),
-  longConfig('remote.log.manager.task.retry.backoff.ms', '500', {
-    check: atLeast(1),
-    importance: 'low',
-    internal: true,
-  }),
-  doubleConfig('remote.log.manager.task.retry.jitter', '0.2', {
-    check: between(0, 0.5),
-    importance: 'low',
-    internal: true,
-  }),
+  longConfig('remote.log.manager.task.interval.ms', '30000', { check: atLeast(1) }),
+  longConfig('remote.log.manager.task.retry.backoff.max.ms', '30000', { check: atLeast(1), internal: true }),
+  longConfig('remote.log.manager.task.retry.backoff.ms', '500', { check: atLeast(1), internal: true }),
+  doubleConfig('remote.log.manager.task.retry.jitter', '0.2', { check: between(0, 0.5), internal: true }),
   intConfig('remote.log.manager.thread.pool.size', '2', { check: atLeast(1) }),
-  intConfig('remote.log.metadata.custom.metadata.max.bytes', '128', { check: atLeast(0), importance: 'low' }),
+  intConfig('remote.log.metadata.custom.metadata.max.bytes', '128', { check: atLeast(0) }),
   stringConfig(
     'remote.log.metadata.manager.class.name',
     'org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager',

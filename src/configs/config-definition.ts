@@ -18,7 +18,6 @@ export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
 export interface ConfigOptions {
   readonly check?: ConfigCheck;
-  readonly importance?: 'high' | 'medium' | 'low';
   /** The scope in which a broker config can be changed while the broker runs. */
   readonly updateMode?: UpdateMode;
   /** An internal config is not shown unless it was set. */
@@ -35,7 +34,6 @@ export interface ConfigDefinition {
   /** The default as text; null means no value, undefined means that a value is required. */
   readonly defaultValue: string | null | undefined;
   readonly check: ConfigCheck | undefined;
-  readonly importance: 'high' | 'medium' | 'low';
   readonly updateMode: UpdateMode;
   readonly internal: boolean;
   readonly synonyms: readonly string[];
@@ -62,7 +60,6 @@ function definer<V>(type: ConfigType) {
     type,
     defaultValue,
     check: options.check,
-    importance: options.importance ?? 'medium',
     updateMode: options.updateMode ?? 'read-only',
     internal: options.internal ?? false,
     synonyms: options.synonyms ?? [name],

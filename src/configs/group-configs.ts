@@ -9,96 +9,41 @@ import {
 } from './config-definition.ts';
 import { anyList, atLeast, shareAutoOffsetReset } from './validators.ts';
 
+/** Gives a group config its default from the broker config `group.NAME`. */
+const fromBroker = (definition: ConfigDefinition): ConfigDefinition => ({
+  ...definition,
+  brokerName: `group.${definition.name}`,
+});
+
 /** The configs of a group. `brokerName` is the broker config with the default. */
 export const GROUP_CONFIGS: readonly ConfigDefinition[] = [
-  intConfig('consumer.assignment.interval.ms', '1000', {
-    check: atLeast(0),
-    brokerName: 'group.consumer.assignment.interval.ms',
-  }),
-  booleanConfig('consumer.assignor.offload.enable', 'true', {
-    internal: true,
-    brokerName: 'group.consumer.assignor.offload.enable',
-  }),
-  intConfig('consumer.heartbeat.interval.ms', '5000', {
-    check: atLeast(1),
-    brokerName: 'group.consumer.heartbeat.interval.ms',
-  }),
-  intConfig('consumer.session.timeout.ms', '45000', {
-    check: atLeast(1),
-    brokerName: 'group.consumer.session.timeout.ms',
-  }),
+  fromBroker(intConfig('consumer.assignment.interval.ms', '1000', { check: atLeast(0) })),
+  fromBroker(booleanConfig('consumer.assignor.offload.enable', 'true', { internal: true })),
+  fromBroker(intConfig('consumer.heartbeat.interval.ms', '5000', { check: atLeast(1) })),
+  fromBroker(intConfig('consumer.session.timeout.ms', '45000', { check: atLeast(1) })),
   booleanConfig('errors.deadletterqueue.copy.record.enable', 'false'),
   stringConfig('errors.deadletterqueue.topic.name', ''),
-  intConfig('share.assignment.interval.ms', '1000', {
-    check: atLeast(0),
-    brokerName: 'group.share.assignment.interval.ms',
-  }),
-  booleanConfig('share.assignor.offload.enable', 'true', {
-    internal: true,
-    brokerName: 'group.share.assignor.offload.enable',
-  }),
+  fromBroker(intConfig('share.assignment.interval.ms', '1000', { check: atLeast(0) })),
+  fromBroker(booleanConfig('share.assignor.offload.enable', 'true', { internal: true })),
   stringConfig('share.auto.offset.reset', 'latest', { check: shareAutoOffsetReset }),
-  intConfig('share.delivery.count.limit', '5', { check: atLeast(2), brokerName: 'group.share.delivery.count.limit' }),
-  intConfig('share.heartbeat.interval.ms', '5000', {
-    check: atLeast(1),
-    brokerName: 'group.share.heartbeat.interval.ms',
-  }),
+  fromBroker(intConfig('share.delivery.count.limit', '5', { check: atLeast(2) })),
+  fromBroker(intConfig('share.heartbeat.interval.ms', '5000', { check: atLeast(1) })),
   stringConfig('share.isolation.level', 'read_uncommitted', { check: oneOf('read_committed', 'read_uncommitted') }),
-  intConfig('share.partition.max.record.locks', '2000', {
-    check: atLeast(100),
-    brokerName: 'group.share.partition.max.record.locks',
-  }),
-  intConfig('share.record.lock.duration.ms', '30000', {
-    check: atLeast(1000),
-    brokerName: 'group.share.record.lock.duration.ms',
-  }),
+  fromBroker(intConfig('share.partition.max.record.locks', '2000', { check: atLeast(100) })),
+  fromBroker(intConfig('share.record.lock.duration.ms', '30000', { check: atLeast(1000) })),
   booleanConfig('share.renew.acknowledge.enable', 'true'),
-  intConfig('share.session.timeout.ms', '45000', { check: atLeast(1), brokerName: 'group.share.session.timeout.ms' }),
-  longConfig('streams.acceptable.recovery.lag', '10000', {
-    check: atLeast(0),
-    internal: true,
-    brokerName: 'group.streams.acceptable.recovery.lag',
-  }),
-  intConfig('streams.assignment.interval.ms', '1000', {
-    check: atLeast(0),
-    brokerName: 'group.streams.assignment.interval.ms',
-  }),
+  fromBroker(intConfig('share.session.timeout.ms', '45000', { check: atLeast(1) })),
+  fromBroker(longConfig('streams.acceptable.recovery.lag', '10000', { check: atLeast(0), internal: true })),
+  fromBroker(intConfig('streams.assignment.interval.ms', '1000', { check: atLeast(0) })),
   stringConfig('streams.assignor.name', null, { brokerName: 'group.streams.assignors' }),
-  booleanConfig('streams.assignor.offload.enable', 'true', {
-    internal: true,
-    brokerName: 'group.streams.assignor.offload.enable',
-  }),
-  intConfig('streams.heartbeat.interval.ms', '5000', {
-    check: atLeast(1),
-    brokerName: 'group.streams.heartbeat.interval.ms',
-  }),
-  intConfig('streams.initial.rebalance.delay.ms', '3000', {
-    check: atLeast(0),
-    brokerName: 'group.streams.initial.rebalance.delay.ms',
-  }),
-  intConfig('streams.num.standby.replicas', '0', {
-    check: atLeast(0),
-    brokerName: 'group.streams.num.standby.replicas',
-  }),
-  intConfig('streams.num.warmup.replicas', '2', {
-    check: atLeast(0),
-    internal: true,
-    brokerName: 'group.streams.num.warmup.replicas',
-  }),
-  listConfig('streams.rack.aware.assignment.tags', '', {
-    check: anyList,
-    importance: 'low',
-    brokerName: 'group.streams.rack.aware.assignment.tags',
-  }),
-  intConfig('streams.session.timeout.ms', '45000', {
-    check: atLeast(1),
-    brokerName: 'group.streams.session.timeout.ms',
-  }),
-  intConfig('streams.task.offset.interval.ms', '60000', {
-    check: atLeast(1),
-    internal: true,
-    brokerName: 'group.streams.task.offset.interval.ms',
-  }),
+  fromBroker(booleanConfig('streams.assignor.offload.enable', 'true', { internal: true })),
+  fromBroker(intConfig('streams.heartbeat.interval.ms', '5000', { check: atLeast(1) })),
+  fromBroker(intConfig('streams.initial.rebalance.delay.ms', '3000', { check: atLeast(0) })),
+  fromBroker(intConfig('streams.num.standby.replicas', '0', { check: atLeast(0) })),
+  fromBroker(intConfig('streams.num.warmup.replicas', '2', { check: atLeast(0), internal: true })),
+  fromBroker(listConfig('streams.rack.aware.assignment.tags', '', { check: anyList })),
+  fromBroker(intConfig('streams.session.timeout.ms', '45000', { check: atLeast(1) })),
+  fromBroker(intConfig('streams.task.offset.interval.ms', '60000', { check: atLeast(1), internal: true })),
 ];
 
 /** The only value of group.streams.topology.description.plugin.class that comes with Kafka. */
