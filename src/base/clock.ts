@@ -78,3 +78,8 @@ export const systemClock: Clock = {
   schedule: (delayMs, run, isBackground = false) =>
     delayMs <= 0 ? new NextTurn(run, isBackground) : new SystemTimer(delayMs, run, isBackground),
 };
+
+/** Resolves after `delayMs` of this clock. */
+export function sleep(clock: Clock, delayMs: number): Promise<void> {
+  return new Promise((resolve) => clock.schedule(delayMs, resolve));
+}

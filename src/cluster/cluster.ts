@@ -10,7 +10,7 @@ import { passwordResetText } from '../security/setup/choice.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import { clientOf } from './cluster-client.ts';
 import { Cuts } from './faults/cuts.ts';
-import { absentNodes, wayBack } from './faults/unavailable-nodes.ts';
+import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, type NodeSpec, portsOf } from './layout.ts';
 import { NodeProcess, type OttlaCommand } from './processes/node-process.ts';
 import { waitUntilReady } from './readiness.ts';
@@ -148,8 +148,9 @@ export class Cluster {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.#cuts.forget(this.#ids);
-    const absent = absentNodes(this);
-    if (absent.size === this.nodes.length) throw new ClusterError(`the cluster cannot start: ${wayBack(this)}`);
+    const unavailable = unavailableNodes(this);
+    if (unavailable.size === this.nodes.length)
+      throw new ClusterError(`the cluster cannot start: ${recoveryAdvice(this)}`);
     await this.#moveControllers(stopped);
     await claimPorts(stopped.flatMap(portsOf));
     try {
@@ -157,10 +158,10 @@ export class Cluster {
       for (const node of stopped) await this.#startNode(node, changes);
       await waitUntilReady(
         this,
-        this.#ids.filter((id) => !absent.has(id)),
+        this.#ids.filter((id) => !unavailable.has(id)),
         isCancelled,
       );
-      return await this.#finishUserChanges(stopped.filter(({ id }) => !absent.has(id)));
+      return await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
@@ -272,7 +273,7 @@ export class Cluster {
     const node = this.node(id);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
     await this.#startNode(node, this.#userChanges());
-    if (absentNodes(this).has(id)) return;
+    if (unavailableNodes(this).has(id)) return;
     await waitUntilReady(this, [id], () => false);
     await this.#finishUserChanges([node]);
   }

@@ -1,8 +1,8 @@
+import { sleep } from '../base/clock.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import { ClusterError, type NodeSpec } from './layout.ts';
-import { delay } from './processes/node-process.ts';
 
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 15;
@@ -36,7 +36,7 @@ export async function waitUntilReady(
       const output = missing.map((id) => `last output of node ${id}:\n${cluster.process(id).lastLines()}`).join('\n');
       throw new ClusterError(`not ready after ${START_TIMEOUT_MS} ms: node ${missing.join(', ')}\n${output}`);
     }
-    await delay(clock, POLL_MS);
+    await sleep(clock, POLL_MS);
   }
 }
 

@@ -1,3 +1,4 @@
+import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeTopics, listTopics } from '../client/admin/topics/list-topics.ts';
@@ -5,7 +6,6 @@ import { alterPartitionReassignments, listPartitionReassignments } from '../clie
 import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { ClusterError } from './layout.ts';
-import { delay } from './processes/node-process.ts';
 
 const POLL_MS = 100;
 
@@ -48,7 +48,7 @@ export async function moveReplicasAway(
   while ((await listPartitionReassignments(client, moves)).length > 0) {
     if (isCancelled())
       throw new ClusterError(`interrupted; node ${id} is not removed, and its partitions continue to move`);
-    await delay(cluster.clock, POLL_MS);
+    await sleep(cluster.clock, POLL_MS);
   }
 }
 

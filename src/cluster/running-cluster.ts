@@ -174,30 +174,19 @@ async function openOrCreate(
 ): Promise<Cluster> {
   const { brokers, controllers, replicationFactor, port = 0, config = {} } = options;
   const overrides = Object.fromEntries(Object.entries(config).map(([name, value]) => [name, String(value)]));
+  const plan = { port, overrides, security, replicationFactor };
   const found = Cluster.find(dataDir, environment);
-  if (found === undefined) {
-    const plan = { port, overrides, security, ...definedOf({ brokers, controllers, replicationFactor }) };
-    return Cluster.create(dataDir, plan, environment);
-  }
-  const running = found.nodes.find(({ id }) => found.process(id).state() !== 'stopped');
-  if (running !== undefined) throw new ClusterError(`the cluster in ${dataDir} is running already`);
-  const has = {
-    brokers: found.nodes.filter((node) => node.port !== undefined).length,
-    controllers: found.nodes.filter((node) => node.port === undefined).length,
+  if (found === undefined) return Cluster.create(dataDir, { ...plan, brokers, controllers }, environment);
+  if (found.runningIds().length > 0) throw new ClusterError(`the cluster in ${dataDir} is running already`);
+  const brokerCount = found.nodes.filter((node) => node.port !== undefined).length;
+  const checkCount = (name: string, count: number, requested = count): void => {
+    if (count !== requested)
+      throw new ClusterError(`the cluster in ${dataDir} has ${name} ${count}, asked for ${requested}`);
   };
-  for (const [name, requested] of Object.entries(definedOf({ brokers, controllers }))) {
-    const value = has[name as keyof typeof has];
-    if (value !== requested)
-      throw new ClusterError(`the cluster in ${dataDir} has ${name} ${value}, asked for ${requested}`);
-  }
-  await found.change({ port, overrides, security, ...definedOf({ replicationFactor }) });
+  checkCount('brokers', brokerCount, brokers);
+  checkCount('controllers', found.nodes.length - brokerCount, controllers);
+  await found.change(plan);
   return found;
-}
-
-function definedOf(values: Readonly<Record<string, number | undefined>>): Record<string, number> {
-  return Object.fromEntries(
-    Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
-  );
 }
 
 async function createMissingTopics(cluster: Cluster, topics: readonly (ClusterTopic | string)[]): Promise<void> {

@@ -109,14 +109,11 @@ function problemOf(error: unknown): string {
  * previous one, which may not know yet that it was replaced.
  */
 function byKnowledge(a: Answer, b: Answer): number {
-  const rank = ({ quorum, unfenced }: Answer): number[] => [
-    quorum?.leaderEpoch ?? -1,
-    quorum?.highWatermark ?? -1,
-    unfenced === undefined ? 0 : 1,
-  ];
-  const [ranksOfA, ranksOfB] = [rank(a), rank(b)];
-  const at = ranksOfA.findIndex((value, i) => value !== ranksOfB[i]);
-  return at < 0 ? 0 : (ranksOfB[at] ?? 0) - (ranksOfA[at] ?? 0);
+  return (
+    (b.quorum?.leaderEpoch ?? -1) - (a.quorum?.leaderEpoch ?? -1) ||
+    (b.quorum?.highWatermark ?? -1) - (a.quorum?.highWatermark ?? -1) ||
+    Number(b.unfenced !== undefined) - Number(a.unfenced !== undefined)
+  );
 }
 
 interface Replicas {
@@ -177,13 +174,11 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
   );
   const leaderEnd = ends.get(quorum?.leaderId ?? -1);
   const nodes = cluster.nodes.map((node): NodeStatus => {
-    const process = cluster.process(node.id);
     const found = counts.get(node.id);
     const end = ends.get(node.id);
     return {
       node: withoutSecrets(node),
-      state: process.state(),
-      pid: process.identity()?.pid,
+      ...processStatus(cluster, node.id),
       isFenced: node.port === undefined || unfenced === undefined ? undefined : !unfenced.has(node.id),
       isActiveController: quorum?.leaderId === node.id,
       partitionsLed: found?.led ?? 0,
@@ -196,6 +191,11 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
   const controllerEpoch = quorum?.leaderEpoch ?? -1;
   const activeController = quorum?.leaderId ?? -1;
   return { clusterId: cluster.spec.clusterId, nodes, activeController, controllerEpoch, ...totals, problem, unaware };
+}
+
+function processStatus(cluster: Cluster, id: number): Pick<NodeStatus, 'state' | 'pid'> {
+  const process = cluster.process(id);
+  return { state: process.state(), pid: process.identity()?.pid };
 }
 
 function withoutSecrets(node: NodeSpec): NodeSpec {
@@ -211,13 +211,8 @@ export function withProcesses(status: ClusterStatus, cluster: Cluster): ClusterS
   // The cluster may have lost a node since then.
   const present = status.nodes.filter(({ node }) => cluster.nodes.some(({ id }) => id === node.id));
   const nodes = present.map((nodeStatus): NodeStatus => {
-    const process = cluster.process(nodeStatus.node.id);
-    return {
-      ...nodeStatus,
-      state: process.state(),
-      pid: process.identity()?.pid,
-      cutOffFrom: cluster.cutOffFrom(nodeStatus.node.id),
-    };
+    const { id } = nodeStatus.node;
+    return { ...nodeStatus, ...processStatus(cluster, id), cutOffFrom: cluster.cutOffFrom(id) };
   });
   return { ...status, nodes };
 }

@@ -8,7 +8,7 @@ import {
   REQUIRED,
   stringConfig,
 } from './config-definition.ts';
-import { anyList, atLeast, nonEmptyList, nonEmptyListOf, notEmptyList } from './validators.ts';
+import { anyList, atLeast, nonEmptyList, nonEmptyListOf, nonNullList } from './validators.ts';
 
 /** Broker configs of the node: listeners, threads, replication, controller, quorum, quotas. */
 export const NODE_CONFIGS: readonly ConfigDefinition[] = [
@@ -31,7 +31,7 @@ export const NODE_CONFIGS: readonly ConfigDefinition[] = [
   longConfig('controller.performance.sample.period.ms', '60000', { check: atLeast(100), internal: true }),
   intConfig('controller.quorum.append.linger.ms', '25', { check: atLeast(0) }),
   booleanConfig('controller.quorum.auto.join.enable', 'false'),
-  listConfig('controller.quorum.bootstrap.servers', '', { check: notEmptyList }),
+  listConfig('controller.quorum.bootstrap.servers', '', { check: nonNullList }),
   intConfig('controller.quorum.election.backoff.max.ms', '1000', { check: atLeast(0) }),
   intConfig('controller.quorum.election.timeout.ms', '1000', { check: atLeast(0) }),
   intConfig('controller.quorum.fetch.max.bytes', '1048576', { check: atLeast(1) }),
@@ -39,7 +39,7 @@ export const NODE_CONFIGS: readonly ConfigDefinition[] = [
   intConfig('controller.quorum.fetch.timeout.ms', '2000', { check: atLeast(0) }),
   intConfig('controller.quorum.request.timeout.ms', '2000', { check: atLeast(0) }),
   intConfig('controller.quorum.retry.backoff.ms', '20', { check: atLeast(0) }),
-  listConfig('controller.quorum.voters', '', { check: notEmptyList }),
+  listConfig('controller.quorum.voters', '', { check: nonNullList }),
   intConfig('controller.quota.window.num', '11', { check: atLeast(1) }),
   intConfig('controller.quota.window.size.seconds', '1', { check: atLeast(1) }),
   intConfig('controller.socket.timeout.ms', '30000'),

@@ -1,5 +1,6 @@
 /** The definition of a config: its type, default and allowed values, and how its value is parsed. */
 
+import { javaDouble } from '../base/java/numbers.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 
 /** Kafka's ConfigDef.Type. */
@@ -188,17 +189,6 @@ export function configText(value: ConfigValue | null, type: ConfigType): string 
   if (typeof value === 'object') return value.join(',');
   if (type === 'PASSWORD') return '[hidden]';
   return shownValue(value, type);
-}
-
-/** Formats a number like Java's Double.toString. */
-export function javaDouble(value: number): string {
-  if (!Number.isFinite(value)) return Number.isNaN(value) ? 'NaN' : value > 0 ? 'Infinity' : '-Infinity';
-  const size = Math.abs(value);
-  if (size !== 0 && (size < 1e-3 || size >= 1e7)) {
-    const [digits = '', exponent = ''] = value.toExponential().split('e');
-    return `${digits.includes('.') ? digits : `${digits}.0`}E${Number(exponent)}`;
-  }
-  return Number.isInteger(value) ? value.toFixed(1) : String(value);
 }
 
 /** Checks that a text is one of the given values, with the message of Kafka's ValidString. */

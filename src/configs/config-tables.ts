@@ -97,7 +97,7 @@ export function isPerBrokerOnly(name: string): boolean {
   return PER_BROKER_ONLY.has(name) || (isDynamic(name) && (name.startsWith('ssl.') || name.startsWith('sasl.')));
 }
 
-/** The configs that name the key store and the trust store of a listener. */
+/** The configs that name the key store and the trust store of a listener. A change at run time needs its prefix. */
 export const KEY_STORE_CONFIGS: ReadonlySet<string> = new Set([
   'ssl.keystore.type',
   'ssl.keystore.location',
@@ -110,11 +110,6 @@ export const KEY_STORE_CONFIGS: ReadonlySet<string> = new Set([
   'ssl.truststore.password',
   'ssl.truststore.certificates',
 ]);
-
-/** True for the ssl.* configs that can be changed at run time only with a listener prefix. */
-export function needsListenerPrefix(name: string): boolean {
-  return KEY_STORE_CONFIGS.has(name);
-}
 
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;

@@ -83,7 +83,7 @@ export const nonEmptyList: ConfigCheck = (name, value) => {
 };
 
 /** Checks controller.quorum.voters and controller.quorum.bootstrap.servers: the list may be empty, but not null. */
-export const notEmptyList: ConfigCheck = (name, value) => {
+export const nonNullList: ConfigCheck = (name, value) => {
   if (value === null) throw invalidConfig(name, 'null', 'Value must be non-null');
 };
 

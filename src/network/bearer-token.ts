@@ -1,6 +1,8 @@
 /** The client's side of OAUTHBEARER: it makes an unsecured token, or gets one from an identity provider (KIP-768). */
+
 import type { Clock } from '../base/clock.ts';
-import { parseJsonObject, parseJwt } from '../security/sasl/jwt.ts';
+import { parseObject } from '../base/json-object.ts';
+import { parseJwt } from '../security/sasl/jwt.ts';
 import { unsecuredToken } from '../security/sasl/unsecured-tokens.ts';
 import { configError, namedError } from './errors.ts';
 import { askProvider, providerUrl } from './identity-provider.ts';
@@ -69,7 +71,7 @@ async function providerToken(settings: Settings, options: Options, clock: Clock,
   }).catch((error: Error) => {
     throw namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no token: ${error.message}`);
   });
-  const token = isFile ? answer.trim() : parseJsonObject(answer)?.['access_token'];
+  const token = isFile ? answer.trim() : parseObject(answer)?.['access_token'];
   const exp = typeof token === 'string' ? parseJwt(token)?.claims['exp'] : undefined;
   if (typeof token !== 'string' || typeof exp !== 'number') {
     throw namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no JWT with an expiration time`);

@@ -81,5 +81,5 @@ export const storeError = (message: string): RegistryError => new RegistryError(
 export const timedOut = (message: string): RegistryError => new RegistryError(500, 50002, message);
 export const writeTimedOut = (): RegistryError =>
   timedOut('Write to the Kafka store timed out: an earlier write has not reached all replicas yet');
-export const forwardingFailed = (message: string): RegistryError => new RegistryError(500, 50003, message);
+
 export const unknownLeader = (): RegistryError => new RegistryError(500, UNKNOWN_LEADER, 'Leader not known.');

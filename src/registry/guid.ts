@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { isObject, type JsonObject } from './json.ts';
+import { isObject, type JsonObject } from '../base/json-object.ts';
 import type { SchemaReference } from './types.ts';
 
 /** Metadata has maps of sets. */

@@ -1,4 +1,5 @@
-import type { Clock } from '../base/clock.ts';
+import { type Clock, sleep } from '../base/clock.ts';
+import { parseObject } from '../base/json-object.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { safeLine } from '../base/text/escape.ts';
@@ -120,12 +121,6 @@ export class SchemaRegistry {
     });
   }
 
-  #wait(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#clock.schedule(delayMs, resolve);
-    });
-  }
-
   async #read(request: RegistryRequest, target: Target, route: ReadingRoute): Promise<RegistryResponse> {
     const reading = this.#catchUp();
     if (route.isFinal === true && !(await this.#succeedsSoon(reading))) {
@@ -142,15 +137,11 @@ export class SchemaRegistry {
   #succeedsSoon(work: Promise<unknown>): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = this.#clock.schedule(FINAL_WAIT_MS, () => resolve(false));
-      void work
-        .then(
-          () => true,
-          () => false,
-        )
-        .then((hasSucceeded) => {
-          timer.cancel();
-          resolve(hasSucceeded);
-        });
+      const settle = (hasSucceeded: boolean) => (): void => {
+        timer.cancel();
+        resolve(hasSucceeded);
+      };
+      void work.then(settle(true), settle(false));
     });
   }
 
@@ -193,7 +184,7 @@ export class SchemaRegistry {
       if (request.isForwarded) throw errors.unknownLeader();
       if (this.#clock.monotonicMs() >= deadlineMs)
         throw isDecidedHere ? errors.writeTimedOut() : errors.unknownLeader();
-      await this.#wait(RETRY_MS);
+      await sleep(this.#clock, RETRY_MS);
       await this.#topic.refreshLeader();
     }
   }
@@ -241,7 +232,7 @@ export class SchemaRegistry {
     if (leaderId === undefined || passOn === undefined || request.isForwarded) return undefined;
     try {
       const response = await passOn(leaderId, { ...request, isForwarded: true });
-      const isRefused = response.status === 500 && response.body.includes(`"error_code":${errors.UNKNOWN_LEADER}`);
+      const isRefused = response.status === 500 && parseObject(response.body)?.['error_code'] === errors.UNKNOWN_LEADER;
       return isRefused ? undefined : response;
     } catch (error) {
       this.#options.logger.debug?.(`the schema registry did not reach node ${leaderId}: ${String(error)}`);

@@ -1,19 +1,6 @@
-/** An object from JSON text of others: any field may be missing or have another type. */
-export type JsonObject = Readonly<Record<string, unknown>>;
+/** Reads the fields of JSON objects from clients and from `_schemas`. */
 
-export function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** Parses an object. Returns undefined when the text is not JSON, or is something else than an object. */
-export function parseObject(text: string): JsonObject | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
+import { isObject, type JsonObject } from '../base/json-object.ts';
 
 /** True when objects and arrays lie more than `levels` deep within each other. */
 export function isDeeperThan(value: unknown, levels: number): boolean {

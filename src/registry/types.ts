@@ -2,8 +2,7 @@
 
 import type { Work } from './steps.ts';
 
-export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
-export type SchemaType = (typeof SCHEMA_TYPES)[number];
+export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
 /** A reference to a version of a subject, as clients register it. */
 export interface SchemaReference {

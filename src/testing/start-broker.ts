@@ -11,7 +11,7 @@ import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
 import { BrokerServer } from '../broker/broker-server.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
-import { ownName } from '../cluster/processes/command-name.ts';
+import { commandName } from '../cluster/processes/command-name.ts';
 import { PageDoor } from '../node/http/entry.ts';
 import { prepareSecurity, protectionWarning } from '../node/security/prepare.ts';
 import type { SecuredBroker } from '../node/security/secure-broker.ts';
@@ -235,7 +235,7 @@ function environmentOf({ keepAlive = false }: StartBrokerOptions, logger: Logger
 
 function pageDoor(server: BrokerServer, environment: Partial<BrokerEnvironment>): PageDoor {
   const { clock, random, logger } = { ...systemEnvironment, ...environment };
-  const command = (): string => ownName(process.env, process.cwd());
+  const command = (): string => commandName(process.env, process.cwd());
   const options = { version: packageVersion, command, allowedHosts: [], isForEverybody: true };
   const door = new PageDoor(server, { ...options, clock, random, logger, isInBackground: clock === backgroundClock });
   server.serveHttp(door.accept);

@@ -2,7 +2,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ownName } from '../../src/cluster/processes/command-name.ts';
+import { commandName } from '../../src/cluster/processes/command-name.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 
@@ -32,36 +32,38 @@ const byFullPath = (launcher: string, word = launcher): string => (IS_WINDOWS ? 
 test('a global installation is called as ottla', () => {
   const launcher = makeLauncher('lib', 'node_modules', 'ottla');
   const PATH = ['/usr/bin', link(launcher, 'global')].join(delimiter);
-  expect(ownName({ PATH }, folder, launcher)).toBe('ottla');
+  expect(commandName({ PATH }, folder, launcher)).toBe('ottla');
 });
 
 test('ottla in a project is called by its path, because only npm puts its folder on the PATH', () => {
   const launcher = makeLauncher('project', 'node_modules', 'ottla');
   const PATH = link(launcher, 'project', 'node_modules', '.bin');
-  expect(ownName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
-  expect(ownName({ PATH }, join(folder, 'project'), launcher)).toBe(join('node_modules/.bin/ottla'));
-  expect(ownName({ PATH }, join(folder, 'project', 'test'), launcher)).toBe(join('../node_modules/.bin/ottla'));
+  expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
+  expect(commandName({ PATH }, join(folder, 'project'), launcher)).toBe(join('node_modules/.bin/ottla'));
+  expect(commandName({ PATH }, join(folder, 'project', 'test'), launcher)).toBe(join('../node_modules/.bin/ottla'));
 });
 
 test('a global installation with a .cmd script is called as ottla', () => {
   const launcher = makeLauncher('npm', 'node_modules', 'ottla');
   writeFileSync(join(folder, 'npm', 'ottla.cmd'), '');
-  expect(ownName({ PATH: join(folder, 'npm') }, folder, launcher)).toBe('ottla');
+  expect(commandName({ PATH: join(folder, 'npm') }, folder, launcher)).toBe('ottla');
 });
 
 test('ottla in the cache of npx is called by its full path, quoted for the shell', () => {
   const launcher = makeLauncher('my cache', '_npx', 'node_modules', 'ottla');
   const PATH = link(launcher, 'my cache', '_npx', 'node_modules', '.bin');
-  expect(ownName({ PATH }, folder, launcher)).toBe(byFullPath(launcher, `'${launcher}'`));
+  expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher, `'${launcher}'`));
 });
 
 test('ottla in an archive of Yarn is called through Yarn', () => {
-  expect(ownName({}, folder, makeLauncher('cache', 'ottla-file-1a2b.zip', 'node_modules', 'ottla'))).toBe('yarn ottla');
+  expect(commandName({}, folder, makeLauncher('cache', 'ottla-file-1a2b.zip', 'node_modules', 'ottla'))).toBe(
+    'yarn ottla',
+  );
 });
 
 test('a clone is called as bin/ottla or by its full path, even if another ottla is on the PATH', () => {
   const launcher = makeLauncher('clone');
   const PATH = link(makeLauncher('other'), 'global');
-  expect(ownName({ PATH }, join(folder, 'clone'), launcher)).toBe(IS_WINDOWS ? 'node bin/ottla' : 'bin/ottla');
-  expect(ownName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
+  expect(commandName({ PATH }, join(folder, 'clone'), launcher)).toBe(IS_WINDOWS ? 'node bin/ottla' : 'bin/ottla');
+  expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
 });

@@ -128,7 +128,7 @@ export class LoginGuard {
 
   // Clients retry, so only the first of equal refusals is a warning.
   #report({ info }: Connection): void {
-    const problem = this.#login.trouble;
+    const problem = this.#login.problem;
     if (problem === undefined) return;
     const { problems, logger } = this.#options;
     const { kind, reason } = problem;

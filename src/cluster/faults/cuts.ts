@@ -1,7 +1,7 @@
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, sleep } from '../../base/clock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
-import { delay, type NodeProcess } from '../processes/node-process.ts';
+import type { NodeProcess } from '../processes/node-process.ts';
 
 const POLL_MS = 15;
 const CONFIRM_TIMEOUT_MS = 5000;
@@ -75,7 +75,7 @@ export class Cuts {
         const missing = ids.filter((id) => !isConfirmed(id)).join(', ');
         throw new ClusterError(`node ${missing} did not confirm within ${CONFIRM_TIMEOUT_MS} ms`);
       }
-      await delay(this.#clock, POLL_MS);
+      await sleep(this.#clock, POLL_MS);
     }
   }
 }

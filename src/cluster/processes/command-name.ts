@@ -20,7 +20,7 @@ function hasPackage(folder: string, launcher: string): boolean {
  * Returns the command that runs this package's `ottla` in another terminal in the folder `cwd`: `ottla` when it is on the PATH,
  * else a path. It never uses npx: in the wrong folder, npx would run whatever a registry has under this name.
  */
-export function ownName(
+export function commandName(
   env: Readonly<Record<string, string | undefined>>,
   cwd: string,
   launcher = ottlaCommand().args[0] ?? '',

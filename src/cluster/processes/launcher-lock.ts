@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, sleep } from '../../base/clock.ts';
+import { parseObject } from '../../base/json-object.ts';
 import { identifySelf, isSameProcess } from '../../base/system/processes/process-identity.ts';
 import { ClusterError } from '../layout.ts';
-import { delay } from './node-process.ts';
 
 const POLL_MS = 20;
 
@@ -24,7 +24,7 @@ export async function withLauncherLock<T>(
   const path = join(tmpdir(), `ottla-cluster-${name}.lock`);
   while (!tryLock(path)) {
     if (isCancelled()) throw new ClusterError('interrupted');
-    await delay(clock, POLL_MS);
+    await sleep(clock, POLL_MS);
   }
   try {
     return await act();
@@ -51,11 +51,10 @@ function tryLock(path: string): boolean {
 
 function isHeld(path: string): boolean {
   try {
-    const holder = JSON.parse(readFileSync(path, 'utf8')) as { pid?: unknown; startedAt?: unknown };
-    const { pid, startedAt } = holder;
+    const { pid, startedAt } = parseObject(readFileSync(path, 'utf8')) ?? {};
     return typeof pid === 'number' && typeof startedAt === 'string' && isSameProcess({ pid, startedAt });
   } catch {
-    // The lock was released just now, or the file is no lock of ottla. The next attempt finds out.
+    // The lock was released just now. The next attempt finds out.
     return false;
   }
 }

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, realpathSync, writeSync } from 'node:fs';
-import type { Clock } from '../../base/clock.ts';
+import { type Clock, sleep } from '../../base/clock.ts';
 import { logDate } from '../../base/java/log-date.ts';
+import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
@@ -120,7 +121,8 @@ export class NodeProcess {
   #find(): ProcessFile | undefined {
     const noted = this.#readFile();
     if (noted !== undefined && this.#isNode(noted, noted)) return noted;
-    const holder = this.#readLock();
+    const lock = this.#tryRead(this.#layout.lockPath(this.id));
+    const holder = lock === undefined ? undefined : lockHolder(lock);
     return holder !== undefined && this.#isNode(holder, undefined) ? { ...holder, isPaused: false } : undefined;
   }
 
@@ -258,7 +260,7 @@ export class NodeProcess {
     const deadline = this.#clock.monotonicMs() + timeoutMs;
     while (findProcess(identity) !== undefined || holdsLock(identity.pid, this.#layout.lockPath(this.id))) {
       if (this.#clock.monotonicMs() > deadline) return false;
-      await delay(this.#clock, POLL_MS);
+      await sleep(this.#clock, POLL_MS);
     }
     this.#removeFile();
     return true;
@@ -270,21 +272,15 @@ export class NodeProcess {
   }
 
   #readFile(): ProcessFile | undefined {
-    const path = this.#layout.processPath(this.id);
-    if (!this.#fileSystem.exists(path)) return undefined;
-    try {
-      const value = JSON.parse(this.#fileSystem.readFile(path).toString()) as Partial<ProcessFile>;
-      if (typeof value.pid !== 'number' || typeof value.startedAt !== 'string') return undefined;
-      return { pid: value.pid, startedAt: value.startedAt, isPaused: value.isPaused === true, config: value.config };
-    } catch {
-      return undefined;
-    }
+    const { pid, startedAt, isPaused, config } =
+      parseObject(this.#tryRead(this.#layout.processPath(this.id)) ?? '') ?? {};
+    if (typeof pid !== 'number' || typeof startedAt !== 'string') return undefined;
+    return { pid, startedAt, isPaused: isPaused === true, config: typeof config === 'string' ? config : undefined };
   }
 
-  #readLock(): ProcessIdentity | undefined {
-    const path = this.#layout.lockPath(this.id);
+  #tryRead(path: string): string | undefined {
     try {
-      return this.#fileSystem.exists(path) ? lockHolder(this.#fileSystem.readFile(path).toString()) : undefined;
+      return this.#fileSystem.exists(path) ? this.#fileSystem.readFile(path).toString() : undefined;
     } catch {
       // The node has removed the file just now, or a JVM has locked it on Windows.
       return undefined;
@@ -294,10 +290,4 @@ export class NodeProcess {
   #writeFile(file: ProcessFile): void {
     this.#fileSystem.writeFileAtomically(this.#layout.processPath(this.id), JSON.stringify(file));
   }
-}
-
-export function delay(clock: Clock, delayMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    clock.schedule(delayMs, resolve);
-  });
 }

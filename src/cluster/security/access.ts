@@ -22,7 +22,13 @@ import {
   storeProperties,
 } from '../../security/setup/node-properties.ts';
 import type { Cluster, ClusterEnvironment } from '../cluster.ts';
-import { ClusterError, type ClusterSecurity, type ClusterSpec, launcherAddress } from '../layout.ts';
+import {
+  ClusterError,
+  type ClusterLayout,
+  type ClusterSecurity,
+  type ClusterSpec,
+  launcherAddress,
+} from '../layout.ts';
 import { CONTROLLER_LISTENER, INTERNAL_LISTENER } from '../spec/server-properties.ts';
 
 /** Runs a function whose KafkaError is a mistake of the user. */
@@ -71,19 +77,17 @@ export function changedSecurity(
 /** The way in for the users of `--user`. */
 export function userAccess({ spec: { security }, layout }: Cluster): Access {
   if (security === undefined || security.isInternal) return OPEN_ACCESS;
-  const { users, tls } = security;
-  return { users, tls, caFile: tls ? join(layout.directory, SECURITY_FILE_NAMES.ca) : undefined };
+  return accessOf(security.users, security.tls, layout);
 }
 
-function launcherAccess(cluster: Cluster): Access {
-  const { security } = cluster.spec;
+function launcherAccess({ spec: { security }, layout }: Cluster): Access {
   if (security === undefined) return OPEN_ACCESS;
   const { isInternal, users, tls, nodePassword } = security;
-  return {
-    users: isInternal || users.length > 0 ? [{ name: NODE_USER, password: nodePassword }] : [],
-    tls,
-    caFile: tls ? join(cluster.layout.directory, SECURITY_FILE_NAMES.ca) : undefined,
-  };
+  return accessOf(isInternal || users.length > 0 ? [{ name: NODE_USER, password: nodePassword }] : [], tls, layout);
+}
+
+function accessOf(users: readonly User[], tls: boolean, { directory }: ClusterLayout): Access {
+  return { users, tls, caFile: tls ? join(directory, SECURITY_FILE_NAMES.ca) : undefined };
 }
 
 /** The client properties with which the launcher reaches {@link launcherAddress} as a super user. */

@@ -16,7 +16,7 @@ import { clientProperties } from '../../security/setup/client-settings.ts';
 import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { Cluster } from '../cluster.ts';
 import { clientOf } from '../cluster-client.ts';
-import { absentNodes } from '../faults/unavailable-nodes.ts';
+import { unavailableNodes } from '../faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from '../layout.ts';
 import { userAccess } from './access.ts';
 
@@ -24,9 +24,9 @@ const TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
 
 function reachableBrokers(cluster: Cluster): NodeSpec[] {
-  const absent = absentNodes(cluster);
+  const unavailable = unavailableNodes(cluster);
   return cluster.nodes.filter(
-    ({ id, port }) => port !== undefined && !absent.has(id) && cluster.process(id).state() === 'running',
+    ({ id, port }) => port !== undefined && !unavailable.has(id) && cluster.process(id).state() === 'running',
   );
 }
 

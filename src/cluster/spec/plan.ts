@@ -8,13 +8,13 @@ import { claimPorts } from './ports.ts';
 /** The user's settings for a new cluster. */
 export interface ClusterPlan {
   /** The default is 3. */
-  readonly brokers?: number;
+  readonly brokers?: number | undefined;
   /** Nodes that are only controllers. By default the first three brokers are controllers; of fewer, only the first. */
-  readonly controllers?: number;
+  readonly controllers?: number | undefined;
   /** The port of the first broker; the other brokers get the next ports. 0 takes free ports. The default is 9092. */
   readonly port?: number;
   /** The default is 3, or the number of brokers when there are fewer. */
-  readonly replicationFactor?: number;
+  readonly replicationFactor?: number | undefined;
   readonly overrides?: Readonly<Record<string, string>>;
   /** False when the brokers serve no page; default true. */
   readonly hasPage?: boolean;

@@ -42,12 +42,24 @@ const QUICK: Readonly<Record<string, string>> = {
   'broker.heartbeat.interval.ms': '500',
 };
 
+/** The replication of Kafka's internal topics. One replica may be missing, if there are several. */
+export function internalTopicProperties(replicationFactor: number): Record<string, string> {
+  const factor = String(replicationFactor);
+  const minIsr = String(Math.max(1, replicationFactor - 1));
+  return {
+    'offsets.topic.replication.factor': factor,
+    'transaction.state.log.replication.factor': factor,
+    'transaction.state.log.min.isr': minIsr,
+    'share.coordinator.state.topic.replication.factor': factor,
+    'share.coordinator.state.topic.min.isr': minIsr,
+  };
+}
+
 /** Builds a node's properties; the user's own settings win. Apache Kafka can be started with the same file. */
 export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: string): Record<string, string> {
   const listeners = listenersOf(spec, node);
   const bound = listeners.filter(({ port }) => port !== undefined);
-  const factor = String(spec.replicationFactor);
-  const minIsr = String(Math.max(1, spec.replicationFactor - 1));
+
   return {
     'process.roles': node.roles.join(','),
     'node.id': String(node.id),
@@ -65,12 +77,8 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
     'log.dirs': dataDir,
     ...(node.rack === undefined ? {} : { 'broker.rack': node.rack }),
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
-    'default.replication.factor': factor,
-    'offsets.topic.replication.factor': factor,
-    'transaction.state.log.replication.factor': factor,
-    'transaction.state.log.min.isr': minIsr,
-    'share.coordinator.state.topic.replication.factor': factor,
-    'share.coordinator.state.topic.min.isr': minIsr,
+    'default.replication.factor': String(spec.replicationFactor),
+    ...internalTopicProperties(spec.replicationFactor),
     ...spec.overrides,
     ...node.overrides,
   };

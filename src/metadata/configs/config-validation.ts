@@ -8,7 +8,7 @@ import {
   GROUP_TABLE,
   isDynamic,
   isPerBrokerOnly,
-  needsListenerPrefix,
+  KEY_STORE_CONFIGS,
   withoutListenerPrefix,
 } from '../../configs/config-tables.ts';
 import { taskAssignorName } from '../../configs/group-configs.ts';
@@ -248,7 +248,7 @@ export function checkDynamicBrokerConfigs(configs: Properties, isPerBroker: bool
     'Cannot update these configs dynamically',
   );
   refuseNames(
-    names.filter(needsListenerPrefix),
+    names.filter((name) => KEY_STORE_CONFIGS.has(name)),
     'These security configs can be dynamically updated only per-listener using the listener prefix',
   );
   for (const [name, text] of configs) checkBrokerValue(name, text, broker);

@@ -1,5 +1,5 @@
 import { defaultFolder } from '../../base/system/files/user-folders.ts';
-import { absentNodes } from '../../cluster/faults/unavailable-nodes.ts';
+import { unavailableNodes } from '../../cluster/faults/unavailable-nodes.ts';
 import type { ProcessFacts } from '../../doctor/facts.ts';
 import { shellLine } from '../../doctor/words.ts';
 import type { PageContext } from '../context.ts';
@@ -10,7 +10,7 @@ export function processFacts(context: PageContext): ProcessFacts | undefined {
   const cluster = findCluster(context);
   if (cluster === undefined) return undefined;
   const running = new Set(cluster.runningIds());
-  const hindered = absentNodes(cluster);
+  const hindered = unavailableNodes(cluster);
   const { directory } = cluster.layout;
   const options = directory === defaultFolder('cluster', process.env) ? [] : ['--data-dir', directory];
   const line = (...words: string[]): string => shellLine(context.command, 'cluster', ...words, ...options);

@@ -208,3 +208,9 @@ export function printString(value: string): string {
     code === undefined ? sequence : `\\u${code.toUpperCase()}`,
   );
 }
+
+/** Writes a double. JSON has no NaN and no infinity, so they are strings. */
+export function printDouble(value: number): string {
+  if (Object.is(value, -0)) return '-0.0';
+  return Number.isFinite(value) ? String(value) : `"${value}"`;
+}

@@ -13,7 +13,7 @@ export interface Place {
 }
 
 /** An error like `items[2].total: a number is needed, received "x"`. */
-export function misfit(place: Place | undefined, needed: string, received: Json | undefined): Error {
+export function mismatch(place: Place | undefined, needed: string, received: Json | undefined): Error {
   const path = pathOf(place);
   const text = received === undefined ? 'nothing' : printJson(received, AS_WRITTEN);
   const shown = text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}...` : text;

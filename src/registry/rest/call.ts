@@ -1,6 +1,7 @@
+import { type JsonObject, parseObject } from '../../base/json-object.ts';
 import { decodeText, TextError } from '../../base/text/decode.ts';
 import { badRequest, invalidSubject, invalidVersion, tooLarge, unknownRoute } from '../errors.ts';
-import { isDeeperThan, type JsonObject, parseObject } from '../json.ts';
+import { isDeeperThan } from '../json.ts';
 import type { Steps } from '../steps.ts';
 import type { ParsedSchemas } from '../store/parsed-schemas.ts';
 import type { SchemasRecord } from '../store/records.ts';

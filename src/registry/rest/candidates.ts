@@ -1,6 +1,7 @@
+import type { JsonObject } from '../../base/json-object.ts';
 import { invalidSchema, notSupported, schemaTooLarge } from '../errors.ts';
 import { guidOf, type SchemaContent } from '../guid.ts';
-import { type JsonObject, objectIn } from '../json.ts';
+import { objectIn } from '../json.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH, type ParsedSchema, type Strictness } from '../types.ts';
 import type { Call } from './call.ts';

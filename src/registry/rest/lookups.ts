@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { RegistryError, schemaNotFound, subjectNotFound, versionNotFound } from '../errors.ts';
-import { isObject, type JsonObject } from '../json.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf, inContext, referencedSubject, startsWith } from '../subject-names.ts';
 import { type Call, PlainText } from './call.ts';

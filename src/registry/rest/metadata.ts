@@ -1,5 +1,6 @@
+import { isObject, type JsonObject } from '../../base/json-object.ts';
+
 /** The metadata and the rule set of a schema. */
-import { isObject, type JsonObject } from '../json.ts';
 
 /** The property that makes a schema belong to one version. */
 export const VERSION_PROPERTY = 'confluent:version';

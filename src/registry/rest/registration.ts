@@ -1,6 +1,6 @@
+import type { JsonObject } from '../../base/json-object.ts';
 import { incompatible, invalidSchema, notPermitted, RegistryError } from '../errors.ts';
 import { guidOf } from '../guid.ts';
-import type { JsonObject } from '../json.ts';
 import { contextRecord, type SchemasRecord, schemaRecord, schemaTombstone } from '../store/records.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf } from '../subject-names.ts';
@@ -18,6 +18,7 @@ import {
 import { problemsWith } from './compatibility.ts';
 import { contentOf } from './lookups.ts';
 import { propertyOf, VERSION_PROPERTY, withVersion } from './metadata.ts';
+import { checkWritable } from './removal.ts';
 import { asInteger, optional } from './request-fields.ts';
 
 const MAX_VERSIONS = 10_000;
@@ -57,9 +58,10 @@ export async function register(call: Call): Promise<Decision> {
 }
 
 /** Returns true in import mode, in which clients choose ids and versions. */
-function checkMode({ state, subject }: Call, hasId: boolean): boolean {
+function checkMode(call: Call, hasId: boolean): boolean {
+  const { state, subject } = call;
+  checkWritable(call, subject);
   const mode = state.effectiveMode(subject);
-  if (mode.startsWith('READONLY')) throw notPermitted(`Subject ${subject} is in read-only mode`);
   if (hasId && mode !== 'IMPORT') throw notPermitted(`Subject ${subject} is not in import mode`);
   if (!hasId && mode !== 'READWRITE') throw notPermitted(`Subject ${subject} is not in read-write mode`);
   return mode === 'IMPORT';

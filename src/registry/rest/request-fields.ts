@@ -1,6 +1,7 @@
 /** Reads the fields of a request's body as Confluent's registry does. A value of another type is refused by name, never passed over. */
+import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { badRequest, invalidRuleSet, invalidSchema, type RegistryError } from '../errors.ts';
-import { isObject, type JsonObject, withoutMissing } from '../json.ts';
+import { withoutMissing } from '../json.ts';
 import type { SchemaReference } from '../types.ts';
 
 const MAX_SHOWN_LENGTH = 60;

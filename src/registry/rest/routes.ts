@@ -29,6 +29,17 @@ export type Route = ReadingRoute | WritingRoute;
 /** The version of Confluent's registry whose requests and responses these routes have. */
 const INTERFACE_VERSION = '8.1.0';
 
+const CONFIG_ROUTES = {
+  GET: { read: settings.getConfig },
+  PUT: { decide: settings.putConfig },
+  DELETE: { decide: settings.deleteConfig },
+};
+const MODE_ROUTES = {
+  GET: { read: settings.getMode },
+  PUT: { decide: settings.putMode },
+  DELETE: { decide: settings.deleteMode },
+};
+
 /** The routes by path and method. A part of a path in braces is a parameter. */
 const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
   '/': { GET: { read: () => ({}) } },
@@ -54,26 +65,10 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
     POST: { read: (call) => checkCompatibility(call, call.state.versions(call.subject, false)) },
   },
   '/compatibility/subjects/{subject}/versions/{version}': { POST: { read: compareWithVersion } },
-  '/config': {
-    GET: { read: settings.getConfig },
-    PUT: { decide: settings.putConfig },
-    DELETE: { decide: settings.deleteConfig },
-  },
-  '/config/{subject}': {
-    GET: { read: settings.getConfig },
-    PUT: { decide: settings.putConfig },
-    DELETE: { decide: settings.deleteConfig },
-  },
-  '/mode': {
-    GET: { read: settings.getMode },
-    PUT: { decide: settings.putMode },
-    DELETE: { decide: settings.deleteMode },
-  },
-  '/mode/{subject}': {
-    GET: { read: settings.getMode },
-    PUT: { decide: settings.putMode },
-    DELETE: { decide: settings.deleteMode },
-  },
+  '/config': CONFIG_ROUTES,
+  '/config/{subject}': CONFIG_ROUTES,
+  '/mode': MODE_ROUTES,
+  '/mode/{subject}': MODE_ROUTES,
   '/contexts': { GET: { read: settings.listContexts } },
   // Serializers ask here whether a topic has a subject of another name. Without one they use the name of the topic.
   '/associations/resources/{namespace}/{name}': { GET: { read: () => [] } },

@@ -1,5 +1,6 @@
+import type { JsonObject } from '../../base/json-object.ts';
 import * as errors from '../errors.ts';
-import { type JsonObject, withoutMissing } from '../json.ts';
+import { withoutMissing } from '../json.ts';
 import {
   CONFIG_FIELDS,
   clearSubjectRecord,

@@ -1,4 +1,5 @@
-import { type JsonObject, withoutMissing } from '../json.ts';
+import type { JsonObject } from '../../base/json-object.ts';
+import { withoutMissing } from '../json.ts';
 import type { StoredSchema } from './state.ts';
 
 /** A record of the topic `_schemas`, as JSON text. A value of null removes the key. */

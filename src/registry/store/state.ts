@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { type JsonObject, parseObject } from '../../base/json-object.ts';
 import { guidOf, type SchemaContent } from '../guid.ts';
-import { integerIn, type JsonObject, objectIn, parseObject, stringIn } from '../json.ts';
+import { integerIn, objectIn, stringIn } from '../json.ts';
 import { referencesIn } from '../rest/request-fields.ts';
 import {
   contextOf,

@@ -1,7 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 
 export const INTEGER = 0x02;
-export const OCTET_STRING = 0x04;
 export const OBJECT_ID = 0x06;
 export const SEQUENCE = 0x30;
 export const SET = 0x31;

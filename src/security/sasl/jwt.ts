@@ -1,5 +1,4 @@
-/** A JSON object whose members are not checked yet. */
-export type JsonObject = Readonly<Record<string, unknown>>;
+import { type JsonObject, parseObject } from '../../base/json-object.ts';
 
 /** A JSON Web Token (RFC 7519) whose signature is not checked yet. */
 export interface Jwt {
@@ -13,25 +12,11 @@ export interface Jwt {
 /** A principal must fit into the strings of Kafka's protocol. */
 const MAX_NAME_LENGTH = 8192;
 
-export function isJsonObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** Parses a JSON object; undefined for any other text. The parser's error is dropped, because it quotes the text. */
-export function parseJsonObject(text: string): JsonObject | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isJsonObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** Splits a token into its parts; undefined when it is no JWT. */
 export function parseJwt(token: string): Jwt | undefined {
   const parts = token.split('.', 4);
   if (parts.length !== 3) return undefined;
-  const [header, claims] = parts.slice(0, 2).map((part) => parseJsonObject(Buffer.from(part, 'base64url').toString()));
+  const [header, claims] = parts.slice(0, 2).map((part) => parseObject(Buffer.from(part, 'base64url').toString()));
   if (header === undefined || claims === undefined) return undefined;
   return { header, claims, signedText: `${parts[0]}.${parts[1]}`, signature: Buffer.from(parts[2] ?? '', 'base64url') };
 }

@@ -1,9 +1,9 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
+import { isObject, parseObject } from '../../base/json-object.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { isJsonObject, parseJsonObject } from './jwt.ts';
 
 /** A public key of an identity provider. */
 export interface SigningKey {
@@ -80,10 +80,10 @@ export class KeySet {
 }
 
 function parseKeys(text: string): SigningKey[] {
-  const keys = parseJsonObject(text)?.['keys'];
+  const keys = parseObject(text)?.['keys'];
   if (!Array.isArray(keys)) throw new KafkaError('INVALID_CONFIG', 'it is no key set (JWKS): it has no list "keys"');
   return keys.flatMap((jwk: unknown) => {
-    if (!isJsonObject(jwk) || (jwk['use'] ?? 'sig') !== 'sig') return [];
+    if (!isObject(jwk) || (jwk['use'] ?? 'sig') !== 'sig') return [];
     try {
       return [{ id: jwk['kid'], algorithmName: jwk['alg'], key: createPublicKey({ key: jwk, format: 'jwk' }) }];
     } catch {

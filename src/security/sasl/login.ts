@@ -19,7 +19,7 @@ export interface LoginAnswer {
 }
 
 /** The reason of a failed login, for the broker's log. It continues a sentence that begins with the client. */
-export interface LoginTrouble {
+export interface LoginProblem {
   readonly kind: 'missing-login' | 'wrong-mechanism' | 'wrong-password';
   readonly reason: string;
 }
@@ -45,7 +45,7 @@ export class Login {
   #mechanismName = '';
   #exchange: TokenExchange | undefined;
   #principal: KafkaPrincipal | undefined;
-  #trouble: LoginTrouble | undefined;
+  #problem: LoginProblem | undefined;
   /** The monotonic time at which the session ends; undefined = never. */
   #endsAtMs: number | undefined;
   #renewedAtMs = Number.NEGATIVE_INFINITY;
@@ -64,8 +64,8 @@ export class Login {
     return this.#principal;
   }
 
-  get trouble(): LoginTrouble | undefined {
-    return this.#trouble;
+  get problem(): LoginProblem | undefined {
+    return this.#problem;
   }
 
   get mechanismNames(): string[] {
@@ -121,17 +121,17 @@ export class Login {
       this.#exchange(token, (answer) => {
         if (answer instanceof Refusal) return done(this.#failure(answer));
         if (answer.identity !== undefined) return done(this.#complete(answer.token, answer.identity));
-        if (answer.reason !== undefined) this.#trouble = { kind: 'wrong-password', reason: answer.reason };
+        if (answer.reason !== undefined) this.#problem = { kind: 'wrong-password', reason: answer.reason };
         return done({ authBytes: answer.token, sessionLifetimeMs: 0 });
       });
     }
   }
 
-  /** Ends the login. An earlier trouble stays, because some clients carry on after OAUTHBEARER has refused their token. */
-  refuse(trouble: LoginTrouble): void {
+  /** Ends the login. An earlier problem stays, because some clients carry on after OAUTHBEARER has refused their token. */
+  refuse(problem: LoginProblem): void {
     this.#state = 'refused';
     this.#exchange = undefined;
-    this.#trouble ??= trouble;
+    this.#problem ??= problem;
   }
 
   #failure({ reason, message }: Refusal): KafkaError {
@@ -152,7 +152,7 @@ export class Login {
     }
     this.#state = 'complete';
     this.#exchange = undefined;
-    this.#trouble = undefined;
+    this.#problem = undefined;
     this.#principal = principal;
     const maxSessionMs = this.#enabled.get(this.#mechanismName)?.maxSessionMs ?? 0;
     const limitsMs = [

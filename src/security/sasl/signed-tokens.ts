@@ -1,7 +1,9 @@
 /** Bearer tokens that an identity provider has signed, with the checks of Kafka's BrokerJwtValidator (KIP-768). */
+
 import { constants, verify } from 'node:crypto';
 import type { Clock } from '../../base/clock.ts';
-import { isUserName, type JsonObject, type Jwt, parseJwt } from './jwt.ts';
+import type { JsonObject } from '../../base/json-object.ts';
+import { isUserName, type Jwt, parseJwt } from './jwt.ts';
 import type { KeySet, SigningKey } from './key-set.ts';
 import { type Identity, userNamed } from './mechanism.ts';
 import { InvalidToken, type TokenValidator } from './oauth-bearer.ts';

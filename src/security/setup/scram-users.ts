@@ -6,15 +6,10 @@ import type {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponseInput,
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
+import { MIN_ITERATIONS, SCRAM_HASHES } from '../sasl/scram-keys.ts';
 import type { User } from './choice.ts';
 
-/** Kafka's default. */
-const ITERATIONS = 4096;
 const SALT_BYTES = 24;
-const HASHES = [
-  { mechanism: 1, name: 'SCRAM-SHA-256', hash: 'sha256', lengthBytes: 32 },
-  { mechanism: 2, name: 'SCRAM-SHA-512', hash: 'sha512', lengthBytes: 64 },
-] as const;
 
 /** A user with SCRAM credentials. */
 export interface ScramUser extends User {
@@ -35,12 +30,12 @@ export async function storeScramUsers(
   const dropped = formerNames.filter((former) => users.every(({ name }) => name !== former));
   const untagged = { unknownTaggedFields: undefined };
   // A request may name a user only once, so each mechanism has its own.
-  for (const { mechanism, name: mechanismName, hash, lengthBytes } of HASHES) {
+  for (const [mechanismName, { id: mechanism, algorithm, sizeBytes }] of Object.entries(SCRAM_HASHES)) {
     const own = users.filter((user) => (user.mechanism ?? mechanismName) === mechanismName);
     const upsertions = [...new Map(own.map((user) => [user.name, user.password]))].map(([name, password]) => {
       const salt = random.bytes(SALT_BYTES);
-      const saltedPassword = pbkdf2Sync(password, salt, ITERATIONS, lengthBytes, hash);
-      return { name, mechanism, iterations: ITERATIONS, salt, saltedPassword, ...untagged };
+      const saltedPassword = pbkdf2Sync(password, salt, MIN_ITERATIONS, sizeBytes, algorithm);
+      return { name, mechanism, iterations: MIN_ITERATIONS, salt, saltedPassword, ...untagged };
     });
     const deletions = dropped.map((name) => ({ name, mechanism, ...untagged }));
     if (upsertions.length + deletions.length === 0) continue;

@@ -1,10 +1,12 @@
 /** Plans the nodes of one cluster: their ids, roles, ports and properties. */
+
 import type { Random } from '../../../base/random.ts';
 import { randomUuid } from '../../../base/random.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import { makeNodePassword } from '../../../security/setup/choice.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../../layout.ts';
 import { makeNode } from '../../spec/plan.ts';
+import { internalTopicProperties } from '../../spec/server-properties.ts';
 import type { Container } from '../container/container.ts';
 import { keepsData, nodeIdOf } from '../container/images.ts';
 import { authorizerOf, isProtected, SECURITY_PROPERTY } from '../container/protection.ts';
@@ -84,7 +86,8 @@ export async function planCluster<F extends FormerCluster>(
       clusterId,
       nodes,
       replicationFactor: 1,
-      overrides: internalTopics(Math.min(3, brokerCount)),
+      // Kafka's defaults also replicate the internal topics when a cluster has several brokers.
+      overrides: internalTopicProperties(Math.min(3, brokerCount)),
       ...(security && { security }),
     },
     serviceNames,
@@ -121,17 +124,6 @@ function securityOf(
 
 export function propertiesOfAll(listeners: readonly ServedListener[]): Record<string, string> {
   return Object.fromEntries(listeners.flatMap(({ properties }) => Object.entries(properties)));
-}
-
-/** Sets the replication of the internal topics. Kafka's defaults also replicate them when a cluster has several brokers. */
-function internalTopics(factor: number): Record<string, string> {
-  return {
-    'offsets.topic.replication.factor': String(factor),
-    'transaction.state.log.replication.factor': String(factor),
-    'transaction.state.log.min.isr': String(Math.max(1, factor - 1)),
-    'share.coordinator.state.topic.replication.factor': String(factor),
-    'share.coordinator.state.topic.min.isr': String(Math.max(1, factor - 1)),
-  };
 }
 
 function freeId(nodes: readonly NodeSpec[], wanted: number | undefined): number {

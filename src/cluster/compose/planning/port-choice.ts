@@ -1,5 +1,5 @@
 import { ClusterError } from '../../layout.ts';
-import { claimPorts } from '../../spec/ports.ts';
+import { claimPorts, isFree } from '../../spec/ports.ts';
 
 /** Assigns ports of this machine to the services of a file; no port is assigned twice. */
 export class PortChoice {
@@ -48,13 +48,6 @@ export class PortChoice {
   }
 
   async #isFree(port: number): Promise<boolean> {
-    if (this.#held.has(port)) return true;
-    try {
-      await claimPorts([port]);
-      return true;
-    } catch (error) {
-      if (error instanceof ClusterError) return false;
-      throw error;
-    }
+    return this.#held.has(port) || isFree(port);
   }
 }

@@ -1,4 +1,4 @@
-import { printString } from '../json-text.ts';
+import { printDouble, printString } from '../json-text.ts';
 import { strictText } from '../mismatch.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { printLogical } from './logical-values.ts';
@@ -185,12 +185,6 @@ class Decoder {
   #endsEarly(end: number): Error {
     return new Error(`The payload ends early: it has ${this.#payload.length} bytes, ${end} are needed`);
   }
-}
-
-/** JSON has no NaN and no infinity, so they are strings. */
-function printDouble(value: number): string {
-  if (Object.is(value, -0)) return '-0.0';
-  return Number.isFinite(value) ? String(value) : `"${value}"`;
 }
 
 /** Writes the fewest digits that still identify the 32-bit number. */

@@ -1,6 +1,6 @@
 import { pairItems } from '../item-pairs.ts';
 import { AS_WRITTEN, type Json, JsonNumber, parseRecordJson, printJson, tryParseJson } from '../json-text.ts';
-import { isWellFormed, misfit, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
+import { isWellFormed, mismatch, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { decodeWithBranches } from './decoder.ts';
 import { ByteOutput } from './output.ts';
 import { EXACT, type Form, NONE, ROUGH, type ScalarType, writeScalar } from './scalars.ts';
@@ -56,7 +56,7 @@ class Encoder {
     if (depth > MAX_DEPTH) throw new Error(`The value is nested more than ${MAX_DEPTH} levels deep`);
     switch (type.kind) {
       case 'array': {
-        if (!Array.isArray(value)) throw misfit(place, 'an array', value);
+        if (!Array.isArray(value)) throw mismatch(place, 'an array', value);
         const examples = Array.isArray(example) ? this.#examplesOfItems(type.items, value, example) : [];
         this.#writeBlock(value, (item, name) => {
           this.#write(type.items, item, examples[name], { parent: place, name }, depth + 1);
@@ -64,9 +64,9 @@ class Encoder {
         return;
       }
       case 'map': {
-        if (!(value instanceof Map)) throw misfit(place, 'an object', value);
+        if (!(value instanceof Map)) throw mismatch(place, 'an object', value);
         this.#writeBlock([...value], ([name, item]) => {
-          if (!isWellFormed(name)) throw misfit(place, WHOLE_CHARACTERS, name);
+          if (!isWellFormed(name)) throw mismatch(place, WHOLE_CHARACTERS, name);
           this.#output.text(name);
           this.#write(type.values, item, memberOf(example, name), { parent: place, name }, depth + 1);
         });
@@ -80,7 +80,7 @@ class Encoder {
         return;
       default: {
         const fit = writeScalar(this.#output, type, value, this.#form);
-        if (typeof fit === 'string') throw misfit(place, fit, value);
+        if (typeof fit === 'string') throw mismatch(place, fit, value);
       }
     }
   }
@@ -133,12 +133,12 @@ class Encoder {
     place: Place | undefined,
     depth: number,
   ): void {
-    if (!(value instanceof Map)) throw misfit(place, 'an object', value);
+    if (!(value instanceof Map)) throw mismatch(place, 'an object', value);
     this.#step(type.fields.length);
     if (type.fields.filter(({ name }) => value.has(name)).length < value.size) {
       const names = new Set(type.fields.map(({ name }) => name));
       const [name = '', member] = [...value].find(([key]) => !names.has(key)) ?? [];
-      throw misfit({ parent: place, name }, `one of the fields ${namesOf(type.fields)}`, member);
+      throw mismatch({ parent: place, name }, `one of the fields ${namesOf(type.fields)}`, member);
     }
     for (const { name, type: fieldType, default: defaultValue } of type.fields) {
       const member = value.get(name);
@@ -147,7 +147,7 @@ class Encoder {
         this.#write(fieldType, member, memberOf(example, name), fieldPlace, depth + 1);
         continue;
       }
-      if (defaultValue === undefined) throw misfit(fieldPlace, 'a value', undefined);
+      if (defaultValue === undefined) throw mismatch(fieldPlace, 'a value', undefined);
       const form = this.#form;
       this.#form = 'default';
       this.#write(fieldType, defaultValue, undefined, fieldPlace, depth + 1);
@@ -173,7 +173,7 @@ class Encoder {
     const possible = alike.length > 0 ? alike : branches.filter(({ kind }) => kind !== 'null');
     const [only, second] = possible;
     if (only !== undefined && second === undefined) return branches.indexOf(only);
-    throw misfit(place, `a value of one of the types ${namesOf(branches.map(describeType))}`, value);
+    throw mismatch(place, `a value of one of the types ${namesOf(branches.map(describeType))}`, value);
   }
 
   /** Records with the same fields are different events, so the first one would be a guess. */
@@ -182,7 +182,7 @@ class Encoder {
     const alike = branches.filter((branch) => branch.kind === 'record' && this.#fit(branch, value) === best);
     if (alike.length < 2) return;
     const forms = alike.map((branch) => `{"${describeType(branch).name}":{...}}`).join(' or ');
-    throw misfit(place, `several types of the union fit, so ${forms}`, value);
+    throw mismatch(place, `several types of the union fit, so ${forms}`, value);
   }
 
   #fit(type: AvroType, value: Json): number {

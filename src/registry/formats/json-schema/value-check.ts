@@ -2,7 +2,7 @@
 
 import type { ValueShape } from '../../types.ts';
 import type { Json, JsonObject } from '../json-text.ts';
-import { misfit, type Place } from '../mismatch.ts';
+import { mismatch, type Place } from '../mismatch.ts';
 import type { Documents } from './documents.ts';
 import { Patterns } from './patterns.ts';
 import { canonicalText, type Rule, Rules } from './value-rules.ts';
@@ -55,7 +55,7 @@ export class ValueCheck {
         'The value cannot be checked: it is nested too deeply, or the schema refers to itself without end',
       );
     }
-    if (problem) throw misfit(problem.place, problem.needed, problem.received);
+    if (problem) throw mismatch(problem.place, problem.needed, problem.received);
   }
 
   readonly #spend = (characters: number): void => {

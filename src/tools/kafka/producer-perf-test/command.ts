@@ -1,10 +1,11 @@
+import { sleep } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { clientLogger } from '../../shared/connection/client-logger.ts';
 import { metricsTable } from '../../shared/java/padded-table.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
-import { sleep, Throttle } from '../../shared/records/throttle.ts';
+import { Throttle } from '../../shared/records/throttle.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
 import { PayloadSource } from './payloads.ts';

@@ -1,5 +1,5 @@
+import { sleep } from '../../../base/clock.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
-import { delay } from '../../../cluster/processes/node-process.ts';
 import { LiveView } from '../../shared/terminal/live-view.ts';
 import type { VerbContext } from './command.ts';
 import { Interruption } from './interruption.ts';
@@ -38,7 +38,7 @@ export async function superviseInForeground(started: Cluster, context: VerbConte
       await view.show(async () => `${await statusTable(status, io)}${below}`);
     }
     if (alive.size === 0) break;
-    await interruption.cut(delay(io.clock, VIEW_POLL_MS));
+    await interruption.cut(sleep(io.clock, VIEW_POLL_MS));
   }
   interruption.release();
   view.close();

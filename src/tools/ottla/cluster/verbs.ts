@@ -1,12 +1,12 @@
 /** The verbs of `ottla cluster`. Each returns its exit code and throws ClusterError when it fails. */
 
+import { sleep } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { leftAlone } from '../../../base/system/files/safe-removal.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
-import { wayBack } from '../../../cluster/faults/unavailable-nodes.ts';
+import { recoveryAdvice } from '../../../cluster/faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout } from '../../../cluster/layout.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
-import { delay } from '../../../cluster/processes/node-process.ts';
 import type { ClusterPlan } from '../../../cluster/spec/plan.ts';
 import { clusterStatus } from '../../../cluster/status.ts';
 import { passwordResetText, type SecurityChoice } from '../../../security/setup/choice.ts';
@@ -71,10 +71,10 @@ async function findOrCreate(
     throw error;
   }
   if (runningBefore < cluster.nodes.length) printWarnings(cluster, io);
-  const hint = wayBack(cluster);
+  const hint = recoveryAdvice(cluster);
   if (hint !== undefined) io.stderr.write(`ottla cluster: ${hint}\n`);
   // These lines go out first. Otherwise they would take later lines of stderr along, before the ready line.
-  await delay(io.clock, 0);
+  await sleep(io.clock, 0);
   return { cluster, runningBefore };
 }
 
@@ -128,7 +128,7 @@ export async function status(context: VerbContext, isWatching: boolean): Promise
       const found = live.poll(context.open());
       if (found !== undefined && context.output === 'json') io.stdout.write(statusJson(found));
       else if (found !== undefined) await view.show(() => statusTable(found, io));
-      await interruption.cut(delay(io.clock, VIEW_POLL_MS));
+      await interruption.cut(sleep(io.clock, VIEW_POLL_MS));
     }
     return 0;
   } finally {
@@ -219,7 +219,7 @@ export async function logs(
     stopped = true;
   });
   while (!stopped && !io.stdout.closed) {
-    await delay(io.clock, 200);
+    await sleep(io.clock, 200);
     const size = fileSystem.exists(path) ? fileSystem.fileSizeBytes(path) : 0;
     if (size <= at) continue;
     const file = fileSystem.open(path, 'read');

@@ -1,7 +1,7 @@
+import { sleep } from '../../../base/clock.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { shellWord } from '../../../base/system/shell-word.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { delay } from '../../../cluster/processes/node-process.ts';
 import { Interruption } from '../cluster/interruption.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { allNodes, type ComposeContext, processesOf, type ServiceNode, warn } from './context.ts';
@@ -59,7 +59,7 @@ export async function logs(
   const interruption = new Interruption(io, NODES_TO_STOP);
   while (!interruption.isThere && !io.stdout.closed) {
     for (const log of all) io.stdout.write(log.read());
-    await interruption.cut(delay(io.clock, POLL_MS));
+    await interruption.cut(sleep(io.clock, POLL_MS));
   }
   interruption.release();
   return 130;
@@ -87,7 +87,7 @@ export async function followUntilInterrupted(
     for (const { service } of before.filter((node) => !running.includes(node)))
       warn({ io }, `${service} has ended; ottla compose start ${shellWord(service)} starts it again`);
     if (running.length === 0) break;
-    await interruption.cut(delay(io.clock, POLL_MS));
+    await interruption.cut(sleep(io.clock, POLL_MS));
   }
   interruption.release();
   if (running.length === 0) {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { BrokerServer } from '../../../broker/broker-server.ts';
 import { clientAddress, firstListener } from '../../../broker/node-identity.ts';
-import { ownName } from '../../../cluster/processes/command-name.ts';
+import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { type Access, clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { defaultAddress } from '../../shared/connection/default-address.ts';
@@ -21,7 +21,7 @@ type SettingsFile = 'none' | 'written' | 'missing';
 
 /** Returns example commands that the user can paste into another terminal. */
 async function firstCommands(bootstrapServers: string, settings: SettingsFile, io: ToolIo): Promise<string> {
-  const ottla = ownName(io.env, io.cwd);
+  const ottla = commandName(io.env, io.cwd);
   // The tools find this broker without an address, unless they would find another running broker first.
   const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: undefined, OTTLA_COMMAND_CONFIG: undefined };
   const found = await defaultAddress({ env, cwd: io.cwd });

@@ -7,7 +7,7 @@ import { packageVersion } from '../../../base/package-version.ts';
 import { SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
 import type { BrokerServer } from '../../../broker/broker-server.ts';
 import type { ListenerInfo } from '../../../broker/listeners/connection-info.ts';
-import { ownName } from '../../../cluster/processes/command-name.ts';
+import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { schemeOf } from '../../../http/cross-site.ts';
 import { PageDoor } from '../../../node/http/entry.ts';
@@ -53,7 +53,7 @@ export class ServedPage {
       clusterDirectory,
       commandConfig: commandConfigOf(broker, clusterDirectory, options, io),
       version: packageVersion,
-      command: () => ownName(io.env, io.cwd),
+      command: () => commandName(io.env, io.cwd),
     });
     broker.serveHttp(this.#door.accept);
   }

@@ -23,7 +23,3 @@ export class Throttle {
     return aheadMs < MIN_SLEEP_MS ? 0 : aheadMs;
   }
 }
-
-export function sleep(clock: Clock, delayMs: number): Promise<void> {
-  return new Promise((resolve) => clock.schedule(delayMs, resolve));
-}

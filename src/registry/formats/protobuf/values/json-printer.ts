@@ -3,6 +3,7 @@
  * form of their own, e.g. `"2024-02-29T12:00:00Z"` for a Timestamp.
  */
 
+import { printDouble } from '../../json-text.ts';
 import { MAX_DURATION_SECONDS } from './json-times.ts';
 import { decodeMessage, type MessageValue } from './message-decoder.ts';
 import { type FieldType, findValueName, type MessageTypes } from './message-types.ts';
@@ -64,7 +65,7 @@ export class JsonPrinter {
       const name = findValueName(field.enum, value);
       return name === undefined ? `${value}` : JSON.stringify(name);
     }
-    return printNumber(field.type === 'float' ? shortenFloat(value) : value);
+    return printDouble(field.type === 'float' ? shortenFloat(value) : value);
   }
 
   /** Gives undefined for other types, and for values that the form cannot express. */
@@ -115,11 +116,6 @@ function defaultOf({ type, isMessage, enum: declaration }: FieldType): unknown {
   if (type === 'string') return '';
   if (type === 'bytes') return Buffer.alloc(0);
   return type === 'bool' ? false : type.endsWith('64') ? 0n : 0;
-}
-
-function printNumber(value: number): string {
-  if (!Number.isFinite(value)) return `"${value}"`;
-  return Object.is(value, -0) ? '-0.0' : `${value}`;
 }
 
 /** The shortest number that means the same float: 0.1, not 0.10000000149011612. */

@@ -2,7 +2,7 @@
 
 import { isNumber, scaledInteger } from '../../decimal.ts';
 import { type Json, JsonNumber, type JsonObject } from '../../json-text.ts';
-import { isWellFormed, misfit, type Place, WHOLE_CHARACTERS } from '../../mismatch.ts';
+import { isWellFormed, mismatch, type Place, WHOLE_CHARACTERS } from '../../mismatch.ts';
 import { GOOGLE_PREFIX, WRAPPERS } from './json-printer.ts';
 import { readDuration, readFieldMask, readTimestamp } from './json-times.ts';
 import { encodeMessage, type MessageObject } from './message-encoder.ts';
@@ -33,7 +33,7 @@ export class JsonReader {
     if (depth > MAX_DEPTH) throw new Error(`The message has more than ${MAX_DEPTH} levels`);
     const googleType = this.#readGoogleType(type, value, place, depth);
     if (googleType) return googleType;
-    if (!(value instanceof Map)) throw misfit(place, 'an object', value);
+    if (!(value instanceof Map)) throw mismatch(place, 'an object', value);
     return this.#readMembers(type, value, place, depth);
   }
 
@@ -44,21 +44,21 @@ export class JsonReader {
     for (const [name, member] of value) {
       const field = fields.get(name);
       const memberPlace = { parent: place, name };
-      if (!field) throw misfit(memberPlace, `a field of the message ${type.fullName}`, member);
+      if (!field) throw mismatch(memberPlace, `a field of the message ${type.fullName}`, member);
       // Only these types have a value that is written as null.
       const isValue = field.type === 'google.protobuf.Value' || field.type === 'google.protobuf.NullValue';
       if (member === null && (!isValue || field.isRepeated)) continue;
-      if (members.has(field)) throw misfit(memberPlace, `only one of ${field.name} and ${field.jsonName}`, member);
+      if (members.has(field)) throw mismatch(memberPlace, `only one of ${field.name} and ${field.jsonName}`, member);
       if (field.oneof !== undefined) {
         const other = oneofs.get(field.oneof);
         if (other !== undefined)
-          throw misfit(memberPlace, `only one of ${other} and ${name} (oneof ${field.oneof})`, member);
+          throw mismatch(memberPlace, `only one of ${other} and ${name} (oneof ${field.oneof})`, member);
         oneofs.set(field.oneof, name);
       }
       members.set(field, this.#readField(field, member, memberPlace, depth));
     }
     for (const field of required) {
-      if (!members.has(field)) throw misfit({ parent: place, name: field.jsonName }, 'a value', undefined);
+      if (!members.has(field)) throw mismatch({ parent: place, name: field.jsonName }, 'a value', undefined);
     }
     // Serializers write fields in the order of their numbers.
     const written = [...members].filter(([field, member]) => field.hasPresence || !isDefault(member));
@@ -69,9 +69,9 @@ export class JsonReader {
 
   #readField(field: FieldType, value: Json, place: Place, depth: number): unknown {
     if (field.isMap && value instanceof Map) return this.#readMap(field, value, place, depth);
-    if (field.isMap) throw misfit(place, 'an object', value);
+    if (field.isMap) throw mismatch(place, 'an object', value);
     if (!field.isRepeated) return this.#readValue(field, value, place, depth);
-    if (!Array.isArray(value)) throw misfit(place, 'an array', value);
+    if (!Array.isArray(value)) throw mismatch(place, 'an array', value);
     return value.map((item, name) => this.#readValue(field, item, { parent: place, name }, depth));
   }
 
@@ -84,7 +84,7 @@ export class JsonReader {
       const memberPlace = { parent: place, name };
       const key = keyField.type === 'bool' && /^(?:true|false)$/.test(name) ? name === 'true' : name;
       const scalar = readScalar(keyField, key, memberPlace);
-      if (keys.has(scalar)) throw misfit(memberPlace, 'a key that the map does not have yet', name);
+      if (keys.has(scalar)) throw mismatch(memberPlace, 'a key that the map does not have yet', name);
       keys.add(scalar);
       return { key: scalar, value: this.#readValue(valueField, member, memberPlace, depth + 1) };
     });
@@ -137,7 +137,7 @@ export class JsonReader {
       case 'Struct':
         return value instanceof Map ? this.#readMembers(type, new Map([['fields', value]]), place, depth) : undefined;
       case 'ListValue':
-        if (!Array.isArray(value)) throw misfit(place, 'an array', value);
+        if (!Array.isArray(value)) throw mismatch(place, 'an array', value);
         return this.#readMembers(type, new Map([['values', value]]), place, depth);
       case 'Value':
         return this.#readAnyValue(type, value, place, depth);
@@ -160,14 +160,14 @@ export class JsonReader {
   /** The bytes of an `Any` are a message. Its members are beside `@type`, or it is in `value` when it has a form of its own. */
   #readAny(value: JsonObject, place: Place | undefined, depth: number): MessageObject {
     const typeUrl = value.get('@type');
-    if (typeof typeUrl !== 'string') throw misfit({ parent: place, name: '@type' }, 'the URL of a type', typeUrl);
+    if (typeof typeUrl !== 'string') throw mismatch({ parent: place, name: '@type' }, 'the URL of a type', typeUrl);
     const members = new Map([...value].filter(([name]) => name !== '@type'));
     const valuePlace = { parent: place, name: 'value' };
     const type = this.#types.find(typeUrl.slice(typeUrl.lastIndexOf('/') + 1));
     const own = members.get('value');
     if (!type) {
       if (members.size > (own === undefined ? 0 : 1)) {
-        throw misfit({ parent: place, name: '@type' }, 'a type that the schema declares or imports', typeUrl);
+        throw mismatch({ parent: place, name: '@type' }, 'a type that the schema declares or imports', typeUrl);
       }
       return anyOf(typeUrl, readBase64(own ?? '', valuePlace));
     }
@@ -195,8 +195,8 @@ function isDefault(value: unknown): boolean {
 }
 
 function readString(value: Json, place: Place | undefined): string {
-  if (typeof value !== 'string') throw misfit(place, 'a string', value);
-  if (!isWellFormed(value)) throw misfit(place, WHOLE_CHARACTERS, value);
+  if (typeof value !== 'string') throw mismatch(place, 'a string', value);
+  if (!isWellFormed(value)) throw mismatch(place, WHOLE_CHARACTERS, value);
   return value;
 }
 
@@ -211,7 +211,7 @@ function readScalar(
   if (declaration && (typeof value === 'string' || isClosedEnum)) {
     const name = value instanceof JsonNumber ? findValueName(declaration, Number(value.text)) : value;
     const found = declaration.values.find((one) => one.name === name);
-    if (!found) throw misfit(place, `one of ${declaration.values.map((one) => one.name).join(', ')}`, value);
+    if (!found) throw mismatch(place, `one of ${declaration.values.map((one) => one.name).join(', ')}`, value);
     return found.number;
   }
   switch (type) {
@@ -220,18 +220,18 @@ function readScalar(
     case 'bytes':
       return readBase64(value, place);
     case 'bool':
-      if (typeof value !== 'boolean') throw misfit(place, 'true or false', value);
+      if (typeof value !== 'boolean') throw mismatch(place, 'true or false', value);
       return value;
     case 'float':
     case 'double': {
       const isSpecial = typeof text === 'string' && SPECIAL_NUMBERS.includes(text);
-      if (typeof text !== 'string' || !(isSpecial || isNumber(text))) throw misfit(place, 'a number', value);
+      if (typeof text !== 'string' || !(isSpecial || isNumber(text))) throw mismatch(place, 'a number', value);
       const number = type === 'float' ? Math.fround(Number(text)) : Number(text);
-      if (!isSpecial && !Number.isFinite(number)) throw misfit(place, `a number that fits in a ${type}`, value);
+      if (!isSpecial && !Number.isFinite(number)) throw mismatch(place, `a number that fits in a ${type}`, value);
       return number;
     }
     default:
-      if (typeof text !== 'string' || !isNumber(text)) throw misfit(place, 'a number', value);
+      if (typeof text !== 'string' || !isNumber(text)) throw mismatch(place, 'a number', value);
       return readInteger(type, text, value, place);
   }
 }
@@ -244,7 +244,7 @@ function readInteger(type: string, text: string, value: Json, place: Place | und
   const max = min + 2n ** bits - 1n;
   const number = scaledInteger(text);
   if (number === undefined || number < min || number > max) {
-    throw misfit(place, `a whole number from ${min} to ${max}`, value);
+    throw mismatch(place, `a whole number from ${min} to ${max}`, value);
   }
   return number;
 }
@@ -252,6 +252,6 @@ function readInteger(type: string, text: string, value: Json, place: Place | und
 function readBase64(value: Json, place: Place | undefined): Buffer {
   const padding = typeof value === 'string' ? BASE64.exec(value)?.[1] : undefined;
   const isWhole = typeof value === 'string' && (padding === '' ? value.length % 4 !== 1 : value.length % 4 === 0);
-  if (padding === undefined || !isWhole) throw misfit(place, 'a string in base64', value);
+  if (padding === undefined || !isWhole) throw mismatch(place, 'a string in base64', value);
   return Buffer.from(value, 'base64');
 }

@@ -2,7 +2,7 @@
 
 import { parseInstant } from '../../instant.ts';
 import type { Json } from '../../json-text.ts';
-import { misfit, type Place } from '../../mismatch.ts';
+import { mismatch, type Place } from '../../mismatch.ts';
 import type { MessageObject } from './message-encoder.ts';
 
 const DURATION = /^(-?)(\d{1,12})(?:\.(\d{1,9}))?s$/;
@@ -13,22 +13,22 @@ export function readTimestamp(value: Json, place: Place | undefined): MessageObj
   // The years 1 to 9999.
   const instant = typeof value === 'string' && /^(?!0000)\d{4}-/.test(value) ? parseInstant(value) : undefined;
   if (instant === undefined || instant.seconds < -62_135_596_800n || instant.seconds > 253_402_300_799n)
-    throw misfit(place, 'a time like "2024-02-29T12:30:00Z"', value);
+    throw mismatch(place, 'a time like "2024-02-29T12:30:00Z"', value);
   return withoutZeros({ ...instant });
 }
 
 export function readDuration(value: Json, place: Place | undefined): MessageObject {
   const match = typeof value === 'string' ? DURATION.exec(value) : null;
-  if (match === null) throw misfit(place, 'a duration like "1.500s"', value);
+  if (match === null) throw mismatch(place, 'a duration like "1.500s"', value);
   const [, sign = '', seconds = '', fraction = ''] = match;
-  if (BigInt(seconds) > MAX_DURATION_SECONDS) throw misfit(place, 'a duration of up to 10,000 years', value);
+  if (BigInt(seconds) > MAX_DURATION_SECONDS) throw mismatch(place, 'a duration of up to 10,000 years', value);
   const nanos = Number(fraction.padEnd(9, '0'));
   return withoutZeros({ seconds: BigInt(`${sign}${seconds}`), nanos: sign === '' ? nanos : -nanos });
 }
 
 /** The names of fields, which have capital letters in JSON and underscores in a message. */
 export function readFieldMask(value: Json, place: Place | undefined): MessageObject {
-  if (typeof value !== 'string') throw misfit(place, 'the names of fields with commas between them', value);
+  if (typeof value !== 'string') throw mismatch(place, 'the names of fields with commas between them', value);
   const paths = value.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   return { paths: paths === '' ? [] : paths.split(',') };
 }

@@ -1,5 +1,6 @@
 /** The message types of a schema, prepared for reading and writing messages. */
 
+import { getOrInsert } from '../../../../base/get-or-insert.ts';
 import { type Features, featureOf, featuresIn } from '../schema/features.ts';
 import type { ExtensionDeclaration, LinkedFile } from '../schema/linker.ts';
 import { type Enum, type Field, findOption, type Message, textOfBytes } from '../schema/model.ts';
@@ -92,9 +93,7 @@ export class MessageTypes {
       this.#extensions = new Map();
       for (const extension of this.#linked.extensions) {
         const extended = this.#linked.findType(extension.type, extension.scope)?.fullName ?? '';
-        const others = this.#extensions.get(extended);
-        if (others) others.push(extension);
-        else this.#extensions.set(extended, [extension]);
+        getOrInsert(this.#extensions, extended, () => []).push(extension);
       }
     }
     return this.#extensions.get(fullName) ?? [];
