@@ -22,7 +22,7 @@ import { type ClusterPlan, makeNode, planCluster } from './spec/plan.ts';
 import { claimPorts, isFree, nextFreePort } from './spec/ports.ts';
 import { initialControllers, nodeProperties } from './spec/server-properties.ts';
 
-/** The services that a cluster uses. */
+/** The disk, clock and chance that a launcher uses, and the way it starts nodes. */
 export interface ClusterEnvironment {
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
@@ -47,7 +47,7 @@ export class Cluster {
   #spec: ClusterSpec;
   /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
   #resetsPasswords = false;
-  /** The options with which the user lets the nodes of a compose project start with less protection than their data had. */
+  /** `--no-users` and `--no-acls` of `compose up`: they let nodes start with less protection than their data had. */
   consents: readonly string[] = [];
 
   private constructor(layout: ClusterLayout, spec: ClusterSpec, environment: ClusterEnvironment) {
@@ -262,7 +262,7 @@ export class Cluster {
       ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(hasPage ? [] : ['--no-page']),
-      // Any other cluster keeps its protection until the user changes it.
+      // Outside of compose the launcher guards the protection itself, so its nodes need not refuse a weaker start.
       ...(fileSystem.exists(this.layout.composeNotesPath) ? this.consents : ['--no-users', '--no-acls', '--no-tls']),
     ];
     await this.process(node.id).start(command, args, endsWithUs, userChanges);

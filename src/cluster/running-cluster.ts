@@ -189,7 +189,8 @@ async function openOrCreate(
   return found;
 }
 
-async function createMissingTopics(cluster: Cluster, topics: readonly (ClusterTopic | string)[]): Promise<void> {
+/** Creates the topics that the cluster lacks. Throws ClusterError. */
+export async function createMissingTopics(cluster: Cluster, topics: readonly (ClusterTopic | string)[]): Promise<void> {
   if (topics.length === 0) return;
   const definitions = topics.map((topic): ClusterTopic => (typeof topic === 'string' ? { name: topic } : topic));
   const client = await clientOfAll(cluster);

@@ -11,7 +11,7 @@ import { clientOf } from './cluster-client.ts';
 import type { NodeSpec } from './layout.ts';
 import type { NodeState } from './processes/node-process.ts';
 
-/** The time that a quorum takes to notice a lost leader and to elect another. */
+/** The wait for an active controller: a quorum takes this long to notice a lost leader and to elect another. */
 const PATIENCE_MS = 5000;
 /** The time that the other brokers get for their answers after the first good one. */
 const GRACE_MS = 1000;

@@ -23,7 +23,7 @@ export interface ConfigOptions {
   readonly updateMode?: UpdateMode;
   /** An internal config is not shown unless it was set. */
   readonly internal?: boolean;
-  /** The names that set this config, by priority. */
+  /** The names that set this config, the strongest first. */
   readonly synonyms?: readonly string[];
   /** The broker config with the default for a topic or group config. */
   readonly brokerName?: string;
@@ -48,7 +48,7 @@ export interface TypedConfig<N extends string, V> extends ConfigDefinition {
   readonly valueType?: V;
 }
 
-/** A default that makes a value required. */
+/** The `defaultValue` of a config that must be set. */
 export const REQUIRED = undefined;
 
 function definer<V>(type: ConfigType) {

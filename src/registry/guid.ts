@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { isObject, type JsonObject } from '../base/json-object.ts';
 import type { SchemaReference } from './types.ts';
 
-/** Metadata has maps of sets. */
+/** The deepest nesting that counts for the hash: metadata has maps of sets. */
 const MAX_DEPTH = 2;
 
 /** The parts of a schema that make it different from others. */

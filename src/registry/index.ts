@@ -89,7 +89,7 @@ export class SchemaRegistry {
       return 'decide' in route ? await this.#write(request, target, route) : await this.#read(request, target, route);
     } catch (error) {
       const { status, code, message } = this.#refusalOf(error, request);
-      // Its client often hides the reason.
+      // Serializers often hide the reason for an incompatible schema, so it is logged.
       if (status === INCOMPATIBLE)
         this.#options.logger.warn(`the schema registry refused a schema: ${lineOf(message)}`);
       return jsonResponse(status, { error_code: code, message });
@@ -167,7 +167,7 @@ export class SchemaRegistry {
   async #write(sent: RegistryRequest, sentTarget: Target, route: WritingRoute): Promise<RegistryResponse> {
     const { nodeId, passOn } = this.#options;
     const deadlineMs = this.#clock.monotonicMs() + WRITE_TIMEOUT_MS;
-    // Another node believes that this one is the leader, so it may know more.
+    // A forwarded request means that another node takes this one for the leader, and its metadata may be newer.
     if (this.#topic.leaderId === undefined || sent.isForwarded || route.pin !== undefined)
       await this.#catchUpOrCreate();
     const pinned = route.pin?.(this.#call(sent, sentTarget));
@@ -204,8 +204,9 @@ export class SchemaRegistry {
   }
 
   /**
-   * The first decision takes the time, and holds up no other change. If one came between, a second decision uses its results. Returns
-   * undefined when the request must be tried again: the topic has another leader, or records that cannot be read yet.
+   * Decides outside of the queue, so that slow work delays no other change. If another change came between, it decides again with
+   * the cached results. Returns undefined when the request must be tried again: the topic has another leader, or records that
+   * cannot be read yet.
    */
   async #change(decide: () => Promise<Proposal>): Promise<RegistryResponse | undefined> {
     const writesBefore = this.#writeCount;
@@ -220,7 +221,7 @@ export class SchemaRegistry {
         this.#writeCount++;
       }
       for (const warning of warnings) this.#options.logger.warn(lineOf(warning));
-      // The node should know its own schemas when the cluster fails next.
+      // The new records are read at once, so that this node can answer for them even if the cluster fails next.
       this.#topic.catchUp().catch(() => {});
       return respond(body);
     });

@@ -43,7 +43,7 @@ export function isWithin(subject: string, scope: string | undefined): boolean {
   );
 }
 
-/** The scopes whose settings count for a scope, the nearest one first. The default context is the empty text. */
+/** The scopes from which a scope inherits its settings, the nearest one first. The default context is the empty text. */
 export function scopesAround(scope = ''): string[] {
   return [...new Set([scope, qualified(contextOf(scope), ''), GLOBAL_SCOPE])];
 }

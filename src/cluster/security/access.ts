@@ -1,4 +1,4 @@
-/** The protection of a cluster: its users, its certificates, and the launcher's own way in. */
+/** The protection of a cluster: its users, its certificates, and the launcher's login. */
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
@@ -74,7 +74,7 @@ export function changedSecurity(
   return { security: { users, tls, acls, nodePassword, droppedNames, storedNames }, changes };
 }
 
-/** The way in for the users of `--user`. */
+/** The logins of `--user` and the authority to trust, as clients need them. */
 export function userAccess({ spec: { security }, layout }: Cluster): Access {
   if (security === undefined || security.isInternal) return OPEN_ACCESS;
   return accessOf(security.users, security.tls, layout);

@@ -4,7 +4,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 export interface EarlierItem {
   /** The part that its JSON shows. */
   readonly shown: string;
-  /** All of it, also the types of unions and unknown fields. */
+  /** The whole item, with the types of unions and the unknown fields that its JSON hides. */
   readonly whole: string;
 }
 

@@ -67,7 +67,7 @@ class Restorer {
     this.#kept = numbersIn(witness);
     for (const text of numbersIn(original)) {
       const own = canonicalNumber(text);
-      // A number that doubles hold is its own source. It is listed because a long one can be rounded to it.
+      // A number that a double holds exactly maps to itself. It is listed, because a longer number may round to the same form.
       for (const form of this.#kept.has(text) ? [own] : roundedForms(text)) {
         getOrInsert(this.#sources, form, () => new Map()).set(own, text);
       }

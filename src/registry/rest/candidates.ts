@@ -20,13 +20,13 @@ import {
 /** A schema that a client sent to register it, to find it, or to compare it. */
 export interface Candidate extends Omit<StoredSchema, 'isDeleted' | 'guid'> {
   readonly parsed: ParsedSchema;
-  /** Is the same for two candidates of a request when they have the same parsed schema. */
+  /** The key for `Call.once`. Two candidates of a request have the same key when their parsed schemas are the same. */
   readonly key: string;
   /** True when the request has the field, even an empty one. Then nothing is taken over from the latest version. */
   readonly hasOwn: Readonly<Record<'metadata' | 'ruleSet', boolean>>;
 }
 
-/** One step of the work on a schema can take the time for all of its text. */
+/** Limits the longest step, because one step may have to process the whole text. */
 const MAX_SCHEMA_LENGTH = 1_200_000;
 export const NO_ID = -1;
 export const NO_VERSION = 0;

@@ -121,7 +121,7 @@ export function putMode(call: Call): Decision {
   const mode = choiceOf(MODES, errors.invalidMode)(body['mode'], 'mode');
   const change = { records: [modeRecord(scope, mode)], body: { mode } };
   if (mode !== 'IMPORT' || state.effectiveMode(scope) === 'IMPORT' || call.isSet('force')) return change;
-  // Clients choose the ids in this mode. Schemas with other ids would be in their way.
+  // Clients choose the ids in import mode, and these could collide with the ids of existing schemas.
   const schemas = state.schemas(true).filter(({ subject }) => isWithin(subject, scope));
   if (schemas.some(({ isDeleted }) => !isDeleted)) {
     throw errors.notPermitted('Cannot import since found existing subjects');

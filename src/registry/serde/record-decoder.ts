@@ -119,7 +119,7 @@ export class RecordDecoder {
     return this.#find(guidName(guid), '');
   }
 
-  /** Gives a payload with an id in front the name that its schema has for this decoder: an id, or the GUID for another context. */
+  /** Replaces the id in front of a payload by the schema's id in this context, or by its GUID if it is in another context. */
   renamed(bytes: Buffer, schema: StoredSchema): Buffer {
     if (lengthOfName(bytes) !== ID_BYTES) return bytes;
     const name = contextOf(schema.subject) === this.#context ? idName(schema.id) : guidName(schema.guid);

@@ -46,9 +46,9 @@ interface Origin {
   readonly decoder: RecordDecoder;
   /** Undefined when that context lacks the schema. */
   readonly schemaId: number | undefined;
-  /** The bytes before the edit, with a name that the decoder reads rightly; undefined when the cluster lacks the schema. */
+  /** The bytes before the edit, with the id or GUID that their schema has for this decoder; undefined when the cluster lacks the schema. */
   readonly original: Buffer | undefined;
-  /** The bytes that decide all that the text leaves open. */
+  /** The bytes that supply the facts that JSON lacks: the types of unions, the Protobuf message, unknown fields. */
   readonly example: Buffer | undefined;
 }
 

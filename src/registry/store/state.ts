@@ -31,7 +31,7 @@ export interface StoredSchema extends SchemaContent {
 class Context {
   readonly byId = new Map<number, Set<StoredSchema>>();
   readonly idOfGuid = new Map<string, number>();
-  /** The highest id that was ever given, and the one that the record of the highest ids has. */
+  /** `highestId` is the highest id that was ever given; `savedId` is the one in the NOOP record, which survives compaction. */
   highestId = 0;
   savedId = 0;
   /** True while the context has a record of its own. */
@@ -207,7 +207,7 @@ export class SchemaState {
     return Math.max(this.lostRecordCount, this.#contexts.get(context)?.highestId ?? 0) + 1;
   }
 
-  /** The highest id of each context, when a reader could not find one of them after compaction has removed these versions. */
+  /** Returns the highest id of each context if removing these versions would erase the last record of one; else undefined. */
   endangeredIds(removed: ReadonlySet<unknown>): Record<string, number> | undefined {
     const contexts = [...this.#contexts].filter(([, { highestId }]) => highestId > 0);
     const isEndangered = contexts.some(([name, { highestId, savedId }]) => {
@@ -233,7 +233,7 @@ export class SchemaState {
     return this.contexts.map((context) => qualified(context, subject));
   }
 
-  /** The versions with the id that a client means who names this subject or context. Each context counts its own ids. */
+  /** The versions with an id, in the context that a client means by this subject. Each context counts its own ids. */
   withIdFor(id: number, subject: string): readonly StoredSchema[] {
     const inContext = this.withId(id, contextOf(subject));
     if (this.#contexts.size === 1) return inContext;

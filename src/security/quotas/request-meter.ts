@@ -116,7 +116,7 @@ export class RequestMeter {
     return this.#throttle;
   }
 
-  /** Called with the encoded response. Charges what only the client's next request will feel. */
+  /** Called with the encoded response. Charges the rest, which can slow down only the client's next request. */
   finish(response: readonly Uint8Array[]): void {
     this.#chargeTime();
     this.#workingSinceMs = undefined;

@@ -24,7 +24,7 @@ export interface LoginProblem {
   readonly reason: string;
 }
 
-/** The next thing that a client must send. `versions`: ApiVersions or SaslHandshake. `bare token`: no request header. */
+/** The message that a client must send next. `versions`: ApiVersions or SaslHandshake. `bare token`: no request header. */
 export type LoginState = 'versions' | 'handshake' | 'token' | 'bare token' | 'complete' | 'refused';
 
 /** Kafka lets a connection log in again once a second (KafkaChannel.maybeBeginServerReauthentication). */

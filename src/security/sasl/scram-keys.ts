@@ -12,7 +12,7 @@ export type ScramHash = (typeof SCRAM_HASHES)[ScramName];
 
 export const MIN_ITERATIONS = 4096;
 
-/** The keys of a password. A broker stores the last two. */
+/** The keys of a password. A broker stores only `storedKey` and `serverKey`. */
 export interface ScramKeys {
   readonly clientKey: Buffer;
   readonly storedKey: Buffer;

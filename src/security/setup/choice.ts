@@ -8,7 +8,7 @@ export interface User {
 
 /** The protection that `--user`, `--tls` and `--acls` ask for. */
 export interface SecurityChoice {
-  /** The first one is a super user. Without users nobody logs in. */
+  /** The first user is a super user. Without users there is no login. */
   readonly users: readonly User[];
   readonly tls: boolean;
   readonly acls: boolean;

@@ -7,7 +7,7 @@ import { propertiesText } from '../../configs/properties.ts';
 import { jaasConfig, type User } from './choice.ts';
 import { protocolName } from './node-properties.ts';
 
-/** The way into a listener. */
+/** The logins and the TLS settings that a client needs for a listener. */
 export interface Access {
   /** Empty when the listener has no login. */
   readonly users: readonly User[];

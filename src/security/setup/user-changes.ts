@@ -11,7 +11,7 @@ export interface UserChanges {
   readonly storedNames: readonly string[];
 }
 
-/** The users without those who are about to change. The controller listener is open before the changes can be made. */
+/** Hides the users who are about to change, because the controller listener opens before the changes can be made. */
 export function withoutChanging(all: ScramUsers, { users, droppedNames }: UserChanges): ScramUsers {
   const names = new Set([...droppedNames, ...users.map(({ name }) => name)]);
   const owners = new Set(droppedNames.map((name) => `User:${name}`));

@@ -1,6 +1,6 @@
 import type { ComposeService } from '../project/service.ts';
 
-/** The roles of services for ottla. */
+/** The kinds of services that ottla tells apart. */
 export type ServiceKind = 'broker' | 'zookeeper' | 'registry' | 'command' | 'other';
 
 /** Names of Kafka images. The registry before the name does not matter. */

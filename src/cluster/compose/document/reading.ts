@@ -9,7 +9,7 @@ export const MAX_VALUES = 500_000;
 export const MAX_CHARACTERS = 32_000_000;
 export const MAX_INCLUDED_FILES = 1000;
 
-/** A thing that Docker refuses or warns of, or that ottla cannot do as Docker does. */
+/** An error or warning that Docker would give, or a part of the file that ottla cannot treat as Docker does. */
 export interface Problem {
   readonly text: string;
   /** The service that has the problem; undefined for one of the whole project. */

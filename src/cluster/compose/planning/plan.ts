@@ -24,7 +24,7 @@ import {
   type WantedTopic,
 } from './topics.ts';
 
-/** The way from a compose service's addresses to its broker on this machine. */
+/** Maps the addresses of a compose service to those of its broker on this machine. */
 export interface ServiceAddress {
   readonly nodeId: number;
   readonly hostNames: readonly string[];
@@ -32,7 +32,7 @@ export interface ServiceAddress {
   readonly ports: Readonly<Record<string, number>>;
   /** The advertised addresses that other services of the file use. */
   readonly inFile: readonly string[];
-  /** The container ports of the listeners that are open here; earlier versions did not note them. */
+  /** The container ports of the listeners that are open here; undefined in the data of the first releases. */
   readonly servedPorts?: readonly number[];
 }
 
@@ -70,7 +70,7 @@ export interface ComposePlan<F extends FormerCluster = FormerCluster> {
   readonly configs: readonly WantedConfigs[];
   /** Users, ACLs and quotas to create. */
   readonly grants: readonly WantedGrant[];
-  /** The names of the services whose variables and commands were read for that. */
+  /** The names of the services whose variables and commands were searched for grants. */
   readonly grantors: readonly string[];
   /** Texts about listeners that stay closed or lack something, and about commands that are not carried out. */
   readonly warnings: readonly string[];
@@ -101,7 +101,7 @@ function hasQuorumOfVariables({ name }: ComposeService, { former }: Surroundings
   return former.some((cluster) => cluster.hasQuorumOfVariables && [...cluster.serviceNames.values()].includes(name));
 }
 
-/** Tells the cluster of each broker from its variables and its mounted files. The plan reports files that cannot be read. */
+/** Reads the quorum settings of a broker from its variables and its mounted files. The plan reports files that cannot be read. */
 export function quorumSettings(context: Surroundings): QuorumSettings {
   return (broker) => {
     try {

@@ -1,7 +1,7 @@
 import { kindOf } from '../container/images.ts';
 import type { ComposeService } from '../project/service.ts';
 
-/** Returns the properties that tell the cluster of a broker. */
+/** Returns the properties that decide which cluster a broker belongs to. */
 export type QuorumSettings = (broker: ComposeService) => ReadonlyMap<string, string>;
 
 /** Disjoint sets. A key that belongs to two sets joins them. */

@@ -75,7 +75,7 @@ export async function serveListeners(
   return { ofMembers, remarks: [...closed.map((sentence) => `${services}: ${sentence}`), ...remarks] };
 }
 
-/** The names to serve, each with the listener for brokers that do not have it: a protected one if there is any. */
+/** The names of the listeners to serve. Each has a model for brokers that lack it; a protected model is preferred. */
 function chooseListeners(brokers: readonly Member[]): (readonly [string, ClientListener])[] {
   const all = brokers.flatMap(({ ports }) => ports.listeners);
   const published = new Set(brokers.flatMap(({ ports }) => [...ports.published.keys()]));

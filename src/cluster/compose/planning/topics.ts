@@ -56,7 +56,7 @@ export interface CommandResults {
   readonly grants: readonly WantedGrant[];
   /** The other commands of Kafka's tools, such as `kafka-topics --delete`. */
   readonly skipped: readonly string[];
-  /** True when other topics depend on things that are known only when the command runs. */
+  /** True when a topic or config depends on a value that is known only when the script runs. */
   readonly isUnclear: boolean;
 }
 
@@ -161,7 +161,7 @@ function topicOf(words: readonly string[]): WantedTopic[] {
   const [partitions, replicationFactor] = ['partitions', 'replication-factor'].map((option) =>
     firstOf(options, option),
   );
-  // The value is only used to see that the command is unclear.
+  // An unknown count is marked in the name, because the parsed numbers cannot carry the mark.
   const unclear = [partitions, replicationFactor].some((value) => value?.includes(UNKNOWN)) ? UNKNOWN : '';
   return [
     {

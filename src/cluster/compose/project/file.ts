@@ -29,7 +29,7 @@ export interface ComposeFile {
   readonly activeProfiles: readonly string[];
   /** The content of all files merged, with the variables replaced. */
   readonly document: Readonly<YamlMap>;
-  /** The things that Docker refuses or warns of. They do not keep a project from being stopped or shown. */
+  /** The errors and warnings that Docker would give. The project can be stopped and shown despite them. */
   readonly problems: readonly Problem[];
 }
 
@@ -44,7 +44,7 @@ export interface ProjectOptions {
   readonly cwd?: string;
   /** True when the files were not named with -f. The `.env` in `cwd` then counts, too. */
   readonly areFound?: boolean;
-  /** The reading that has found the files. */
+  /** The {@link Reading} to continue, when the search for the files has begun one. */
   readonly reading?: Reading;
 }
 

@@ -16,7 +16,7 @@ export function isActive({ profiles }: ComposeService, activeProfiles: readonly 
   return profiles.length === 0 || activeProfiles.some((profile) => profile === '*' || profiles.includes(profile));
 }
 
-/** Notes references to things that are not there, and keys that exclude each other. */
+/** Notes references to undefined services, volumes and networks, and keys that exclude each other. */
 export function checkReferences(
   { services, document, activeProfiles }: Pick<ComposeFile, 'services' | 'document' | 'activeProfiles'>,
   reading: Reading,
@@ -71,7 +71,7 @@ export function checkReferences(
         reading.note({ text: `${section}.${name}: external.name is deprecated; use name and "external: true"` });
 }
 
-/** Starts the services in thought, each after those that it depends on. Returns one that never starts. */
+/** Sorts the services topologically by `depends_on`. Returns one that a cycle keeps from starting. */
 function serviceInCircle(services: readonly ComposeService[]): string | undefined {
   const waiting = new Map(services.map(({ name }): [string, string[]] => [name, []]));
   const missing = new Map<string, number>();

@@ -262,7 +262,7 @@ function namedBranch({ branches }: UnionType, value: Json): { branch: AvroType; 
   return branch && { branch, value: member };
 }
 
-/** A part of the example as people saw it. */
+/** A part of the example as its JSON showed it, without the indexes of unions. */
 function withoutBranches(type: AvroType, example: Json): Json {
   if (Array.isArray(example)) {
     if (type.kind === 'array') return example.map((item) => withoutBranches(type.items, item));

@@ -3,7 +3,7 @@ const FIRST_SIZE = 256;
 /** Collects bytes in Avro's binary form. */
 export class ByteOutput {
   #bytes = Buffer.alloc(FIRST_SIZE);
-  /** A smaller length takes bytes back. */
+  /** The number of bytes written. Lowering it discards the last ones. */
   length = 0;
 
   /** Makes room for a number of bytes and returns the position of the first one. */

@@ -29,7 +29,7 @@ export const EXACT = 2;
  */
 export type Form = 'default' | 'avro' | 'any';
 
-/** A person may have typed such a string, so it is no proof of bytes: "12.34" is not meant as five bytes. */
+/** A string that a person could have typed is not taken for the bytes of a decimal: "12.34" is not meant as five bytes. */
 const TYPED_TEXT = /^[\x20-\x7e]*$|^[\u00a3\u00a5][\d .,]+$|^[\d .,]+[\u00a3\u00a5]$/;
 const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 

@@ -8,10 +8,10 @@ export interface Change {
   readonly path: string;
 }
 
-/** Compares two schemas that are part of the compared ones. */
+/** Compares a subschema of the old schema with its counterpart in the new one. */
 export type Compare = (before: SchemaNode | undefined, after: SchemaNode | undefined) => readonly Change[];
 
-/** The things that the rules for objects need from the comparison that runs. */
+/** The running comparison, as the rules for objects see it. */
 export interface ObjectContext {
   readonly compare: Compare;
   /** True for the policy LENIENT: properties may come and go, as long as no new one is required. */
@@ -32,7 +32,7 @@ export function limitChanges(before: Limits, after: Limits): readonly Change[] {
   });
 }
 
-/** Changes of the rule for what is not listed, e.g. of `additionalProperties`. */
+/** Changes of the rule for unlisted properties or items, e.g. of `additionalProperties`. */
 export function othersChanges(
   keyword: string,
   before: OthersRule,
@@ -51,7 +51,7 @@ export function change(type: string, path = ''): readonly [Change] {
   return [{ type, path }];
 }
 
-/** Moves changes of a part to its place in the whole. */
+/** Puts the path of a subschema in front of the paths of its changes. */
 export function below(path: string, changes: readonly Change[]): readonly Change[] {
   return changes.map((one) => ({ type: one.type, path: path + one.path }));
 }

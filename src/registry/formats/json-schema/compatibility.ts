@@ -29,7 +29,7 @@ export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient
   return changes;
 }
 
-/** The things that all rounds of a comparison have in common. */
+/** The state that is shared by all rounds of a comparison. */
 interface Shared {
   readonly budget: Budget;
   readonly isLenient: boolean;
@@ -72,7 +72,7 @@ class Comparison {
     return changes;
   }
 
-  /** The pair is part of itself. It is compatible unless the comparison before this one has found otherwise. */
+  /** Recursion has reached this pair again. It counts as compatible, unless the previous round found otherwise. */
   #assume(before: SchemaNode, after: SchemaNode): readonly Change[] {
     const found = this.#previous?.resultOf(before, after) ?? [];
     if (found.length > 0) return found;
@@ -221,7 +221,7 @@ function resolve(node: SchemaNode | undefined, budget: Budget): SchemaNode | und
   return found;
 }
 
-/** The size of the largest set of pairs that fit, of an item on the left side and one on the right side, in which nobody is twice. */
+/** The size of a maximum bipartite matching: the most pairs of a left and a right item that fit, with no item used twice. */
 function largestMatching(
   leftCount: number,
   rightCount: number,
@@ -232,7 +232,7 @@ function largestMatching(
   // Most changes keep the order of the parts, so the search begins after the last partner.
   let start = 0;
 
-  /** Gives an item a partner. Items that have one already move to another where this is possible. */
+  /** Searches an augmenting path: matches an item, and moves matched items to other partners where that is needed. */
   const assign = (left: number, tried: Set<number>): boolean => {
     for (let i = 0; i < rightCount; i++) {
       const right = (start + i) % rightCount;

@@ -3,7 +3,7 @@ import type { Json } from '../json-text.ts';
 
 /** The address of schemas that do not name their own. */
 const DEFAULT_ADDRESS = 'mem://input/';
-/** An address is a part of every address that is relative to it. */
+/** Each relative address repeats its base, so the length of an address needs a limit. */
 const MAX_BASE_LENGTH = 500;
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
@@ -117,7 +117,7 @@ export function child(schema: Located, key: string): Located | undefined {
     : { json: value, document: schema.document, base: baseOf(schema), path: `${path}/${key}` };
 }
 
-/** Every part of a schema asks for its address. */
+/** Addresses are remembered, because every subschema looks its own up. */
 const bases = new WeakMap<Located, string>();
 
 /** The address that the references in a schema are relative to: its own when it has one. */

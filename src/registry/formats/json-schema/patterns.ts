@@ -54,7 +54,7 @@ export class Patterns {
   readonly #compiled = new Map<string, RE2JS | RegExp>();
   #budget = new RegexBudget(MAX_BACKTRACKING_MS);
 
-  /** Gives the next value the whole time. */
+  /** Resets the time limit for the next value. */
   restart(): void {
     this.#budget = new RegexBudget(MAX_BACKTRACKING_MS);
   }

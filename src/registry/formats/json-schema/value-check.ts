@@ -82,7 +82,7 @@ export class ValueCheck {
     return problem;
   }
 
-  /** Checks a schema that may fail without harm; it counts for `seen` only when it fits. */
+  /** Checks a subschema whose failure is no error yet, as in `anyOf`. It adds to `seen` only when the value fits. */
   #try(rule: Rule, { value, place, seen }: Subject): Problem | undefined {
     const own = seen && new Set<string | number>();
     const problem = this.#find(rule, { value, place, seen: own });

@@ -225,7 +225,7 @@ export class Rule {
     return max !== undefined && size > max ? `${text} up to ${max}` : undefined;
   }
 
-  /** The shapes that the schema speaks of. One with only `properties` allows strings, too, but does not mean them. */
+  /** The shapes that the schema's keywords name. A schema with only `properties` allows strings, too, but names only objects. */
   shapes(seen = new Set<Rule>()): ValueShape[] {
     if (seen.has(this)) return [];
     seen.add(this);

@@ -1,11 +1,7 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { createTopics } from '../../../client/admin/topics/list-topics.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
-import { clientOfAll } from '../../../cluster/cluster-client.ts';
-import { ClusterError } from '../../../cluster/layout.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
-import { makeClusterFolder } from '../../../cluster/running-cluster.ts';
+import { createMissingTopics, makeClusterFolder } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
 import type { SecurityChoice } from '../../../security/setup/choice.ts';
@@ -31,22 +27,6 @@ export interface PrivateCluster {
   close(): Promise<void>;
 }
 
-async function makeTopics(cluster: Cluster, topics: readonly TopicSpec[]): Promise<void> {
-  if (topics.length === 0) return;
-  const client = await clientOfAll(cluster);
-  try {
-    const wanted = topics.map(({ name, partitions, replicationFactor, configs }) => ({
-      ...{ name, numPartitions: partitions, replicationFactor },
-      configs: new Map(Object.entries(configs)),
-    }));
-    for (const [name, result] of await createTopics(client, wanted)) {
-      if (result instanceof KafkaError) throw new ClusterError(`topic ${name} cannot be created: ${result.message}`);
-    }
-  } finally {
-    client.close();
-  }
-}
-
 /**
  * Starts brokers for one command. They stop when this process ends for any reason. Throws ClusterError with the reason when
  * they cannot start or when `isCancelled` returns true; nothing remains then.
@@ -64,7 +44,7 @@ export async function startPrivateCluster(
     const cluster = await Cluster.create(folder, { brokers, port: 0, overrides: override, security }, environment);
     try {
       await cluster.start(isCancelled);
-      await makeTopics(cluster, topics);
+      await createMissingTopics(cluster, topics);
     } catch (error) {
       await cluster.purge();
       throw error;

@@ -102,7 +102,7 @@ class DescriptorWriter {
     message.oneofs.forEach((oneof, index) => {
       for (const field of oneof.fields) fields.push({ ...this.#createField(field, scope), oneof_index: index });
     });
-    // An optional field of proto3 is the only member of a oneof that nobody has written.
+    // An optional field of proto3 is the only member of a synthetic oneof.
     for (const field of fields) {
       if (!field.proto3_optional) continue;
       field.oneof_index = oneofs.length;

@@ -19,7 +19,7 @@ const MAP_KEY_TYPES: ReadonlySet<string> = new Set(
 const FIRST_RESERVED_NUMBER = 19_000;
 const LAST_RESERVED_NUMBER = 19_999;
 
-/** Gets each declaration of a file with the full name of what is around it. */
+/** Receives each declaration of a file, with the full name of its enclosing scope. */
 interface Visitor {
   field(field: Field, scope: string): void;
   extend?(extend: Extend, scope: string): void;

@@ -78,7 +78,7 @@ export class LinkedFile {
     return type;
   }
 
-  /** Custom options are among them. */
+  /** The extensions of the file and its imports, also those that define custom options. */
   get extensions(): Iterable<ExtensionDeclaration> {
     return this.#extensions.values();
   }
@@ -161,7 +161,7 @@ function collectImports(file: ProtoFile, references: ReadonlyMap<string, ProtoFi
       if (!imported || imported === file) continue;
       collected.set(path, undefined);
       visit(imported);
-      // Entered again, so that it stands after its own imports.
+      // The file is inserted again, so that it comes after its own imports.
       collected.delete(path);
       collected.set(path, { path, file: imported });
     }

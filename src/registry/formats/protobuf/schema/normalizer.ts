@@ -19,7 +19,7 @@ import {
   textOfBytes,
 } from './model.ts';
 
-/** The file is the linked one, or one that it imports. */
+/** `file` is the linked file, or one that it imports. */
 export function normalizeFile(linked: LinkedFile, file: ProtoFile = linked.file): ProtoFile {
   const scope = file.package;
   const fullName = (type: string, around: string): string => `.${linked.getType(type, around).fullName}`;

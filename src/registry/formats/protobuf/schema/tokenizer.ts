@@ -10,7 +10,7 @@ export interface Token {
   readonly position: number;
 }
 
-/** Names are looked up in each scope around them, so their length counts. */
+/** A name is looked up in each enclosing scope, so its length needs a limit. */
 export const MAX_NAME_LENGTH = 500;
 
 const SPACE = /[\s\uFEFF]+/y;
@@ -104,7 +104,7 @@ export class Tokenizer {
     this.#failAt(`${problem}, found ${found}`, token.position);
   }
 
-  /** A problem with what was read already. */
+  /** Throws InvalidSchemaError for a problem in the tokens that were read already. */
   refuse(problem: string, token: Token): never {
     this.#failAt(problem, token.position);
   }

@@ -11,9 +11,9 @@ import { encodeMessage } from './message-encoder.ts';
 import type { MessageTypes } from './message-types.ts';
 import { withUnknownFields } from './unknown-fields.ts';
 
-/** Messages are nested in fewer levels. */
+/** One index for each level of nesting; the parser allows fewer levels than this. */
 const MAX_INDEX_COUNT = 32;
-/** No indexes stand for the first message. */
+/** An empty list of indexes, which means the first message of the schema. */
 const FIRST_MESSAGE = Buffer.from([0]);
 const MAX_LISTED = 20;
 
