@@ -9,17 +9,17 @@ import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';
 import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
 import { type BrokerServerOptions, systemEnvironment } from './broker-options.ts';
+import type { BrokerView } from './broker-view.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
+import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
 import { newQuorum } from './kraft/open-metadata-log.ts';
-import type { HttpAcceptor } from './listeners/http-stream.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { makeServices } from './make-services.ts';
-import { clientAddress, firstListener } from './node-identity.ts';
 import { NodeLife } from './node-life.ts';
 import { type NodeContext, NodeParts } from './node-parts.ts';
-import { ownConnection } from './peers/broker-channel.ts';
+import { brokerView, httpGateway } from './outside.ts';
 import { createInitialTopics } from './peers/topic-creation.ts';
 import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
 import { powerlessNodeWarning } from './security/authorizer.ts';
@@ -38,6 +38,9 @@ const MAX_DISK_WAIT_MS = 500;
  * quorum, registers itself, and serves clients and other nodes until it is closed.
  */
 export class BrokerServer {
+  /** The facts that code outside the broker may read. */
+  readonly view: BrokerView;
+  readonly gateway: HttpGateway;
   readonly #options: BrokerServerOptions;
   readonly #context: NodeContext;
   readonly #parts: NodeParts;
@@ -129,6 +132,8 @@ export class BrokerServer {
       onFatal: this.#life.fail,
       onUnfenced: () => this.#createInitialTopics(),
     });
+    this.view = brokerView(this.#parts);
+    this.gateway = httpGateway(this.#parts);
     listeners.handleFrame = this.#makeDispatcher().handleFrame;
   }
 
@@ -183,7 +188,7 @@ export class BrokerServer {
     return this.#context.config;
   }
 
-  /** Internal parts of this node, for the page, the metrics and tests. Read only. */
+  /** The live parts of this node, for tests alone. All other code uses {@link view}. */
   get internals() {
     const { raft, controllerHost, logManager, replicaManager, groups, listeners } = this.#parts;
     const { loader } = this.#context;
@@ -196,32 +201,18 @@ export class BrokerServer {
       replicaManager,
       listeners,
       authorizer: this.#parts.authorizer,
-      brokerRoute: this.#parts.network.brokerRoute,
-      ownConnection: (clientId: string) => ownConnection(clientId, { ...this.#context, ...this.node }),
       shareDelivery: this.#parts.shareDelivery,
       groups: groups.coordinator,
       transactions: this.#parts.transactions.coordinator,
     };
   }
 
-  /** The metrics that clients have sent. */
-  get telemetry() {
-    return this.#parts.telemetry;
+  port(listenerName?: string): number {
+    return this.view.port(listenerName);
   }
 
-  /** Serves HTTP on the ports of the broker listeners. */
-  serveHttp(acceptor: HttpAcceptor): void {
-    this.#parts.listeners.httpAcceptor = acceptor;
-  }
-
-  /** The port of a listener. Default: the first broker listener, or the first listener if there is none. */
-  port(listenerName = firstListener(this.node.listeners).name): number {
-    return this.#parts.listeners.portOf(listenerName);
-  }
-
-  /** `host:port` for clients on this machine; on a node that is only a controller, that of its controller listener. */
   get bootstrapServers(): string {
-    return clientAddress(firstListener(this.node.listeners), (name) => this.port(name));
+    return this.view.bootstrapServers;
   }
 
   /** Drops everything that this node sends to the given nodes, until the next call. Messages from those nodes still arrive. */

@@ -23,11 +23,11 @@ function httpClientAt({ remoteAddress }: LoginPeer): ClientIdentity {
 }
 
 /** True when clients of a broker need a login, TLS or permissions on any of its listeners. */
-export function isSecured({ node, internals }: BrokerServer): boolean {
+export function isSecured({ node }: Pick<BrokerServer, 'node'>): boolean {
   const isProtected = node.listeners.some(
     ({ type, securityProtocol }) => type === 'broker' && securityProtocol !== 'PLAINTEXT',
   );
-  return isProtected || internals.authorizer !== undefined;
+  return isProtected || node.authorizer !== undefined;
 }
 
 /** The file with client settings that `--user` or `--tls` has written for a broker or its cluster, if there is one. */

@@ -30,6 +30,12 @@ export interface TopicImage {
   readonly partitions: readonly PartitionRegistration[];
 }
 
+/** The topics and nodes of an image, for those who must not change it. */
+export type MetadataReader = Pick<
+  MetadataImage,
+  'topic' | 'topicById' | 'topics' | 'topicCount' | 'partitionCount' | 'partition' | 'brokers' | 'controllers'
+>;
+
 interface MutableTopic extends TopicImage {
   readonly partitions: PartitionRegistration[];
 }

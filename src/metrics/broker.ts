@@ -1,7 +1,5 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
-import type { TopicTraffic } from '../broker/partitions/topic-traffic.ts';
-import type { MetadataLoader } from '../metadata/metadata-loader.ts';
+import type { BrokerView } from '../broker/broker-view.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 import type { Reporters } from './reporters.ts';
 
@@ -20,7 +18,7 @@ const TOPIC_COUNTERS = [
 ] as const;
 
 /** The traffic of this broker by topic, and a series without a topic for all of it, as in Kafka. */
-export function writeTraffic(exposition: Exposition, traffic: TopicTraffic): void {
+export function writeTraffic(exposition: Exposition, traffic: BrokerView['traffic']): void {
   const { total } = traffic;
   const topics = [...traffic.topics].map(([topic, counts]) => ({ labels: labelsOf({ topic }), counts }));
   for (const [count, name, help] of TOPIC_COUNTERS) {
@@ -35,12 +33,11 @@ export function writeTraffic(exposition: Exposition, traffic: TopicTraffic): voi
 }
 
 /** Returns the reason why a broker does not serve its clients as it should; undefined when it does. */
-export function troubleOf({ node, internals }: BrokerServer): string | undefined {
-  const { loader, raft, logManager } = internals;
-  const us = loader.image.brokers.get(node.nodeId);
-  const offline = node.logDirs.filter((directory) => !logManager.directoryIds.has(directory));
+export function unhealthyReason({ node, metadata, quorum, onlineDataDirs }: BrokerView): string | undefined {
+  const us = metadata.brokers.get(node.nodeId);
+  const offline = node.logDirs.filter((directory) => !onlineDataDirs().includes(directory));
   if (offline.length > 0) return `the data folder ${offline.join(', ')} has failed`;
-  if (raft.leaderAndEpoch.leaderId === undefined) return 'the cluster has no active controller';
+  if (quorum().leader.leaderId === undefined) return 'the cluster has no active controller';
   if (us === undefined) return 'the broker is not registered';
   if (us.inControlledShutdown) return 'the broker is stopping';
   if (us.fenced) return 'the controller has fenced the broker, because its heartbeats did not arrive';
@@ -48,24 +45,22 @@ export function troubleOf({ node, internals }: BrokerServer): string | undefined
 }
 
 /** The state of this broker and its disks. */
-export function writeBroker(exposition: Exposition, { node, internals }: BrokerServer): void {
-  const { loader, logManager } = internals;
-  const us = loader.image.brokers.get(node.nodeId);
+export function writeBroker(exposition: Exposition, { node, metadata, onlineDataDirs }: BrokerView): void {
+  const us = metadata.brokers.get(node.nodeId);
   const state = us === undefined || us.fenced ? STARTING : us.inControlledShutdown ? CONTROLLED_SHUTDOWN : RUNNING;
   exposition.gauge('kafka_server_kafkaserver_brokerstate', '3 while the broker serves clients').add(state);
   exposition
     .gauge('kafka_log_logmanager_offlinelogdirectorycount', 'Data folders that have failed')
-    .add(node.logDirs.length - logManager.directoryIds.size);
+    .add(node.logDirs.length - onlineDataDirs().length);
 }
 
 /** The cluster's brokers, and the work of the controller. */
 export function writeCluster(
   exposition: Exposition,
-  { node, internals }: BrokerServer,
+  { node, metadata: image, quorum }: BrokerView,
   reporters: Reporters,
   uncleanElections: number,
 ): void {
-  const { image } = internals.loader;
   const us = image.brokers.get(node.nodeId)?.listeners[0];
   if (us !== undefined) {
     exposition
@@ -83,7 +78,7 @@ export function writeCluster(
   }
   const fenced = [...image.brokers.values()].filter((broker) => broker.fenced).length;
   const active = image.brokers.size - fenced;
-  const hasController = internals.raft.leaderAndEpoch.leaderId !== undefined;
+  const hasController = quorum().leader.leaderId !== undefined;
   const gauge = (name: string, help: string, value: number): void =>
     exposition.gauge(`kafka_controller_kafkacontroller_${name}`, help).add(value);
   exposition.gauge('kafka_brokers', 'Brokers that serve clients').add(active);
@@ -100,12 +95,12 @@ export function writeCluster(
 }
 
 /** Counts the elections of leaders that were not in sync, which lose records. Returns the function that gives the number. */
-export function countUncleanElections(loader: MetadataLoader): () => number {
+export function countUncleanElections({ metadata, onMetadataChange }: BrokerView): () => number {
   let count = 0;
-  loader.addPublisher((image, changes) => {
+  onMetadataChange((changes) => {
     for (const [topicId, partitions] of changes.partitions) {
       for (const [index, before] of partitions) {
-        const leader = image.partition(topicId, index)?.leader ?? -1;
+        const leader = metadata.partition(topicId, index)?.leader ?? -1;
         if (before === undefined || leader < 0 || leader === before.leader) continue;
         if (!before.isr.includes(leader) && !before.elr.includes(leader)) count++;
       }
@@ -115,10 +110,10 @@ export function countUncleanElections(loader: MetadataLoader): () => number {
 }
 
 /** The open connections of clients and other brokers. */
-export function writeConnections(exposition: Exposition, { internals }: BrokerServer): void {
+export function writeConnections(exposition: Exposition, broker: BrokerView): void {
   const byListener = new Map<string, number>();
   const bySoftware = new Map<string, number>();
-  for (const { info } of internals.listeners.connections()) {
+  for (const info of broker.connections()) {
     const { clientSoftwareName, clientSoftwareVersion } = info;
     const listener = info.listener.name;
     const software = labelsOf({ clientSoftwareName, clientSoftwareVersion, listener });
@@ -135,12 +130,12 @@ export function writeConnections(exposition: Exposition, { internals }: BrokerSe
 }
 
 /** Writes the quotas, and the pauses that they have caused. Series belong to quotas, because clients choose their own ids. */
-export function writeQuotas(exposition: Exposition, { internals: { listeners } }: BrokerServer): void {
+export function writeQuotas(exposition: Exposition, broker: BrokerView): void {
   const limits = exposition.gauge('kafka_server_quota_limit', 'The value of a quota');
   const counts = exposition.counter('kafka_server_quota_throttled_total', 'Requests and connections above a quota');
   const times = exposition.counter('kafka_server_quota_throttle_seconds_total', 'The pauses that a quota has caused');
   const label = (name: string | null | undefined): string => (name === null ? '<default>' : (name ?? ''));
-  for (const { key, entity, limit, throttleCount, throttleTimeMs } of listeners.clientQuotas.all()) {
+  for (const { key, entity, limit, throttleCount, throttleTimeMs } of broker.quotas()) {
     const { user, clientId, ip } = entity;
     const labels = labelsOf({ quota: key, user: label(user), client_id: label(clientId), ip: label(ip) });
     limits.add(limit, labels);
@@ -151,7 +146,7 @@ export function writeQuotas(exposition: Exposition, { internals: { listeners } }
     'kafka_server_socket_server_metrics_connection_accept_throttle_seconds_total',
     'The time for which max.connection.creation.rate has held new connections back',
   );
-  for (const [listener, { throttleTimeMs }] of listeners.acceptThrottles) {
+  for (const [listener, { throttleTimeMs }] of broker.acceptThrottles()) {
     accepts.add(throttleTimeMs / 1000, labelsOf({ listener }));
   }
 }
@@ -161,8 +156,9 @@ export class QuorumMetrics {
   #lastMs = 0;
   #lastEndOffset: number | undefined;
 
-  write(exposition: Exposition, { internals: { raft } }: BrokerServer, nowMs: number): void {
-    const { leader, highWatermark, logEndOffset, state } = raft.status;
+  write(exposition: Exposition, broker: BrokerView, nowMs: number): void {
+    const { leader, highWatermark, logEndOffset, state, votedId } = broker.quorum();
+    const isLeader = state === 'Leader';
     const rate =
       this.#lastEndOffset === undefined || nowMs <= this.#lastMs
         ? 0
@@ -174,12 +170,12 @@ export class QuorumMetrics {
         exposition.gauge(`${prefix}_${name}`, help).add(value, labels);
       gauge('current_leader', 'The id of the active controller; -1 when it is unknown', leader.leaderId ?? -1);
       gauge('current_epoch', 'The epoch of the quorum', leader.epoch);
-      gauge('current_vote', 'The id of the node that this node voted for; -1 for none', raft.votedKey?.id ?? -1);
+      gauge('current_vote', 'The id of the node that this node voted for; -1 for none', votedId ?? -1);
       gauge('current_state', 'The role of this node in the quorum', 1, labelsOf({ current_state: state }));
       gauge('high_watermark', 'The offset up to which metadata is committed', highWatermark);
       gauge('log_end_offset', 'The end of the metadata log', logEndOffset);
-      gauge('append_records_rate', 'Metadata records that the leader wrote, a second', raft.isLeader ? rate : 0);
-      gauge('fetch_records_rate', 'Metadata records that a follower copied, a second', raft.isLeader ? 0 : rate);
+      gauge('append_records_rate', 'Metadata records that the leader wrote, a second', isLeader ? rate : 0);
+      gauge('fetch_records_rate', 'Metadata records that a follower copied, a second', isLeader ? 0 : rate);
     }
   }
 }

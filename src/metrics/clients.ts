@@ -1,6 +1,6 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import type { Slices } from '../base/slices.ts';
-import type { ReportingClient } from '../broker/requests/telemetry/client-telemetry.ts';
+import type { ReportingClient } from '../broker/broker-view.ts';
 import { type Exposition, labelsOf, type MetricFamily } from './exposition.ts';
 
 const HELP = 'A metric that clients have sent (KIP-714).';

@@ -1,12 +1,10 @@
 import type { Slices } from '../base/slices.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
+import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
 import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import type { TopicPartition } from '../client/types.ts';
 import { nameText } from '../doctor/words.ts';
-import type { Group } from '../groups/group.ts';
-import type { PartitionLog } from '../log/partition-log.ts';
 import type { PageContext } from '../page/context.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
@@ -17,10 +15,7 @@ const SHARE_TIMEOUT_MS = 5000;
 /** The number of offsets after which the time is checked. */
 const OFFSETS_PER_CHECK = 64;
 
-/** The offsets that a group has committed in one topic. */
-interface GroupTopic {
-  readonly consumergroup: string;
-  readonly topic: string;
+interface GroupTopic extends CommittedOffsets {
   /** A share group has start offsets, and a `lag` of its own, because it finishes records in any order. */
   readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly lag?: number }[];
 }
@@ -28,7 +23,7 @@ interface GroupTopic {
 /** The progress of the groups that this broker coordinates, with the names of kafka_exporter. */
 export class GroupMetrics {
   readonly #context: PageContext;
-  readonly #broker: BrokerServer;
+  readonly #broker: BrokerView;
   /** The end offsets of partitions without a replica on this broker, by topic and partition. */
   #remoteEnds: ReadonlyMap<string, number> = new Map();
   #lookup: Promise<void> | undefined;
@@ -36,47 +31,36 @@ export class GroupMetrics {
   readonly #sharePositions = new Map<string, GroupTopic[]>();
   #shareLookup: Promise<unknown> | undefined;
 
-  constructor(context: PageContext, broker: BrokerServer) {
+  constructor(context: PageContext, broker: BrokerView) {
     this.#context = context;
     this.#broker = broker;
   }
 
   async write(exposition: Exposition, slices: Slices): Promise<void> {
-    const { groups, replicaManager } = this.#broker.internals;
+    const broker = this.#broker;
     const members = exposition.gauge('kafka_consumergroup_members', 'Members of a group');
-    const positions: GroupTopic[] = [];
+    const positions: GroupTopic[] = broker.committedOffsets();
     const shareGroupIds = new Set<string>();
-    for (const shard of groups.runtime.activeStates) {
-      for (const group of shard.groups.values()) {
-        members.add(memberCount(group), labelsOf({ consumergroup: group.groupId }));
-        if (group.type === 'share') shareGroupIds.add(group.groupId);
-      }
-      for (const consumergroup of shard.offsets.groupIds()) {
-        for (const [topic, partitions] of shard.offsets.ofGroup(consumergroup) ?? []) {
-          const offsets = [...partitions].flatMap(([partition, { committed }]) =>
-            committed === null ? [] : [{ partition, offset: committed.offset }],
-          );
-          positions.push({ consumergroup, topic, offsets });
-        }
-      }
+    for (const { groupId, type, memberCount } of broker.groups()) {
+      members.add(memberCount, labelsOf({ consumergroup: groupId }));
+      if (type === 'share') shareGroupIds.add(groupId);
     }
-    const localLog = (topic: string, partition: number): PartitionLog | undefined =>
-      replicaManager.get(topic, partition)?.log;
-    await Promise.all([this.#lookUpEnds(positions, localLog), this.#lookUpShareGroups(shareGroupIds)]);
+    await Promise.all([this.#lookUpEnds(positions), this.#lookUpShareGroups(shareGroupIds)]);
     for (const groupId of shareGroupIds) positions.push(...(this.#sharePositions.get(groupId) ?? []));
     const current = exposition.gauge('kafka_consumergroup_current_offset', 'The committed offset');
     const lag = exposition.gauge('kafka_consumergroup_lag', 'Records after the committed offset');
     const currentSum = exposition.gauge('kafka_consumergroup_current_offset_sum', 'The sum of the committed offsets');
     const lagSum = exposition.gauge('kafka_consumergroup_lag_sum', 'Records after the committed offsets of a topic');
     let written = 0;
-    for (const { consumergroup, topic, offsets } of positions) {
-      const prefix = `{consumergroup="${escapeLabel(consumergroup)}",topic="${topic}"`;
+    for (const { groupId, topic, offsets } of positions) {
+      const prefix = `{consumergroup="${escapeLabel(groupId)}",topic="${topic}"`;
       let offsetTotal = 0;
       let lagTotal = 0;
       for (const { partition, offset, lag: shareLag } of offsets) {
         if (++written % OFFSETS_PER_CHECK === 0 && slices.isOver) await slices.rest();
         const labels = `${prefix},partition="${partition}"}`;
-        const end = localLog(topic, partition)?.highWatermark ?? this.#remoteEnds.get(`${topic}-${partition}`);
+        const end =
+          broker.replica(topic, partition)?.log.highWatermark ?? this.#remoteEnds.get(`${topic}-${partition}`);
         current.add(offset, labels);
         offsetTotal += offset;
         const behind = shareLag ?? (end === undefined ? undefined : Math.max(0, end - offset));
@@ -90,14 +74,12 @@ export class GroupMetrics {
   }
 
   // Asks the leaders of partitions that have no replica here.
-  async #lookUpEnds(
-    positions: readonly GroupTopic[],
-    localLog: (topic: string, partition: number) => unknown,
-  ): Promise<void> {
+  async #lookUpEnds(positions: readonly GroupTopic[]): Promise<void> {
     const missing = new Map<string, TopicPartition>();
     for (const { topic, offsets } of positions) {
       for (const { partition } of offsets) {
-        if (localLog(topic, partition) === undefined) missing.set(`${topic}-${partition}`, { topic, partition });
+        if (this.#broker.replica(topic, partition) === undefined)
+          missing.set(`${topic}-${partition}`, { topic, partition });
       }
     }
     if (missing.size === 0) return;
@@ -116,19 +98,19 @@ export class GroupMetrics {
     await this.#waitBriefly(this.#shareLookup);
   }
 
-  async #askShareGroup(consumergroup: string): Promise<void> {
+  async #askShareGroup(groupId: string): Promise<void> {
     try {
-      const found = await listShareGroupOffsets(await this.#context.admin(), consumergroup, {
+      const found = await listShareGroupOffsets(await this.#context.admin(), groupId, {
         timeoutMs: SHARE_TIMEOUT_MS,
       });
       const started = found.flatMap(({ topic, partition, startOffset: offset, lag }) =>
         offset === undefined || lag === undefined ? [] : [{ topic, partition, offset, lag }],
       );
-      const positions = [...byTopic(started)].map(([topic, offsets]) => ({ consumergroup, topic, offsets }));
-      this.#sharePositions.set(consumergroup, positions);
+      const positions = [...byTopic(started)].map(([topic, offsets]) => ({ groupId, topic, offsets }));
+      this.#sharePositions.set(groupId, positions);
     } catch (error) {
-      this.#sharePositions.delete(consumergroup);
-      this.#context.logger.warn(`the metrics have no lag of share group ${nameText(consumergroup)}: ${error}`);
+      this.#sharePositions.delete(groupId);
+      this.#context.logger.warn(`the metrics have no lag of share group ${nameText(groupId)}: ${error}`);
     }
   }
 
@@ -149,8 +131,4 @@ export class GroupMetrics {
       this.#context.logger.warn(`the metrics have no lag of partitions on other brokers: ${error}`);
     }
   }
-}
-
-function memberCount(group: Group): number {
-  return 'members' in group && group.members instanceof Map ? group.members.size : 0;
 }

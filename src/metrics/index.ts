@@ -1,12 +1,12 @@
 import { Slices } from '../base/slices.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
+import type { BrokerView } from '../broker/broker-view.ts';
 import { type Answer, HttpError } from '../http/answer.ts';
 import { isSecured } from '../http/guard.ts';
 import type { PageContext, PagePart } from '../page/context.ts';
 import {
   countUncleanElections,
   QuorumMetrics,
-  troubleOf,
+  unhealthyReason,
   writeBroker,
   writeCluster,
   writeConnections,
@@ -47,17 +47,17 @@ export const metrics: PagePart = (context) => {
   ];
 };
 
-function healthAnswer(broker: BrokerServer | undefined): Answer {
-  const trouble = broker === undefined ? undefined : troubleOf(broker);
-  if (broker === undefined || trouble === undefined) return { content: 'ok\n', contentType: TEXT };
+function healthAnswer(broker: BrokerView | undefined): Answer {
+  const reason = broker === undefined ? undefined : unhealthyReason(broker);
+  if (broker === undefined || reason === undefined) return { content: 'ok\n', contentType: TEXT };
   // Everybody may ask, so a secured broker does not tell the reason.
-  return { content: `${isSecured(broker) ? 'not ready' : trouble}\n`, contentType: TEXT, status: 503 };
+  return { content: `${isSecured(broker) ? 'not ready' : reason}\n`, contentType: TEXT, status: 503 };
 }
 
 /** Collects the metrics of a broker. */
 class Collector {
   readonly #context: PageContext;
-  readonly #broker: BrokerServer;
+  readonly #broker: BrokerView;
   readonly #requests: RequestMetrics;
   readonly #groups: GroupMetrics;
   readonly #quorum = new QuorumMetrics();
@@ -65,14 +65,13 @@ class Collector {
   readonly #uncleanElections: () => number;
   #current: Promise<Buffer> | undefined;
 
-  constructor(context: PageContext, broker: BrokerServer) {
-    const { listeners, loader } = broker.internals;
+  constructor(context: PageContext, broker: BrokerView) {
     this.#context = context;
     this.#broker = broker;
-    this.#requests = new RequestMetrics(listeners, context.clock);
+    this.#requests = new RequestMetrics(broker, context.clock);
     this.#groups = new GroupMetrics(context, broker);
     this.#process = new ProcessMetrics(context.clock);
-    this.#uncleanElections = countUncleanElections(loader);
+    this.#uncleanElections = countUncleanElections(broker);
     context.onClose(() => this.#requests.close());
   }
 
@@ -87,12 +86,11 @@ class Collector {
   async #collect(): Promise<Buffer> {
     const { clock } = this.#context;
     const broker = this.#broker;
-    const { replicaManager } = broker.internals;
     const exposition = new Exposition();
     const slices = new Slices(clock);
     const reporters = new Reporters(broker);
-    const partitions = [...replicaManager.partitions()];
-    writeTraffic(exposition, replicaManager.traffic);
+    const partitions = [...broker.replicas()];
+    writeTraffic(exposition, broker.traffic);
     writeBroker(exposition, broker);
     writeCluster(exposition, broker, reporters, this.#uncleanElections());
     writeConnections(exposition, broker);
@@ -102,7 +100,7 @@ class Collector {
     await writeReplicas(exposition, partitions, slices);
     await writeTopics(exposition, broker, reporters, slices);
     await this.#groups.write(exposition, slices);
-    await writeClients(exposition, broker.telemetry.clients(), slices);
+    await writeClients(exposition, broker.clientMetrics(), slices);
     await this.#process.write(exposition);
     return exposition.content;
   }

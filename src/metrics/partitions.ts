@@ -1,6 +1,5 @@
 import type { Slices } from '../base/slices.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
-import type { Partition } from '../broker/partitions/partition.ts';
+import type { BrokerView, ReplicaView } from '../broker/broker-view.ts';
 import type { TopicImage } from '../metadata/metadata-image.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 import type { Reporters } from './reporters.ts';
@@ -13,7 +12,7 @@ const PARTITIONS_PER_CHECK = 64;
 /** The partitions that have a replica on this broker, with the names of Kafka's own metrics. */
 export async function writeReplicas(
   exposition: Exposition,
-  partitions: readonly Partition[],
+  partitions: readonly ReplicaView[],
   slices: Slices,
 ): Promise<void> {
   const size = exposition.gauge('kafka_log_log_size', 'Bytes of the records on disk');
@@ -62,7 +61,7 @@ export async function writeReplicas(
 /** The topics of the cluster, with the names of kafka_exporter. */
 export async function writeTopics(
   exposition: Exposition,
-  { internals }: BrokerServer,
+  broker: BrokerView,
   reporters: Reporters,
   slices: Slices,
 ): Promise<void> {
@@ -76,7 +75,7 @@ export async function writeTopics(
   const inSync = gauge('partition_in_sync_replica', 'Replicas in sync');
   const isUnderReplicated = gauge('partition_under_replicated_partition', '1 when a replica is not in sync');
   // The topics may change during a rest.
-  const topics: readonly TopicImage[] = [...internals.loader.image.topics()];
+  const topics: readonly TopicImage[] = [...broker.metadata.topics()];
   let written = 0;
   for (const { name: topic, partitions } of topics) {
     const first = partitions[0];
@@ -85,7 +84,7 @@ export async function writeTopics(
       if (++written % PARTITIONS_PER_CHECK === 0 && slices.isOver) await slices.rest();
       if (!reporters.isFor(registration)) continue;
       const labels = `{topic="${topic}",partition="${partition}"}`;
-      const log = internals.replicaManager.get(topic, partition)?.log;
+      const log = broker.replica(topic, partition)?.log;
       if (log !== undefined) {
         current.add(log.highWatermark, labels);
         oldest.add(log.logStartOffset, labels);

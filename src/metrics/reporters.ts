@@ -1,4 +1,4 @@
-import type { BrokerServer } from '../broker/broker-server.ts';
+import type { BrokerView } from '../broker/broker-view.ts';
 import type { PartitionRegistration } from '../metadata/partition-registration.ts';
 
 /**
@@ -10,9 +10,8 @@ export class Reporters {
   /** True when this broker reports the facts about the whole cluster. */
   readonly isForCluster: boolean;
 
-  constructor({ node, internals }: BrokerServer) {
-    const { brokers } = internals.loader.image;
-    const { leaderId } = internals.raft.leaderAndEpoch;
+  constructor({ node, metadata: { brokers }, quorum }: BrokerView) {
+    const { leaderId } = quorum().leader;
     this.#nodeId = node.nodeId;
     // The active controller reports them. It may have no HTTP port; then the first working broker does.
     const alive = [...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id);

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.ts';
+import type { BrokerView } from '../broker/broker-view.ts';
 import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
 import { readRequestHeader, readResponseHeader } from '../protocol/header.ts';
 import { apis } from '../protocol/messages/all.ts';
@@ -18,10 +19,7 @@ const QUANTILES = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
 /** Requests are no longer observed when nobody has asked for the metrics for this time. */
 const IDLE_MS = 5 * 60_000;
 
-/** The part of the broker's listeners that is used here. */
-interface RequestSource {
-  observe(observer: (frame: Buffer) => (response: readonly Uint8Array[] | undefined) => void): () => void;
-}
+type RequestSource = Pick<BrokerView, 'observeRequests'>;
 
 /** The requests of one type. */
 class RequestStatistics {
@@ -54,14 +52,14 @@ class RequestStatistics {
 
 /** Counts the requests of clients and other brokers, from the first call of {@link write} on. */
 export class RequestMetrics {
-  readonly #listeners: RequestSource;
+  readonly #broker: RequestSource;
   readonly #clock: Clock;
   readonly #statistics = new Map<string, RequestStatistics>();
   #stop: (() => void) | undefined;
   #idleTimer: Timer | undefined;
 
-  constructor(listeners: RequestSource, clock: Clock) {
-    this.#listeners = listeners;
+  constructor(broker: RequestSource, clock: Clock) {
+    this.#broker = broker;
     this.#clock = clock;
   }
 
@@ -72,7 +70,7 @@ export class RequestMetrics {
   }
 
   #keepObserving(): void {
-    this.#stop ??= this.#listeners.observe(this.#observe);
+    this.#stop ??= this.#broker.observeRequests(this.#observe);
     this.#idleTimer?.cancel();
     this.#idleTimer = this.#clock.schedule(IDLE_MS, () => this.close(), true);
   }

@@ -1,21 +1,22 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
+import type { BrokerView } from '../broker/broker-view.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Allowed } from '../client/refusals/allowed.ts';
 import type { Terminal } from '../doctor/words.ts';
 import type { Route } from '../http/answer.ts';
+import type { OtherPage } from '../http/client.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
 
-/** The things that the parts of the page share. */
+/** The broker, the clients and the settings that all screens use. */
 export interface PageContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   /** The address that users see and that clients connect to. */
   readonly bootstrapServers: string;
-  /** The way to the cluster for the commands that the page offers. */
+  /** The command and the connection options for the command lines that the page offers. */
   readonly terminal: Terminal;
   /** The settings of clients of the Kafka that the page shows, with `bootstrap.servers` and `client.id`. */
   readonly clientProperties: ReadonlyMap<string, string>;
@@ -24,17 +25,16 @@ export interface PageContext {
   admin(): Promise<KafkaClient>;
   /** A client for reading records. A quota can pause its connections for a long time. */
   reader(): Promise<KafkaClient>;
-  /** The things that these clients may do. Those of a broker may do everything. */
+  /** The permissions of these clients. Those of a broker may do everything. */
   allowed(): Promise<Allowed>;
   /** A client for changes that the active controller makes. Throws HttpError when no controller leads the cluster. */
   controller(): Promise<KafkaClient>;
   /** The schema registry of the cluster. It is loaded with the first call and closed with the page. */
   registry(): Promise<SchemaRegistry>;
-  /**
-   * The broker in this process that serves the page; undefined when the page shows another Kafka (`ottla ui`). Import its
-   * types only: the page is a bundle of its own, so classes of the broker are not the same here.
-   */
-  readonly broker: BrokerServer | undefined;
+  /** The broker in this process that serves the page; undefined when the page shows another Kafka (`ottla ui`). */
+  readonly broker: BrokerView | undefined;
+  /** The HTTP side of another broker of the cluster, reached with the login of this one; undefined when it is gone. */
+  httpOf(nodeId: number): OtherPage | undefined;
   /** The folder of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
   /** The version of ottla, and the command that runs it in a terminal of the user: `ottla`, or a path to it. */

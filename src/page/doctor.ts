@@ -1,10 +1,7 @@
-import type { BrokerServer } from '../broker/broker-server.ts';
-import type { ClientProblem } from '../broker/listeners/client-problems.ts';
-import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
+import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';
 import { askPage } from '../http/client.ts';
-import { interBrokerAddress } from '../node/http/client-settings.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
 import type { Diagnosis } from './api.ts';
@@ -50,13 +47,12 @@ export const doctor: PagePart = (context) => {
 
 /** Adds the findings of the other brokers of a local cluster, because each knows only its own clients. */
 async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): Promise<Diagnosis> {
-  const { broker, clock } = context;
+  const { broker } = context;
   if (broker === undefined) return own;
-  const { loader, brokerRoute: route } = broker.internals;
   const answers = otherPages(context).flatMap(({ nodeId }) => {
-    const address = interBrokerAddress(broker, nodeId);
-    if (address === undefined || loader.image.brokers.get(nodeId)?.fenced) return [];
-    return askPage({ address, route, clock }, '/_/doctor?own', OTHER_BROKER_MS);
+    const other = context.httpOf(nodeId);
+    if (other === undefined || broker.metadata.brokers.get(nodeId)?.fenced) return [];
+    return askPage(other, '/_/doctor?own', OTHER_BROKER_MS);
   });
   const [{ findings, checked }, ...answered] = await Promise.all([own, ...answers]);
   const others = answered.map(({ json }) => json as Diagnosis | undefined);
@@ -123,13 +119,10 @@ class Practice {
   }
 }
 
-function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
+function insideFacts(broker: BrokerView, context: PageContext): InsideFacts {
   const { clock } = context;
-  const { authorizer, groups, listeners, loader, raft, shareDelivery } = broker.internals;
-  const connectionsOf = (clientId: string, address: string): ConnectionInfo[] =>
-    Array.from(listeners.connections(), ({ info }) => info).filter(
-      (info) => info.clientId === clientId && info.remoteAddress === address,
-    );
+  const connectionsOf = (clientId: string, address: string): ConnectionView[] =>
+    broker.connections().filter((info) => info.clientId === clientId && info.remoteAddress === address);
   /** A client that cannot reach the address that it was told looks around again and again, or is silent. */
   const isLost = ({ clientId, address, count, lastMs, subject }: ClientProblem): boolean => {
     const connections = connectionsOf(clientId, address);
@@ -142,33 +135,34 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
   };
   /** A quota that was changed or removed since then no longer explains anything. */
   const isQuotaGone = ({ subject: { quota } }: ClientProblem): boolean =>
-    quota !== undefined && !listeners.clientQuotas.tables[quota.key].has(quota);
+    quota !== undefined && !broker.hasQuota(quota);
   const isGranted = ({ address, subject: { denied } }: ClientProblem): boolean => {
-    if (denied === undefined || authorizer === undefined) return false;
+    if (denied === undefined) return false;
     const { principal, operation, resourceType, name } = denied;
     const [type = '', ...user] = principal.split(':');
-    const permissions = authorizer.permissionsOf({ type, name: user.join(':') }, address);
+    const permissions = broker.permissionsOf({ type, name: user.join(':') }, address);
+    if (permissions === undefined) return true;
     if (operation === 'IDEMPOTENT_WRITE' && permissions.allowsAny('WRITE', 'TOPIC')) return true;
     // CREATE on the cluster allows to create any topic.
     const onCluster = operation === 'CREATE' ? permissions.on('CLUSTER', CLUSTER_NAME) : 0;
     return ((permissions.on(resourceType, name) | onCluster) & operationBit(operation)) !== 0;
   };
   const troubles = (): ClientTroubleFacts[] =>
-    listeners.problems
-      .all()
+    broker
+      .clientProblems()
       .filter((trouble) => !isGranted(trouble))
       .filter((trouble) => (trouble.kind !== 'unreachable-address' || isLost(trouble)) && !isQuotaGone(trouble));
   return {
     nodeId: broker.node.nodeId,
-    topics: () => new Map(Array.from(loader.image.topics(), (topic) => [topic.name, topic])),
+    topics: () => new Map(Array.from(broker.metadata.topics(), (topic) => [topic.name, topic])),
     nodes: () =>
       new Map(
-        Array.from(loader.image.brokers.values(), ({ id, listeners: [listener], fenced: isFenced }) => {
+        Array.from(broker.metadata.brokers.values(), ({ id, listeners: [listener], fenced: isFenced }) => {
           const address = listener === undefined ? 'unknown' : `${listener.host}:${listener.port}`;
           return [id, { id, address, isFenced }];
         }),
       ),
-    controllers: () => raft.status.voters.map(({ id }) => id),
+    controllers: () => broker.quorum().voters.map(({ id }) => id),
     processes: () => processFacts(context),
     sinceFetchMs({ clientId, host }) {
       const fetchedMs = connectionsOf(clientId, host.replace(/^\//, '')).map(({ lastFetchMs }) => lastFetchMs);
@@ -176,21 +170,17 @@ function insideFacts(broker: BrokerServer, context: PageContext): InsideFacts {
       return lastMs < 0 ? undefined : clock.monotonicMs() - lastMs;
     },
     committersOutside: (groupId) => [
-      ...new Set(
-        Array.from(listeners.connections(), ({ info }) =>
-          info.committedGroupId === groupId ? [info.clientId] : [],
-        ).flat(),
-      ),
+      ...new Set(broker.connections().flatMap((info) => (info.committedGroupId === groupId ? [info.clientId] : []))),
     ],
     lostMembers(groupId) {
       const lost = new Map<string, LossFacts>();
-      for (const { kind, clientId, timeMs } of groups.events.ofGroup(groupId)) {
+      for (const { kind, clientId, timeMs } of broker.groupEvents(groupId)) {
         if (kind !== 'expired' || clientId === null || clock.nowMs() - timeMs > LOSSES_MS) continue;
         lost.set(clientId, { count: (lost.get(clientId)?.count ?? 0) + 1, lastMs: timeMs });
       }
       return lost;
     },
     troubles,
-    deliveries: (groupId) => shareDelivery.describe(groupId),
+    deliveries: broker.shareDeliveries,
   };
 }

@@ -40,7 +40,7 @@ export function otherPages({ broker, clusterDirectory }: PageContext): Hello['ot
   if (broker === undefined || clusterDirectory === undefined) return [];
   const { listeners, nodeId } = broker.node;
   const first = listeners.find(({ type }) => type === 'broker');
-  return [...broker.internals.loader.image.brokers.values()].flatMap((other) => {
+  return [...broker.metadata.brokers.values()].flatMap((other) => {
     const address = other.listeners.find((listener) => listener.name === first?.name);
     const isOther = other.id !== nodeId && address !== undefined;
     return isOther ? [{ nodeId: other.id, url: `${schemeOf(first)}://${address.host}:${address.port}` }] : [];

@@ -50,6 +50,8 @@ export interface QuorumStatus {
   readonly logEndOffset: number;
   readonly latestSnapshotId: OffsetAndEpoch | undefined;
   readonly state: StateName;
+  /** The node that this one has voted for in the present epoch. */
+  readonly votedId: number | undefined;
   readonly isVoter: boolean;
   readonly kraftVersion: number;
   readonly voters: readonly {
@@ -198,6 +200,7 @@ export class RaftNode {
       logEndOffset: log.endOffset,
       latestSnapshotId: log.snapshots.latest,
       state: state.name,
+      votedId: state.votedKey?.id,
       isVoter,
       kraftVersion: control.kraftVersion,
       voters: control.voters.nodes.map(({ key, endpoints }) => ({ ...key, endpoints })),

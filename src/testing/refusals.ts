@@ -1,7 +1,7 @@
 /** The clients that brokers have refused. A client often hides the refusal, and the test only sees that nothing happens. */
+
 import { systemClock } from '../base/clock.ts';
-import type { BrokerServer } from '../broker/broker-server.ts';
-import type { ClientProblemKind } from '../broker/listeners/client-problems.ts';
+import type { BrokerView, ClientProblemKind } from '../broker/broker-view.ts';
 import { KafkaClient } from '../client/index.ts';
 import type { LaunchedCluster } from '../cluster/running-cluster.ts';
 import type { Diagnosis } from '../page/api.ts';
@@ -17,9 +17,9 @@ const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
 const DOCTOR_TIMEOUT_MS = 5000;
 
 /** The refusals of a broker in this process after a time, the newest last. */
-export function brokerRefusals({ internals }: BrokerServer, afterMs: number): string[] {
-  const troubles = internals.listeners.problems.all();
-  return troubles.filter(({ kind, lastMs }) => REFUSALS.has(kind) && lastMs > afterMs).map(({ sentence }) => sentence);
+export function brokerRefusals(broker: BrokerView, afterMs: number): string[] {
+  const problems = broker.clientProblems();
+  return problems.filter(({ kind, lastMs }) => REFUSALS.has(kind) && lastMs > afterMs).map(({ sentence }) => sentence);
 }
 
 /** The refusals that the doctors of the running brokers find. A broker that does not answer is left out. */

@@ -238,7 +238,7 @@ function pageDoor(server: BrokerServer, environment: Partial<BrokerEnvironment>)
   const command = (): string => commandName(process.env, process.cwd());
   const options = { version: packageVersion, command, allowedHosts: [], isForEverybody: true };
   const door = new PageDoor(server, { ...options, clock, random, logger, isInBackground: clock === backgroundClock });
-  server.serveHttp(door.accept);
+  server.gateway.serveHttp(door.accept);
   return door;
 }
 
@@ -277,7 +277,7 @@ class EmbeddedBroker implements Broker {
   readonly records: SuiteHelpers['records'];
   readonly waitForRecords: SuiteHelpers['waitForRecords'];
   readonly waitForGroup: SuiteHelpers['waitForGroup'];
-  readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#server, this.#clearedMs);
+  readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#server.view, this.#clearedMs);
   readonly #clearRecords: SuiteHelpers['clear'];
   readonly #endCalls: () => void;
   readonly #server: BrokerServer;

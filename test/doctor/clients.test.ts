@@ -262,7 +262,7 @@ test('a member that is alive and does not fetch', async () => {
   const logger = { info: () => {}, warn: () => {}, error: () => {} };
   const options = { clock, random: systemRandom, logger, allowedHosts: [], isForEverybody: true };
   const door = new PageDoor(server, { ...options, version: () => '1', command: () => 'ottla' });
-  server.serveHttp(door.accept);
+  server.gateway.serveHttp(door.accept);
   const { eachMessage, reached, open } = barrier(1);
   try {
     const broker = { bootstrapServers: server.bootstrapServers } as Broker;

@@ -34,7 +34,7 @@ import {
 
 const { withTopic } = brokers();
 const { startAll, connect } = clusters();
-type Observer = Parameters<ConstructorParameters<typeof RequestMetrics>[0]['observe']>[0];
+type Observer = Parameters<ConstructorParameters<typeof RequestMetrics>[0]['observeRequests']>[0];
 
 const doors: PageDoor[] = [];
 const folders: string[] = [];
@@ -48,7 +48,7 @@ function openPage(server: BrokerServer): string {
   const shared = { clock: systemClock, random: systemRandom, logger: silentLogger, allowedHosts: [] };
   const door = new PageDoor(server, { ...shared, isForEverybody: true, version: () => '', command: () => '' });
   doors.push(door);
-  server.serveHttp(door.accept);
+  server.gateway.serveHttp(door.accept);
   return `http://localhost:${server.port()}`;
 }
 
@@ -188,7 +188,7 @@ test('requests are observed only while somebody reads the metrics, and their num
   const clock = new ManualClock();
   const observers = new Set<Observer>();
   const listeners = {
-    observe: (observer: Observer) => {
+    observeRequests: (observer: Observer) => {
       observers.add(observer);
       return () => void observers.delete(observer);
     },
@@ -202,7 +202,8 @@ test('requests are observed only while somebody reads the metrics, and their num
   expect(observers.size).toBe(0);
   expect(countsOf()).toBeUndefined();
   const [request = Buffer.alloc(0)] = encodeRequest(metadataRequest, 9, 1, 'c', { topics: [] });
-  for (const observer of observers) observer(Buffer.from(request).subarray(4))(undefined);
+  for (const observer of observers)
+    observer(Buffer.from(request).subarray(4), {} as Parameters<Observer>[1])(undefined);
   expect(countsOf()).toBe('requests_total{request="Metadata",version="9"} 1');
   clock.advance(4 * 60_000);
   expect(observers.size).toBe(1);

@@ -142,7 +142,7 @@ test('nothing observes the requests when nobody looks', () => {
     observerCount++;
     return () => void observerCount--;
   };
-  const tap = new Wiretap(systemClock, { observe }, noNames);
+  const tap = new Wiretap(systemClock, { observeRequests: observe }, noNames);
   const [stopFirst, stopSecond] = [tap.start(), tap.start()];
   expect(observerCount).toBe(1);
   stopFirst();
@@ -183,7 +183,7 @@ test('when requests come too fast, a part of them is only counted, but not the f
   const tap = new Wiretap(
     clock,
     {
-      observe(observer) {
+      observeRequests(observer) {
         observe = observer;
         return () => {};
       },

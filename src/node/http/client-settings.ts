@@ -2,7 +2,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
 import type { ClientEnvironment, NodeAddress } from '../../client/environment.ts';
-import { OwnStream } from './in-process-stream.ts';
+import { InProcessStream } from './in-process-stream.ts';
 
 type ListenerConfig = BrokerServer['node']['listeners'][number];
 
@@ -30,18 +30,16 @@ export function ownEnvironment(
   clientId: string,
   clock: Clock,
 ): Pick<ClientEnvironment, 'addressOf' | 'host'> {
-  const addressOf = (node: NodeAddress) => localAddress(node, broker);
-  const { listeners, authorizer, brokerRoute, ownConnection } = broker.internals;
-  if (authorizer === undefined && interBrokerListener(broker)?.securityProtocol === 'PLAINTEXT') return { addressOf };
-  const connect = () => new OwnStream(listeners, connectionOf(), clock);
-  const connectionOf = () => {
-    const info = ownConnection(clientId);
-    // A controller on another node gets this user with forwarded requests, and would not know the node's own principal.
-    const [superUser] = broker.node.authorizer?.superUsers ?? [];
-    const [, type, name] = /^([^:]*):(.*)$/s.exec(superUser ?? '') ?? [];
-    return type === undefined || name === undefined ? info : { ...info, principal: { type, name } };
-  };
-  return { addressOf, host: { nodeId: broker.node.nodeId, connect, route: brokerRoute } };
+  const addressOf = (address: NodeAddress) => localAddress(address, broker);
+  const { node, gateway } = broker;
+  if (node.authorizer === undefined && interBrokerListener(broker)?.securityProtocol === 'PLAINTEXT')
+    return { addressOf };
+  // A controller on another node gets this user with forwarded requests, and would not know the node's own principal.
+  const [superUser = ''] = node.authorizer?.superUsers ?? [];
+  const [, type, name] = /^([^:]*):(.*)$/s.exec(superUser) ?? [];
+  const principal = type === undefined || name === undefined ? undefined : { type, name };
+  const connect = () => new InProcessStream(gateway.connectInProcess(clientId, principal), clock);
+  return { addressOf, host: { nodeId: node.nodeId, connect, route: gateway.brokerRoute } };
 }
 
 /** Replaces the address that this broker advertises. */

@@ -1,7 +1,6 @@
 import { Duplex } from 'node:stream';
 import type { Clock } from '../../base/clock.ts';
-import type { ConnectionInfo, PeerLink } from '../../broker/listeners/connection-info.ts';
-import type { Listeners } from '../../broker/listeners/listeners.ts';
+import type { InProcessHandler } from '../../broker/http-gateway.ts';
 import { FrameSplitter } from '../../network/frame-splitter.ts';
 
 const MAX_FRAME_BYTES = 0x7fffffff;
@@ -10,17 +9,16 @@ const MAX_FRAME_BYTES = 0x7fffffff;
  * A client's connection to the broker in this process. It has no socket, so it needs neither a certificate nor a login. Like a
  * listener, it handles one request at a time, each in its own turn.
  */
-export class OwnStream extends Duplex {
-  readonly #listeners: Pick<Listeners, 'handleFrame'>;
-  readonly #info: ConnectionInfo;
+export class InProcessStream extends Duplex {
+  readonly #handleFrame: InProcessHandler;
   readonly #clock: Clock;
   readonly #frames: Buffer[] = [];
   // The client uses its buffers again, and the broker changes batches in place.
   readonly #splitter = new FrameSplitter(MAX_FRAME_BYTES, (frame) => this.#frames.push(Buffer.from(frame)));
   readonly #closeListeners = new Set<() => void>();
-  readonly #link: PeerLink = {
+  readonly #link = {
     isConnected: () => !this.destroyed,
-    onClose: (run) => {
+    onClose: (run: () => void) => {
       if (this.destroyed) run();
       else this.#closeListeners.add(run);
       return () => this.#closeListeners.delete(run);
@@ -28,10 +26,9 @@ export class OwnStream extends Duplex {
   };
   #isBusy = false;
 
-  constructor(listeners: Pick<Listeners, 'handleFrame'>, info: ConnectionInfo, clock: Clock) {
+  constructor(handleFrame: InProcessHandler, clock: Clock) {
     super();
-    this.#listeners = listeners;
-    this.#info = info;
+    this.#handleFrame = handleFrame;
     this.#clock = clock;
   }
 
@@ -69,7 +66,7 @@ export class OwnStream extends Duplex {
     const disconnect = (reason: string): void => void this.destroy(new Error(reason));
     const sink = { send: (chunks: Uint8Array[]) => finish(Buffer.concat(chunks)), nothing: finish, disconnect };
     try {
-      this.#listeners.handleFrame(frame, this.#info, sink, this.#link);
+      this.#handleFrame(frame, sink, this.#link);
     } catch (error) {
       disconnect(String(error));
     }

@@ -1,6 +1,4 @@
-import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { type Answer, HttpError } from '../../http/answer.ts';
 import { callPage } from '../../http/client.ts';
@@ -8,7 +6,6 @@ import type { CheckedRequest } from '../../http/server.ts';
 import { isSchemaChange } from '../../page/access.ts';
 import type { PageContext } from '../../page/context.ts';
 import type { RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
-import { interBrokerAddress } from './client-settings.ts';
 
 const FORWARDED = 'x-ottla-forwarded';
 const PASS_ON_TIMEOUT_MS = 10_000;
@@ -32,33 +29,29 @@ export async function registryAnswer(message: CheckedRequest, context: PageConte
 /** Loads the schema registry. In a cluster, the node that leads the registry's topic gets the requests that change something. */
 export async function openRegistry(context: PageContext): Promise<SchemaRegistry> {
   const { SchemaRegistry: Registry } = await import('../../registry/index.ts');
-  const { clientProperties, clientEnvironment, logger, broker, clock } = context;
+  const { clientProperties, clientEnvironment, logger, broker } = context;
   return new Registry({
     clientProperties,
     clientEnvironment,
     nodeId: broker?.node.nodeId,
     logger,
-    ...(broker === undefined ? {} : { passOn: (nodeId, message) => passOn(broker, nodeId, message, clock) }),
+    ...(broker === undefined ? {} : { passOn: (nodeId, message) => passOn(context, nodeId, message) }),
   });
 }
 
 /** Sends a request to the registry of another broker. The user was let in here, so it goes in the name of this broker. */
 async function passOn(
-  broker: BrokerServer,
+  { broker, httpOf }: PageContext,
   nodeId: number,
   { method, path, query, body }: RegistryRequest,
-  clock: Clock,
 ): Promise<RegistryResponse> {
-  const address = interBrokerAddress(broker, nodeId);
-  if (address === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${nodeId} is gone`);
-  return callPage(
-    { address, route: broker.internals.brokerRoute, clock },
-    {
-      method,
-      path: query.size === 0 ? path : `${path}?${query}`,
-      headers: { [FORWARDED]: String(broker.node.nodeId) },
-      body,
-      timeoutMs: PASS_ON_TIMEOUT_MS,
-    },
-  );
+  const other = httpOf(nodeId);
+  if (other === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${nodeId} is gone`);
+  return callPage(other, {
+    method,
+    path: query.size === 0 ? path : `${path}?${query}`,
+    headers: { [FORWARDED]: String(broker?.node.nodeId) },
+    body,
+    timeoutMs: PASS_ON_TIMEOUT_MS,
+  });
 }

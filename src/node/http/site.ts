@@ -19,7 +19,7 @@ import { hello } from '../../page/hello.ts';
 import { records } from '../../page/records/index.ts';
 import { topics } from '../../page/topics/topics.ts';
 import type { SchemaRegistry } from '../../registry/index.ts';
-import { ownEnvironment, ownProperties } from './client-settings.ts';
+import { interBrokerAddress, ownEnvironment, ownProperties } from './client-settings.ts';
 import type { PageOptions } from './index.ts';
 import { openRegistry, registryAnswer } from './registry.ts';
 
@@ -60,7 +60,11 @@ export class Site {
       clock,
       random,
       logger,
-      broker,
+      broker: broker?.view,
+      httpOf: (nodeId) => {
+        const address = broker && interBrokerAddress(broker, nodeId);
+        return broker && address && { address, route: broker.gateway.brokerRoute, clock };
+      },
       clientProperties,
       clientEnvironment,
       bootstrapServers: broker?.bootstrapServers ?? terminal.bootstrapServers,

@@ -1,6 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import type { ClientSummary } from '../api.ts';
 import type { Wiretap } from './wiretap.ts';
@@ -13,9 +12,9 @@ const OWN_CLIENT_ID = /^ottla-(?:page|schema-registry)$/;
 const BROKER_CLIENT_ID = /^broker-\d+-(?:fetcher-\d+|repair)$/;
 
 /** The connections of Kafka clients, those with errors first, then by name. Browsers use the same port and are left out. */
-export function summariseClients(broker: BrokerServer, tap: Wiretap): { clients: ClientSummary[]; more: number } {
+export function summariseClients(broker: BrokerView, tap: Wiretap): { clients: ClientSummary[]; more: number } {
   const connections = kafkaConnections(broker);
-  const errorsOf = (info: ConnectionInfo): number => tap.trafficOf(info).errorCount;
+  const errorsOf = (info: ConnectionView): number => tap.trafficOf(info).errorCount;
   connections.sort((a, b) => errorsOf(b) - errorsOf(a) || compare(a.clientId, b.clientId) || compare(a.id, b.id));
   const writes = writtenTopics(broker);
   const groups = namedGroups(connections, tap);
@@ -24,32 +23,27 @@ export function summariseClients(broker: BrokerServer, tap: Wiretap): { clients:
 }
 
 /** The connection with this id; undefined when it is closed. */
-export function findConnection(broker: BrokerServer, id: string): ConnectionInfo | undefined {
-  for (const { info } of broker.internals.listeners.connections()) if (info.id === id) return info;
-  return undefined;
+export function findConnection(broker: BrokerView, id: string): ConnectionView | undefined {
+  return broker.connections().find((connection) => connection.id === id);
 }
 
-export function summariseClient(broker: BrokerServer, tap: Wiretap, info: ConnectionInfo): ClientSummary {
+export function summariseClient(broker: BrokerView, tap: Wiretap, info: ConnectionView): ClientSummary {
   return summaryOf(info, tap, writtenTopics(broker), namedGroups(kafkaConnections(broker), tap));
 }
 
-function kafkaConnections(broker: BrokerServer): ConnectionInfo[] {
-  return [...broker.internals.listeners.connections()].map(({ info }) => info).filter(isKafkaClient);
+function kafkaConnections(broker: BrokerView): ConnectionView[] {
+  return broker.connections().filter(isKafkaClient);
 }
 
-function isKafkaClient({ clientId, clientSoftwareName, hasWorked }: ConnectionInfo): boolean {
+function isKafkaClient({ clientId, clientSoftwareName, hasWorked }: ConnectionView): boolean {
   return hasWorked || clientId !== '' || clientSoftwareName !== 'unknown';
 }
 
-type WrittenTopics = ReadonlyMap<ConnectionInfo, ReadonlySet<string>>;
+type WrittenTopics = ReadonlyMap<ConnectionView, ReadonlySet<string>>;
 
-function writtenTopics(broker: BrokerServer): WrittenTopics {
-  const { replicaManager } = broker.internals;
-  const topics = new Map<ConnectionInfo, Set<string>>();
-  for (const { newestWriter, topic } of replicaManager.partitions()) {
-    if (newestWriter !== undefined) getOrInsert(topics, newestWriter.connection, () => new Set()).add(topic);
-  }
-  for (const { connection, partition } of replicaManager.writers.earlier) {
+function writtenTopics(broker: BrokerView): WrittenTopics {
+  const topics = new Map<ConnectionView, Set<string>>();
+  for (const { connection, partition } of broker.writers()) {
     getOrInsert(topics, connection, () => new Set()).add(partition.topic);
   }
   return topics;
@@ -58,7 +52,7 @@ function writtenTopics(broker: BrokerServer): WrittenTopics {
 /** The groups by client. Consumers read on one connection and talk to the coordinator on another one. */
 type NamedGroups = ReadonlyMap<string, ReadonlySet<string>>;
 
-function namedGroups(connections: readonly ConnectionInfo[], tap: Wiretap): NamedGroups {
+function namedGroups(connections: readonly ConnectionView[], tap: Wiretap): NamedGroups {
   const groups = new Map<string, Set<string>>();
   for (const info of connections) {
     for (const groupId of tap.trafficOf(info).groups)
@@ -67,11 +61,11 @@ function namedGroups(connections: readonly ConnectionInfo[], tap: Wiretap): Name
   return groups;
 }
 
-function clientKey({ clientId, remoteAddress }: ConnectionInfo): string {
+function clientKey({ clientId, remoteAddress }: ConnectionView): string {
   return `${remoteAddress} ${clientId}`;
 }
 
-function summaryOf(info: ConnectionInfo, tap: Wiretap, written: WrittenTopics, named: NamedGroups): ClientSummary {
+function summaryOf(info: ConnectionView, tap: Wiretap, written: WrittenTopics, named: NamedGroups): ClientSummary {
   const { clientId, remoteAddress, requestCount } = info;
   const { errorCount, lastError } = tap.trafficOf(info);
   const reads = new Set<string>();

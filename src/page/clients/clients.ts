@@ -1,5 +1,4 @@
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { type Answer, type EventStream, HttpError } from '../../http/answer.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
@@ -18,8 +17,7 @@ export const clients: PagePart = (context) => {
   // The tap needs the schemas of all requests, so it is loaded with the first look.
   const loadTap = async (): Promise<Wiretap> => {
     const { Wiretap } = await import('./wiretap.ts');
-    const { listeners, loader } = broker.internals;
-    tap ??= new Wiretap(context.clock, listeners, (topicId) => loader.image.topicById(topicId)?.name);
+    tap ??= new Wiretap(context.clock, broker, (topicId) => broker.metadata.topicById(topicId)?.name);
     return tap;
   };
   let list: LiveLoop | undefined;
@@ -63,7 +61,7 @@ function observing(tap: Wiretap, follow: (stream: EventStream) => void): Answer 
   };
 }
 
-function clientList(context: PageContext, broker: BrokerServer, tap: Wiretap): LiveLoop {
+function clientList(context: PageContext, broker: BrokerView, tap: Wiretap): LiveLoop {
   const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
     const event: ClientsEvent = summariseClients(broker, tap);
@@ -77,9 +75,9 @@ function clientList(context: PageContext, broker: BrokerServer, tap: Wiretap): L
 
 function followClient(
   context: PageContext,
-  broker: BrokerServer,
+  broker: BrokerView,
   tap: Wiretap,
-  info: ConnectionInfo,
+  info: ConnectionView,
   stream: EventStream,
 ): void {
   const { clock } = context;
@@ -123,7 +121,7 @@ function followClient(
 }
 
 /** The requests that the tab shows, one JSON object in each line. */
-function exportRequests(broker: BrokerServer, tap: Wiretap, id: string): Answer {
+function exportRequests(broker: BrokerView, tap: Wiretap, id: string): Answer {
   const info = findConnection(broker, id);
   if (info === undefined) throw new HttpError(404, 'This connection is closed.');
   const { requests } = tap.trafficOf(info);

@@ -1,6 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
-import type { Listeners, RequestObserver } from '../../broker/listeners/listeners.ts';
+import type { BrokerView, ConnectionView, RequestObserver } from '../../broker/broker-view.ts';
 import type { TopicNames } from '../../protocol/response-errors.ts';
 import type { WireRequest } from '../api.ts';
 import { Exchange } from './exchange.ts';
@@ -58,24 +57,24 @@ export class ConnectionTraffic {
 /** Decodes the requests of clients while somebody looks at them. */
 export class Wiretap {
   readonly #clock: Clock;
-  readonly #listeners: Pick<Listeners, 'observe'>;
+  readonly #broker: Pick<BrokerView, 'observeRequests'>;
   readonly #topicNameOf: TopicNames;
   /** Stays when the last viewer goes, so that a person can change between list and client. */
-  readonly #traffic = new WeakMap<ConnectionInfo, ConnectionTraffic>();
+  readonly #traffic = new WeakMap<ConnectionView, ConnectionTraffic>();
   #viewerCount = 0;
   #stop = (): void => {};
   readonly #watchedTime = new DecodingTime(WATCHED_MS);
   readonly #othersTime = new DecodingTime(OTHERS_MS);
 
-  constructor(clock: Clock, listeners: Pick<Listeners, 'observe'>, topicNameOf: TopicNames) {
+  constructor(clock: Clock, broker: Pick<BrokerView, 'observeRequests'>, topicNameOf: TopicNames) {
     this.#clock = clock;
-    this.#listeners = listeners;
+    this.#broker = broker;
     this.#topicNameOf = topicNameOf;
   }
 
   /** Observes all connections until the returned function is called. */
   start(): () => void {
-    if (this.#viewerCount++ === 0) this.#stop = this.#listeners.observe(this.#observe);
+    if (this.#viewerCount++ === 0) this.#stop = this.#broker.observeRequests(this.#observe);
     let isEnded = false;
     return () => {
       if (isEnded) return;
@@ -84,7 +83,7 @@ export class Wiretap {
     };
   }
 
-  trafficOf(connection: ConnectionInfo): ConnectionTraffic {
+  trafficOf(connection: ConnectionView): ConnectionTraffic {
     let traffic = this.#traffic.get(connection);
     if (traffic === undefined) {
       traffic = new ConnectionTraffic();

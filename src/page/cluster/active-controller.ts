@@ -1,7 +1,7 @@
-import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
 
 /** The id of the controller that leads the cluster, as far as a node knows; undefined while there is none. */
-export function activeController({ internals }: BrokerServer): number | undefined {
-  const { hasLeader, leader } = internals.raft.status;
+export function activeController(broker: BrokerView): number | undefined {
+  const { hasLeader, leader } = broker.quorum();
   return hasLeader ? leader.leaderId : undefined;
 }

@@ -62,16 +62,15 @@ export class ClusterFeed {
   async #readView(): Promise<ClusterView> {
     const { broker, clock } = this.#context;
     if (broker === undefined) return viewOfKafka(await this.#context.admin(), await this.#context.allowed());
-    const { raft, loader } = broker.internals;
-    const { leader, voters } = raft.status;
+    const { leader, voters } = broker.quorum();
     const moment = {
-      offset: loader.lastAppliedOffset,
+      offset: broker.metadataOffset(),
       timeMs: clock.nowMs(),
       activeController: activeController(broker) ?? -1,
       controllerEpoch: leader.epoch,
     };
     return viewOfImage(
-      loader.image,
+      broker.metadata,
       moment,
       voters.map(({ id }) => id),
       new Slices(clock),

@@ -6,7 +6,7 @@ import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { describeTopics, listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Allowed } from '../../client/refusals/allowed.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
+import type { MetadataReader } from '../../metadata/metadata-image.ts';
 import type { ClusterNode, ClusterView } from '../api.ts';
 
 const MAX_PARTITIONS = 200;
@@ -73,7 +73,7 @@ class PartitionSummary {
 
 /** The cluster as its metadata describe it. */
 export async function viewOfImage(
-  image: MetadataImage,
+  image: MetadataReader,
   moment: Moment,
   voters: readonly number[],
   slices: Slices,

@@ -8,7 +8,7 @@ import { commandNode } from './node-commands.ts';
 export const cluster: PagePart = (context) => {
   const { broker, clock } = context;
   const history =
-    broker === undefined ? undefined : new MetadataHistory(broker.node.metadataLogDir, broker.internals.raft, clock);
+    broker === undefined ? undefined : new MetadataHistory(broker.node.metadataLogDir, broker.quorum, clock);
   const feed = new ClusterFeed(context, history);
   return [
     { method: 'GET', path: '/_/cluster/live', handle: () => ({ events: feed.follow }) },

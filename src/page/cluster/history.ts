@@ -1,10 +1,10 @@
 import type { Clock } from '../../base/clock.ts';
 import { Slices } from '../../base/slices.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import type { QuorumStatus } from '../../broker/broker-view.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { MetadataRecord } from '../../metadata/metadata-record.ts';
-import type { RaftNode } from '../../raft/raft-node.ts';
 import type { ClusterEvent, ClusterView } from '../api.ts';
 import { type Change, changesOf, changeTexts } from './change-texts.ts';
 import { viewOfImage } from './cluster-view.ts';
@@ -16,11 +16,11 @@ const MAX_EVENTS = 500;
 const MAX_RECORDS = 200_000;
 
 /** The state of the running log that tells which records may be read. */
-type RaftState = Pick<RaftNode, 'highWatermark' | 'status' | 'leaderAndEpoch'>;
+type QuorumState = Pick<QuorumStatus, 'highWatermark' | 'logStartOffset' | 'leader'>;
 
 /** Reads what happened to the metadata from the log of this node, and the metadata as they were at an earlier moment. */
 export class MetadataHistory {
-  readonly #raft: RaftState;
+  readonly #quorum: () => QuorumState;
   readonly #clock: Clock;
   readonly #files: MetadataFiles;
   /** The controllers by their epochs, as far as they were read. A snapshot does not have them. */
@@ -34,8 +34,8 @@ export class MetadataHistory {
   sinceMs: number | null = null;
 
   /** @param dataDirectory the folder that holds the metadata log */
-  constructor(dataDirectory: string, raft: RaftState, clock: Clock) {
-    this.#raft = raft;
+  constructor(dataDirectory: string, quorum: () => QuorumState, clock: Clock) {
+    this.#quorum = quorum;
     this.#clock = clock;
     this.#files = new MetadataFiles(nodeFileSystem, dataDirectory);
   }
@@ -53,7 +53,7 @@ export class MetadataHistory {
 
   /** Reads the records that were committed since the last call. Returns their changes; the first call returns the newest ones. */
   async update(): Promise<readonly ClusterEvent[]> {
-    const endOffset = this.#raft.highWatermark ?? 0;
+    const endOffset = Math.max(0, this.#quorum().highWatermark);
     const fresh: ClusterEvent[] = [];
     try {
       this.#present ??= await this.#startForList(endOffset);
@@ -69,7 +69,7 @@ export class MetadataHistory {
 
   async #startForList(endOffset: number): Promise<Replay> {
     const replay = new Replay(this.#files, this.#clock);
-    const isWhole = this.#raft.status.logStartOffset === 0;
+    const isWhole = this.#quorum().logStartOffset === 0;
     const snapshots = this.#files.snapshots();
     const oldest = snapshots.find((snapshot) => snapshot.endOffset >= endOffset - MAX_RECORDS) ?? snapshots.at(-1);
     if ((isWhole && endOffset <= MAX_RECORDS) || oldest === undefined) {
@@ -93,7 +93,7 @@ export class MetadataHistory {
   }
 
   async #replayTo(offset: number): Promise<ClusterView> {
-    const { logStartOffset } = this.#raft.status;
+    const { logStartOffset } = this.#quorum();
     const snapshot = this.#files.snapshots().findLast(({ endOffset }) => endOffset <= offset + 1);
     if (snapshot === undefined && logStartOffset > 0) {
       throw new HttpError(
@@ -103,13 +103,13 @@ export class MetadataHistory {
     }
     const replay = new Replay(this.#files, this.#clock);
     if (snapshot !== undefined) await replay.load(snapshot);
-    const endOffset = Math.min(offset + 1, this.#raft.highWatermark ?? 0);
+    const endOffset = Math.min(offset + 1, Math.max(0, this.#quorum().highWatermark));
     await replay.advance(endOffset, {
       record: () => {},
       elected: (election) => this.#elected(election),
       batchEnded: () => {},
     });
-    const { leaderId, epoch } = this.#raft.leaderAndEpoch;
+    const { leaderId, epoch } = this.#quorum().leader;
     if (leaderId !== undefined) this.#controllers.set(epoch, leaderId);
     const moment = {
       offset: replay.nextOffset - 1,

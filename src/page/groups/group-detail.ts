@@ -1,9 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { ConnectionInfo } from '../../broker/listeners/connection-info.ts';
+import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import { commandLine } from '../../doctor/words.ts';
-import { interBrokerAddress } from '../../node/http/client-settings.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';
@@ -62,13 +60,9 @@ export async function readGroup(
 async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<GroupDetail['deliveries']> {
   if (context.broker === undefined || facts.shareLags === undefined) return null;
   const { groupId } = facts.listing;
-  const { broker, clock } = context;
-  const pages = otherPages(context).flatMap(({ nodeId }) => {
-    const address = interBrokerAddress(broker, nodeId);
-    return address === undefined ? [] : [{ address, route: broker.internals.brokerRoute, clock }];
-  });
+  const pages = otherPages(context).flatMap(({ nodeId }) => context.httpOf(nodeId) ?? []);
   const others = await askForDeliveries(pages, groupId);
-  const own = broker.internals.shareDelivery.describe(groupId);
+  const own = context.broker.shareDeliveries(groupId);
   return explainDeliveries([...own, ...others], facts.description?.members ?? []);
 }
 
@@ -100,16 +94,16 @@ function partitionDetails(facts: GroupFacts, ends: EndOffsets, times: ReadingTim
 
 /** The times of commits and fetches, which only the brokers themselves know. */
 class ReadingTimes {
-  readonly #broker: BrokerServer;
+  readonly #broker: BrokerView;
   readonly #clock: Clock;
   readonly #groupId: string;
-  readonly #readers = new Map<string, ConnectionInfo[]>();
+  readonly #readers = new Map<string, ConnectionView[]>();
 
-  constructor(broker: BrokerServer, clock: Clock, groupId: string) {
+  constructor(broker: BrokerView, clock: Clock, groupId: string) {
     this.#broker = broker;
     this.#clock = clock;
     this.#groupId = groupId;
-    for (const { info } of broker.internals.listeners.connections()) {
+    for (const info of broker.connections()) {
       for (const { topicName, partition } of info.fetched) {
         const name = partitionName(topicName ?? '', partition);
         const readers = this.#readers.get(name);
@@ -120,11 +114,7 @@ class ReadingTimes {
   }
 
   ofCommit(topic: string, partition: number): number | undefined {
-    for (const shard of this.#broker.internals.groups.runtime.activeStates) {
-      const offset = shard.offsets.get(this.#groupId, topic, partition)?.committed;
-      if (offset !== undefined && offset !== null) return offset.commitTimestampMs;
-    }
-    return undefined;
+    return this.#broker.commitTimeMs(this.#groupId, topic, partition);
   }
 
   /** The time of the last fetch by a member. Members are recognised by client id and address. */

@@ -1,4 +1,4 @@
-import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import type { EventStream, PageRequest } from '../../http/answer.ts';
 import type { GroupsEvent, TimelineEvent } from '../api.ts';
@@ -26,7 +26,7 @@ export const groups: PagePart = (context) => {
     {
       method: 'GET',
       path: '/_/groups/:group/deliveries',
-      handle: (request) => ({ json: context.broker?.internals.shareDelivery.describe(idOf(request)) ?? [] }),
+      handle: (request) => ({ json: context.broker?.shareDeliveries(idOf(request)) ?? [] }),
     },
     {
       method: 'POST',
@@ -97,20 +97,20 @@ function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, s
 
 /** Sends the events of a group that the coordinator in this broker remembers. */
 class Timeline {
-  readonly #broker: BrokerServer;
+  readonly #broker: BrokerView;
   readonly #groupId: string;
   readonly #stream: EventStream;
   #lastNumber = -1;
   #isFirst = true;
 
-  constructor(broker: BrokerServer, groupId: string, stream: EventStream) {
+  constructor(broker: BrokerView, groupId: string, stream: EventStream) {
     this.#broker = broker;
     this.#groupId = groupId;
     this.#stream = stream;
   }
 
   sendNews(): void {
-    const events = this.#broker.internals.groups.events.ofGroup(this.#groupId, this.#lastNumber);
+    const events = this.#broker.groupEvents(this.#groupId, this.#lastNumber);
     if (events.length === 0 && !this.#isFirst) return;
     const news: TimelineEvent = { isFirst: this.#isFirst, events };
     if (!this.#stream.send('timeline', news)) return;

@@ -1,6 +1,7 @@
 /** Streams groups (KIP-1071) in the terms of consumer groups: the tasks of a member become the partitions that they read. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
 import {
   activePartitionsOf,
   describeStreamsGroups,
@@ -10,7 +11,6 @@ import {
 } from '../../client/admin/groups/streams-groups.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import type { CallOptions, KafkaClient } from '../../client/index.ts';
-import type { StreamsGroup } from '../../groups/streams/streams-group.ts';
 import type { DescribedGroup, GroupFacts } from './group-summary.ts';
 
 type StreamsFacts = Pick<GroupFacts, 'description' | 'topology'>;
@@ -62,15 +62,12 @@ function factsOf(group: StreamsGroupDescription, counts: PartitionCounts): Strea
 
 /** The reason why a streams group cannot run; null when it can. No API of Kafka tells it to anybody but the members. */
 export function notReadyReason(
-  broker: BrokerServer | undefined,
+  broker: BrokerView | undefined,
   { listing, description, topology }: GroupFacts,
 ): string | null {
   if (description?.state !== 'NotReady') return null;
-  for (const shard of broker?.internals.groups.runtime.activeStates ?? []) {
-    const group = shard.groups.get(listing.groupId);
-    const problem = group?.type === 'streams' ? (group as StreamsGroup).fitted?.problem : undefined;
-    if (problem !== undefined) return problem.statusDetail;
-  }
+  const problem = broker?.topologyProblem(listing.groupId);
+  if (problem !== undefined) return problem;
   const missing = topology?.missingSourceTopics ?? [];
   if (missing.length > 0) return `Source topics ${missing.join(', ')} are missing.`;
   return 'Internal topics are missing, or topics have a wrong number of partitions. The log of the application names them.';

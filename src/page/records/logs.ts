@@ -1,7 +1,6 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { Partition } from '../../broker/partitions/partition.ts';
+import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
 import { listOffsets, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
@@ -51,9 +50,9 @@ export function isInternalTopic(topic: string): boolean {
 class LocalLog implements ReadableLog {
   readonly topic: string;
   readonly partition: number;
-  readonly #log: Partition['log'];
+  readonly #log: ReplicaView['log'];
 
-  constructor({ topic, partition, log }: Partition) {
+  constructor({ topic, partition, log }: ReplicaView) {
     this.topic = topic;
     this.partition = partition;
     this.#log = log;
@@ -154,7 +153,7 @@ class RemoteLog implements ReadableLog {
 /** All partitions of the cluster: those of this process directly, the others through the Kafka protocol. */
 export class ClusterLogs {
   readonly #context: PageContext;
-  readonly #local = new WeakMap<Partition, LocalLog>();
+  readonly #local = new WeakMap<ReplicaView, LocalLog>();
   #remote = new Map<string, RemoteLog>();
   #topicsReadMs = Number.NEGATIVE_INFINITY;
   /** The topics that are left out, because the user may not read them. */
@@ -173,21 +172,21 @@ export class ClusterLogs {
   async refresh(withTimes = false): Promise<readonly ReadableLog[]> {
     const { broker } = this.#context;
     const logs: ReadableLog[] = broker === undefined ? [] : this.#localLogs(broker);
-    if (broker !== undefined && broker.internals.loader.image.brokers.size <= 1) return logs;
+    if (broker !== undefined && broker.metadata.brokers.size <= 1) return logs;
     await this.#refreshRemote(broker, withTimes);
     return [...logs, ...this.#remote.values()];
   }
 
   async find(topic: string, partition: number): Promise<ReadableLog | undefined> {
-    const local = this.#context.broker?.internals.replicaManager.get(topic, partition);
+    const local = this.#context.broker?.replica(topic, partition);
     if (local !== undefined) return new LocalLog(local);
     await this.refresh();
     return this.#remote.get(partitionName(topic, partition));
   }
 
-  #localLogs({ internals }: BrokerServer): LocalLog[] {
+  #localLogs(broker: BrokerView): LocalLog[] {
     const logs: LocalLog[] = [];
-    for (const partition of internals.replicaManager.partitions()) {
+    for (const partition of broker.replicas()) {
       let log = this.#local.get(partition);
       if (log === undefined) {
         log = new LocalLog(partition);
@@ -198,7 +197,7 @@ export class ClusterLogs {
     return logs;
   }
 
-  async #refreshRemote(broker: BrokerServer | undefined, withTimes: boolean): Promise<void> {
+  async #refreshRemote(broker: BrokerView | undefined, withTimes: boolean): Promise<void> {
     const nowMs = this.#context.clock.monotonicMs();
     const isOld = nowMs - this.#topicsReadMs > TOPICS_AGE_MS;
     if (!isOld && this.#remote.size === 0) return;
@@ -213,7 +212,7 @@ export class ClusterLogs {
     if (withTimes) await this.#refreshOffsets(client, OffsetSpec.MAX_TIMESTAMP).catch(() => {});
   }
 
-  async #refreshTopics(client: KafkaClient, broker: BrokerServer | undefined): Promise<void> {
+  async #refreshTopics(client: KafkaClient, broker: BrokerView | undefined): Promise<void> {
     const deadlineMs = this.#context.clock.nowMs() + timeoutMs(client);
     const { topics } = await client.fetchMetadata(null, deadlineMs);
     const { onTopic } = await this.#context.allowed();
@@ -226,7 +225,7 @@ export class ClusterLogs {
     for (const { name: topic, partitions } of topics) {
       for (const { partitionIndex: partition, leaderId } of partitions) {
         if (topic === null || leaderId < 0 || !onTopic('READ', topic)) continue;
-        if (broker?.internals.replicaManager.get(topic, partition) !== undefined) continue;
+        if (broker?.replica(topic, partition) !== undefined) continue;
         const name = partitionName(topic, partition);
         this.#remote.set(name, before.get(name) ?? new RemoteLog(client, reader, topic, partition));
       }

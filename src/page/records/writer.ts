@@ -10,17 +10,15 @@ function unknown(writerUnknown: string): WriterFacts {
 /** The client that wrote a record, which only the broker that received it knows. */
 export function writerOf({ broker }: PageContext, topic: string, partition: number, offset: number): WriterFacts {
   if (broker === undefined) return unknown('Only the page of the broker itself can tell who wrote a record.');
-  const { replicaManager, loader, listeners } = broker.internals;
-  const replica = replicaManager.get(topic, partition);
-  const run = replica === undefined ? undefined : replicaManager.writers.find(replica, offset);
+  const run = broker.writerOf(topic, partition, offset);
   if (run === undefined) {
-    const leader = loader.image.topic(topic)?.partitions[partition]?.leader ?? -1;
+    const leader = broker.metadata.topic(topic)?.partitions[partition]?.leader ?? -1;
     return leader >= 0 && leader !== broker.node.nodeId
       ? unknown(`It was written through broker ${leader}, whose page knows the client.`)
       : unknown('It was written before this broker started, or too many clients have written since.');
   }
   const { clientId, connection } = run;
-  const isOpen = [...listeners.connections()].some(({ info }) => info.id === connection.id);
+  const isOpen = broker.connections().some(({ id }) => id === connection.id);
   return {
     writer: {
       clientId,

@@ -109,6 +109,6 @@ async function oldestRecordMs(client: KafkaClient, { name, partitions }: TopicFa
 
 /** Only the broker itself sees the files of its replicas. */
 function hasClosedFiles({ broker }: PageContext, { name, partitions }: TopicFacts): boolean | undefined {
-  const logs = partitions.flatMap(({ partition }) => broker?.internals.replicaManager.get(name, partition)?.log ?? []);
+  const logs = partitions.flatMap(({ partition }) => broker?.replica(name, partition)?.log ?? []);
   return logs.length === 0 ? undefined : logs.some((log) => log.hasSealedSegments);
 }

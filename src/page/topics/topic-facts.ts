@@ -4,7 +4,7 @@ import { describeLogDirs } from '../../client/admin/cluster/cluster.ts';
 import { describeTopics, listTopics } from '../../client/admin/topics/list-topics.ts';
 import { listOffsets, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
+import type { MetadataReader } from '../../metadata/metadata-image.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { isInternalTopic } from '../records/logs.ts';
@@ -35,12 +35,11 @@ export async function readTopics(context: PageContext, name?: string): Promise<T
     await askLeaders(client, remotePartitions(topics), (await context.allowed()).onCluster('DESCRIBE'));
     return topics;
   }
-  const { loader, replicaManager } = broker.internals;
   const topics: TopicFacts[] = [];
   const slices = new Slices(clock);
-  for (const topic of topicsOfImage(loader.image, name)) {
+  for (const topic of topicsOfImage(broker.metadata, name)) {
     for (const facts of topic.partitions) {
-      const log = replicaManager.get(topic.name, facts.partition)?.log;
+      const log = broker.replica(topic.name, facts.partition)?.log;
       if (log === undefined) continue;
       facts.startOffset = log.logStartOffset;
       facts.endOffset = log.highWatermark;
@@ -67,7 +66,7 @@ interface PartitionOfTopic {
   readonly facts: PartitionFacts;
 }
 
-function* topicsOfImage(image: MetadataImage, name: string | undefined): Generator<TopicFacts> {
+function* topicsOfImage(image: MetadataReader, name: string | undefined): Generator<TopicFacts> {
   const named = name === undefined ? undefined : image.topic(name);
   const topics = name === undefined ? image.topics() : named === undefined ? [] : [named];
   for (const topic of topics) {

@@ -161,7 +161,7 @@ test('a client without TLS is told so in the log, once for many attempts', async
 test('HTTPS reaches the HTTP acceptor, and HTTP is told to use https://', async () => {
   const { broker } = await start();
   const server = createServer((request, response) => response.end(`this is ${request.url}`));
-  broker.serveHttp((stream) => server.emit('connection', stream));
+  broker.gateway.serveHttp((stream) => server.emit('connection', stream));
   const options = { host: 'localhost', port: broker.port('SSL'), path: '/x', agent: false, ca: authority.certificate };
   const answer = async (get: typeof getHttps) => {
     const [response]: IncomingMessage[] = await once(get(options), 'response');

@@ -55,7 +55,7 @@ export class ServedPage {
       version: packageVersion,
       command: () => commandName(io.env, io.cwd),
     });
-    broker.serveHttp(this.#door.accept);
+    broker.gateway.serveHttp(this.#door.accept);
   }
 
   /** The address for a browser on this machine; undefined when no listener serves the page. */

@@ -1,0 +1,112 @@
+/**
+ * The facts that code outside the broker may read: the HTTP side, the metrics, the page and the test calls. Nothing here changes
+ * the broker. This file has only types, because its users are bundles of their own; `outside.ts` implements it.
+ */
+import type { GroupEvent } from '../groups/group-events.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
+import type { MetadataChanges } from '../metadata/metadata-changes.ts';
+import type { MetadataReader } from '../metadata/metadata-image.ts';
+import type { PartitionRegistration } from '../metadata/partition-registration.ts';
+import type { QuorumStatus } from '../raft/raft-node.ts';
+import type { Permissions } from '../security/acls/authorizer.ts';
+import type { KafkaPrincipal } from '../security/principal.ts';
+import type { CountedQuota, Quota } from '../security/quotas/quota-table.ts';
+import type { NodeConfig } from './config/node-config.ts';
+import type { ClientProblem } from './listeners/client-problems.ts';
+import type { ConnectionInfo } from './listeners/connection-info.ts';
+import type { RequestObserver } from './listeners/listeners.ts';
+import type { TopicTraffic } from './partitions/topic-traffic.ts';
+import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';
+import type { SharePartitionView } from './share/partition-view.ts';
+
+export type { ClientProblemKind, Denied } from './listeners/client-problems.ts';
+export type { ListenerInfo } from './listeners/connection-info.ts';
+export type { ClientProblem, QuorumStatus, ReportingClient, RequestObserver };
+
+export interface BrokerView {
+  readonly node: NodeConfig;
+  readonly clusterId: string;
+  /** `host:port` for clients on this machine; on a node that is only a controller, that of its controller listener. */
+  readonly bootstrapServers: string;
+  /** The port of a listener. Default: the first broker listener, or the first listener if there is none. */
+  port(listenerName?: string): number;
+
+  /** The committed metadata of the cluster. They change between two turns of the event loop. */
+  readonly metadata: MetadataReader;
+  /** The offset of the last record that {@link metadata} includes. */
+  metadataOffset(): number;
+  onMetadataChange(listener: (changes: MetadataChanges) => void): void;
+  quorum(): QuorumStatus;
+  hasAcls(): boolean;
+
+  /** The data folders that have not failed, with that of the metadata log. */
+  onlineDataDirs(): string[];
+  replicas(): Iterable<ReplicaView>;
+  replica(topic: string, partition: number): ReplicaView | undefined;
+  readonly traffic: Pick<TopicTraffic, 'topics' | 'total'>;
+  /** The client that wrote a record through this broker; undefined when it is not remembered. */
+  writerOf(topic: string, partition: number, offset: number): Writer | undefined;
+  /** The remembered writers of all partitions. A client can appear several times. */
+  writers(): (Writer & { readonly partition: { readonly topic: string } })[];
+
+  /** The open connections of clients and other brokers. A connection is the same object for its whole life. */
+  connections(): ConnectionView[];
+  /** Shows all requests and responses to an observer, until the returned function is called. */
+  observeRequests(observer: RequestObserver): () => void;
+  /** The refusals and mistakes of clients that only the broker sees, the newest last. */
+  clientProblems(): ClientProblem[];
+  /** The metrics that clients have sent (KIP-714). */
+  clientMetrics(): readonly ReportingClient[];
+  /** Undefined for a user who may do everything: a super user, or anybody when there is no authorizer. */
+  permissionsOf(principal: KafkaPrincipal, address: string): Permissions | undefined;
+  quotas(): readonly Readonly<CountedQuota>[];
+  /** True when the entity of a quota still has its limit. */
+  hasQuota(quota: Quota): boolean;
+  /** The time for which `max.connection.creation.rate` has held new connections back, for each listener. */
+  acceptThrottles(): ReadonlyMap<string, { readonly throttleTimeMs: number }>;
+
+  /** The groups that this broker coordinates. The calls below know only these. */
+  groups(): { readonly groupId: string; readonly type: string; readonly memberCount: number }[];
+  committedOffsets(): CommittedOffsets[];
+  commitTimeMs(groupId: string, topic: string, partition: number): number | undefined;
+  /** The remembered events of a group with a number above `after`, oldest first. */
+  groupEvents(groupId: string, after?: number): GroupEvent[];
+  /** The reason why the topology of a streams group does not fit the topics. */
+  topologyProblem(groupId: string): string | undefined;
+  /** The records that a share group has in flight, in the partitions that this broker leads. */
+  shareDeliveries(groupId: string): SharePartitionView[];
+}
+
+export type ConnectionView = Readonly<Omit<ConnectionInfo, 'login'>>;
+
+export interface Writer {
+  readonly clientId: string;
+  readonly connection: ConnectionView;
+}
+
+/** The offsets that a group has committed in one topic. */
+export interface CommittedOffsets {
+  readonly groupId: string;
+  readonly topic: string;
+  readonly offsets: readonly { readonly partition: number; readonly offset: number }[];
+}
+
+/** A partition with a replica on this broker. It is the same object for as long as the replica exists. */
+export interface ReplicaView {
+  readonly topic: string;
+  readonly partition: number;
+  readonly registration: PartitionRegistration;
+  readonly isr: readonly number[];
+  /** Undefined on a follower. */
+  readonly leadership: { readonly minInsyncReplicas: number } | undefined;
+  readonly log: Readonly<Pick<PartitionLog, LogFact | LogQuery>>;
+}
+
+type LogFact =
+  | 'logStartOffset'
+  | 'lastStableOffset'
+  | 'highWatermark'
+  | 'logEndOffset'
+  | 'newestTimestamp'
+  | 'sizeBytes';
+type LogQuery = 'read' | 'offsetForTimestamp' | 'activeProducers' | 'abortedTransactions' | 'hasSealedSegments';

@@ -1,0 +1,33 @@
+/**
+ * The calls with which the HTTP side acts on its broker: it takes connections, checks logins, and sends Kafka requests with the
+ * broker's own rights. Only src/http and src/node get it. This file has only types; `outside.ts` implements it.
+ */
+import type { Callback } from '../base/callback.ts';
+import type { Logger } from '../base/logger.ts';
+import type { NodeRoute } from '../network/node-network.ts';
+import type { KafkaPrincipal } from '../security/principal.ts';
+import type { Credentials } from '../security/sasl/mechanism.ts';
+import type { Denied } from './listeners/client-problems.ts';
+import type { PeerLink, ResponseSink } from './listeners/connection-info.ts';
+import type { HttpAcceptor } from './listeners/http-stream.ts';
+import type { AcceptedStream } from './listeners/tcp-server.ts';
+
+/** Handles the requests of one client, each as a frame without its size. */
+export type InProcessHandler = (frame: Buffer, sink: ResponseSink, link: PeerLink) => void;
+
+export interface HttpGateway {
+  /** Hands the HTTP clients of the broker listeners to `acceptor`. Without one they are disconnected. */
+  serveHttp(acceptor: HttpAcceptor): void;
+  /** Gives a paused socket of another port the TLS and the limits of a listener. It then reaches the acceptor. */
+  adoptSocket(listenerName: string, socket: AcceptedStream): void;
+  /** Checks a password or a token with the mechanisms of a listener. Error: SASL_AUTHENTICATION_FAILED. */
+  checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void;
+  /** Notes a failed login for the doctor and in the log. `refusal` continues a sentence that begins with the client. */
+  reportFailedLogin(logger: Logger, address: string, kind: 'missing-login' | 'wrong-password', refusal: string): void;
+  /** Notes a missing permission for the doctor and in the log. */
+  reportDenial(logger: Logger, address: string, request: string, denied: Denied): void;
+  /** Connects a client in this process. Its user is `principal`, or else the node itself. */
+  connectInProcess(clientId: string, principal: KafkaPrincipal | undefined): InProcessHandler;
+  /** The TLS and the login with which this broker reaches other brokers. */
+  readonly brokerRoute: NodeRoute;
+}

@@ -1,0 +1,117 @@
+/** Implements the two interfaces for code outside the broker. No other file connects them with the parts of a node. */
+import type { StreamsGroup } from '../groups/streams/streams-group.ts';
+import type { BrokerView } from './broker-view.ts';
+import type { HttpGateway } from './http-gateway.ts';
+import { clientAddress, firstListener } from './node-identity.ts';
+import type { NodeParts } from './node-parts.ts';
+import { ownConnection } from './peers/broker-channel.ts';
+
+export function brokerView(parts: NodeParts): BrokerView {
+  const { context, raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = parts;
+  const { node, clusterId, loader, image } = context;
+  const port = (name = firstListener(node.listeners).name): number => listeners.portOf(name);
+  return {
+    node,
+    clusterId,
+    bootstrapServers: clientAddress(firstListener(node.listeners), port),
+    port,
+    metadata: image,
+    metadataOffset: () => loader.lastAppliedOffset,
+    onMetadataChange: (listener) => loader.addPublisher((_, changes) => listener(changes)),
+    quorum: () => raft.status,
+    hasAcls: () => image.security.acls.size > 0,
+    onlineDataDirs: () => [...logManager.directoryIds.keys()],
+    replicas: () => replicaManager.partitions(),
+    replica: (topic, partition) => replicaManager.get(topic, partition),
+    traffic: replicaManager.traffic,
+    writerOf(topic, partition, offset) {
+      const replica = replicaManager.get(topic, partition);
+      return replica && replicaManager.writers.find(replica, offset);
+    },
+    writers: () => [
+      ...[...replicaManager.partitions()].flatMap(({ newestWriter }) => newestWriter ?? []),
+      ...replicaManager.writers.earlier,
+    ],
+    connections: () => Array.from(listeners.connections(), ({ info }) => info),
+    observeRequests: (observer) => listeners.observe(observer),
+    clientProblems: () => listeners.problems.all(),
+    clientMetrics: () => telemetry.clients(),
+    permissionsOf: (principal, address) =>
+      authorizer?.isSuperUser(principal) === false ? authorizer.permissionsOf(principal, address) : undefined,
+    quotas: () => listeners.clientQuotas.all(),
+    hasQuota: (quota) => listeners.clientQuotas.tables[quota.key].has(quota),
+    acceptThrottles: () => listeners.acceptThrottles,
+    shareDeliveries: (groupId) => shareDelivery.describe(groupId),
+    ...groupsView(parts),
+  };
+}
+
+type GroupsView = Pick<BrokerView, 'groups' | 'committedOffsets' | 'commitTimeMs' | 'groupEvents' | 'topologyProblem'>;
+
+function groupsView({ groups: { coordinator } }: NodeParts): GroupsView {
+  const shards = () => [...coordinator.runtime.activeStates];
+  return {
+    groups: () =>
+      shards().flatMap(({ groups }) =>
+        Array.from(groups.values(), (group) => {
+          const memberCount = 'members' in group && group.members instanceof Map ? group.members.size : 0;
+          return { groupId: group.groupId, type: group.type, memberCount };
+        }),
+      ),
+    committedOffsets: () =>
+      shards().flatMap(({ offsets }) =>
+        [...offsets.groupIds()].flatMap((groupId) =>
+          Array.from(offsets.ofGroup(groupId) ?? [], ([topic, partitions]) => ({
+            groupId,
+            topic,
+            offsets: [...partitions].flatMap(([partition, { committed }]) =>
+              committed === null ? [] : [{ partition, offset: committed.offset }],
+            ),
+          })),
+        ),
+      ),
+    commitTimeMs(groupId, topic, partition) {
+      for (const { offsets } of coordinator.runtime.activeStates) {
+        const committed = offsets.get(groupId, topic, partition)?.committed;
+        if (committed) return committed.commitTimestampMs;
+      }
+      return undefined;
+    },
+    groupEvents: (groupId, after) => coordinator.events.ofGroup(groupId, after),
+    topologyProblem(groupId) {
+      const [group] = shards().flatMap(({ groups }) => groups.get(groupId) ?? []);
+      return group?.type === 'streams' ? (group as StreamsGroup).fitted?.problem?.statusDetail : undefined;
+    },
+  };
+}
+
+export function httpGateway({ context, listeners, network }: NodeParts): HttpGateway {
+  const { problems } = listeners;
+  // An HTTP client has neither a client id nor a library.
+  const clientAt = (remoteAddress: string) => ({
+    remoteAddress,
+    clientSoftwareName: 'unknown',
+    clientSoftwareVersion: 'unknown',
+  });
+  return {
+    serveHttp(acceptor) {
+      listeners.httpAcceptor = acceptor;
+    },
+    adoptSocket: (listenerName, socket) => listeners.acceptHttp(listenerName, socket),
+    checkCredentials: (...attempt) => listeners.checkCredentials(...attempt),
+    reportFailedLogin(logger, address, kind, refusal) {
+      const problem = problems.note(kind, clientAt(address), '', () => refusal, { refusal });
+      problems.log(logger, problem);
+    },
+    reportDenial: (logger, address, request, denied) =>
+      problems.log(logger, problems.noteDenial(clientAt(address), '', request, denied)),
+    connectInProcess(clientId, principal) {
+      const connection = {
+        ...ownConnection(clientId, { ...context, ...context.node }),
+        ...(principal && { principal }),
+      };
+      return (frame, sink, link) => listeners.handleFrame(frame, connection, sink, link);
+    },
+    brokerRoute: network.brokerRoute,
+  };
+}
