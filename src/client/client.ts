@@ -22,7 +22,12 @@ import { bootstrapNodes } from './connections/bootstrap.ts';
 import { Network, SLOW_CONNECTION_MS } from './connections/network.ts';
 import { isAuthenticationFailure } from './connections/open-connection.ts';
 import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
-import { ClusterMetadata, FIRST_VERSION_WITH_AUTO_TOPIC_CREATION, FIRST_VERSION_WITH_NULL_TOPICS } from './metadata.ts';
+import {
+  ClusterMetadata,
+  FIRST_VERSION_WITH_AUTO_TOPIC_CREATION,
+  FIRST_VERSION_WITH_NULL_TOPICS,
+  topicErrorsEvent,
+} from './metadata.ts';
 import { ClientTimers } from './timers.ts';
 
 /** The node for a call: any node, the controller (with KRaft any broker forwards the request), or the broker with an id. */
@@ -246,7 +251,7 @@ export class KafkaClient {
   #warnAboutBootstrap(node: Node): void {
     if (this.config.kind === 'admin' || this.metadata.isReady || this.#isClosed) return;
     const text = `Bootstrap broker ${node.host}:${node.port} (id: ${node.id} rack: null isFenced: false) disconnected`;
-    this.environment.logger.warn(this.config.logPrefix + text);
+    this.environment.logger.warn(this.config.logPrefix + text, 'connection-failed');
   }
 
   async #chooseNode(choice: NodeChoice, deadlineMs: number): Promise<Node | undefined> {
@@ -350,11 +355,16 @@ export class KafkaClient {
       .map((topic) => `${topic.name ?? topic.topicId}=${errorNameOf(topic.errorCode)}`);
     if (errors.length === 0) return;
     const text = `The metadata response from the cluster reported a recoverable issue with correlation id ${correlationId} : {${errors.join(', ')}}`;
-    this.environment.logger.warn(this.config.logPrefix + text);
+    const { logger } = this.environment;
+    logger.warn(this.config.logPrefix + text, topicErrorsEvent(response.topics));
     const denied = response.topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     if (denied.length === 0) return;
     const names = denied.map(({ name }) => name).join(', ');
-    this.environment.logger.error(`${this.config.logPrefix}Topic authorization failed for topics [${names}]`);
+    logger.error(
+      `${this.config.logPrefix}Topic authorization failed for topics [${names}]`,
+      undefined,
+      'topics-denied',
+    );
   }
 
   /** Stores a Metadata response. After the first one the bootstrap connections serve the brokers with the same addresses. */

@@ -29,8 +29,22 @@ export interface Exchange {
   readonly response: object;
 }
 
+/** The subject of a log line, for loggers that treat some lines differently. */
+export type LogEvent =
+  | 'unresolved-host'
+  | 'connection-failed'
+  | 'invalid-topics'
+  | 'topic-errors'
+  | 'unknown-topics'
+  | 'unknown-partition'
+  | 'topics-denied'
+  | 'partition-denied'
+  | 'denied';
+
 /** Receives the log lines of Kafka's clients. It may also receive connection events, to describe them in its own words. */
 export interface ClientLogger extends Logger {
+  warn(message: string, event?: LogEvent): void;
+  error(message: string, cause?: unknown, event?: LogEvent): void;
   readonly nodeNews?: (news: NodeNews) => void;
   /** Sees every response, to explain the refusals in it. */
   readonly answered?: (exchange: Exchange) => void;

@@ -1,6 +1,6 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
-import { errorOf, isRetriable } from '../network/errors.ts';
+import { errorOf, isRetriable, withReason } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts';
 import type { KafkaClient } from './client.ts';
@@ -50,7 +50,8 @@ function lookupError(error: KafkaError, key: string): KafkaError {
   const isGroup = error.errorName === 'GROUP_AUTHORIZATION_FAILED';
   if (!isGroup && error.errorName !== 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED') return error;
   const what = `${isGroup ? 'groupId' : 'transactionalId'} \`CoordinatorKey(idValue='${key}', type=${isGroup ? 'GROUP' : 'TRANSACTION'})\``;
-  return new KafkaError(error.errorName, `FindCoordinator request for ${what} failed due to authorization failure`);
+  const text = `FindCoordinator request for ${what} failed due to authorization failure`;
+  return withReason(new KafkaError(error.errorName, text), 'coordinator-lookup-denied');
 }
 
 /** Finds the coordinators of groups or transactional ids, with one request if the broker supports that (KIP-699). */

@@ -1,7 +1,9 @@
 import type { Uuid } from '../base/uuid.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import type { Node } from '../network/connection.ts';
+import { ErrorCode } from '../protocol/error-codes.ts';
 import type { MetadataResponse } from '../protocol/messages/03-metadata.ts';
+import type { LogEvent } from './environment.ts';
 
 export const FIRST_VERSION_WITH_NULL_TOPICS = 1;
 export const FIRST_VERSION_WITH_AUTO_TOPIC_CREATION = 4;
@@ -112,4 +114,10 @@ export class ClusterMetadata {
 function newerOf(received: PartitionMetadata, known: PartitionMetadata | undefined): PartitionMetadata {
   const isOlder = known !== undefined && received.leaderEpoch >= 0 && received.leaderEpoch < known.leaderEpoch;
   return isOlder ? known : received;
+}
+
+/** The subject of a warning about the errors of topics in a Metadata response. */
+export function topicErrorsEvent(topics: readonly { readonly errorCode: number }[]): LogEvent {
+  const isUnknown = topics.some(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  return isUnknown ? 'unknown-topics' : 'topic-errors';
 }

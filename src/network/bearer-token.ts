@@ -4,7 +4,7 @@ import type { Clock } from '../base/clock.ts';
 import { parseObject } from '../base/json-object.ts';
 import { parseJwt } from '../security/sasl/jwt.ts';
 import { unsecuredToken } from '../security/sasl/unsecured-tokens.ts';
-import { configError, namedError } from './errors.ts';
+import { configError, namedError, withReason } from './errors.ts';
 import { askProvider, providerUrl } from './identity-provider.ts';
 import type { Settings } from './settings.ts';
 
@@ -69,12 +69,18 @@ async function providerToken(settings: Settings, options: Options, clock: Clock,
     clock,
     signal,
   }).catch((error: Error) => {
-    throw namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no token: ${error.message}`);
+    throw withReason(
+      namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no token: ${error.message}`),
+      'no-token',
+    );
   });
   const token = isFile ? answer.trim() : parseObject(answer)?.['access_token'];
   const exp = typeof token === 'string' ? parseJwt(token)?.claims['exp'] : undefined;
   if (typeof token !== 'string' || typeof exp !== 'number') {
-    throw namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no JWT with an expiration time`);
+    throw withReason(
+      namedError('SASL_AUTHENTICATION_FAILED', `${ENDPOINT} gives no JWT with an expiration time`),
+      'no-token',
+    );
   }
   // A file is read for each login, because another program replaces the token in it.
   if (!isFile) {

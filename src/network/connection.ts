@@ -5,7 +5,7 @@ import type { Logger } from '../base/logger.ts';
 import { decodeWhole, encodeRequest, readResponseHeader } from '../protocol/header.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
-import { disconnectError, finalError, PeerError } from './errors.ts';
+import { disconnectError, type FailureReason, finalError, PeerError } from './errors.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { NodeVersions, type VersionBounds } from './node-versions.ts';
 
@@ -310,9 +310,8 @@ export class Connection {
       this.#splitter.push(chunk);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.close(
-        wrongAnswer(this.node, this.hasServed ? error.message : (otherProtocol(chunk) ?? error.message), error),
-      );
+      const reason = this.hasServed ? undefined : otherProtocol(chunk);
+      this.close(reason ? wrongProtocol(this.node, reason, error) : wrongAnswer(this.node, error.message, error));
     }
   }
 
@@ -353,11 +352,10 @@ export class Connection {
   }
 
   #disconnectError(cause: Error | undefined): KafkaError {
-    const { host, port } = this.node;
     const isUnreachable = cause !== undefined && 'syscall' in cause && cause.syscall !== 'read';
-    if (isUnreachable) return new PeerError(`${host}:${port} cannot be reached: ${cause.message}`, 'gone', cause);
+    if (isUnreachable) return new PeerError(this.node, `cannot be reached: ${cause.message}`, 'gone', { cause });
     const what = this.hasServed ? 'closed the connection' : 'accepts connections and closes them without an answer';
-    return new PeerError(`${host}:${port} ${what}`, 'gone', cause);
+    return new PeerError(this.node, what, 'gone', { cause });
   }
 
   /** Closes the connection. Requests without a response fail with `error`. Does nothing when it is already closed. */
@@ -378,21 +376,25 @@ export class Connection {
 }
 
 /** The error when a node does not answer in time. */
-export function silentPeer({ host, port }: Node): PeerError {
-  return new PeerError(`${host}:${port} accepts connections but does not answer in time`, 'silent');
+export function silentPeer(node: Node): PeerError {
+  return new PeerError(node, 'accepts connections but does not answer in time', 'silent');
 }
 
 /** The error when a node sends something that is not Kafka's protocol. */
-export function wrongAnswer({ host, port }: Node, what: string, cause: unknown): PeerError {
-  return new PeerError(`${host}:${port} does not answer as a Kafka broker does: ${what}`, 'wrong answer', cause);
+export function wrongAnswer(node: Node, what: string, cause: unknown, reason?: FailureReason): PeerError {
+  return new PeerError(node, `does not answer as a Kafka broker does: ${what}`, 'wrong answer', { cause, reason });
+}
+
+export function wrongProtocol(node: Node, reason: 'speaks-http' | 'speaks-tls', cause?: unknown): PeerError {
+  const what = reason === 'speaks-http' ? 'HTTP' : 'TLS (security.protocol is SSL or SASL_SSL then)';
+  return wrongAnswer(node, `it speaks ${what}`, cause, reason);
 }
 
 /** Detects HTTP and TLS, which answer when the client uses a wrong port; undefined for other protocols. */
-function otherProtocol(answer: Buffer): string | undefined {
-  if (answer.toString('latin1', 0, 5) === 'HTTP/') return 'it speaks HTTP';
+function otherProtocol(answer: Buffer): 'speaks-http' | 'speaks-tls' | undefined {
+  if (answer.toString('latin1', 0, 5) === 'HTTP/') return 'speaks-http';
   // A TLS server sends an alert when the first message is not TLS.
-  if (answer[0] === 0x15 && answer[1] === 0x03) return 'it speaks TLS (security.protocol is SSL or SASL_SSL then)';
-  return undefined;
+  return answer[0] === 0x15 && answer[1] === 0x03 ? 'speaks-tls' : undefined;
 }
 
 const NO_VERSIONS = new NodeVersions({

@@ -1,30 +1,71 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { ErrorCode, type ErrorName, errorInfo, errorNameOf } from '../protocol/error-codes.ts';
 
+/** Tells apart failures that have the same error name in Kafka. Code asks for it with {@link hasReason}, and never reads the message. */
+export type FailureReason =
+  // The port has another protocol than the client's settings.
+  | 'speaks-http'
+  | 'speaks-tls'
+  | 'speaks-plaintext'
+  | 'needs-login'
+  | 'takes-no-login'
+  // The connection ended in the TLS handshake: before, or after, the peer had answered with TLS.
+  | 'lost-before-tls'
+  | 'lost-in-tls'
+  | 'server-certificate-untrusted'
+  | 'server-certificate-of-other-host'
+  // The broker has sent a TLS alert about the client's certificate, or only hangs up after it.
+  | 'client-certificate-refused'
+  | 'client-certificate-suspected'
+  | 'no-token'
+  | 'token-refused'
+  | 'no-broker-to-list'
+  | 'coordinator-lookup-denied'
+  // A wrong setting that Kafka's clients notice in their constructor, and not in the check of single settings.
+  | 'found-by-constructor';
+
+interface FailureDetails extends ErrorOptions {
+  readonly reason?: FailureReason | undefined;
+}
+
 /** An error inside the client. Kafka's clients have an exception class for it, but the protocol has no error code. */
 export class ClientError extends KafkaError {
   /** The full name of the class in Apache Kafka's clients. */
   readonly exception: string;
   readonly retriable: boolean;
+  readonly reason: FailureReason | undefined;
 
-  constructor(exception: string, errorName: ErrorName, message: string, retriable = false, options?: ErrorOptions) {
-    super(errorName, message, options);
+  constructor(exception: string, errorName: string, message: string, retriable = false, details?: FailureDetails) {
+    super(errorName, message, details);
     this.name = 'ClientError';
     this.exception = exception;
     this.retriable = retriable;
+    this.reason = details?.reason;
   }
+}
+
+export function hasReason(error: unknown, ...reasons: FailureReason[]): error is ClientError {
+  return error instanceof ClientError && error.reason !== undefined && reasons.includes(error.reason);
+}
+
+/** The same error with a reason. */
+export function withReason(error: KafkaError, reason: FailureReason): ClientError {
+  const { errorName, message, cause } = error;
+  return new ClientError(exceptionName(error), errorName, message, isRetriable(error), { cause, reason });
 }
 
 const ERRORS_PACKAGE = 'org.apache.kafka.common.errors.';
 
 /** The error for a missing or wrong setting; `message` is Kafka's text. */
-export function configError(message: string): ClientError {
-  return new ClientError('org.apache.kafka.common.config.ConfigException', 'INVALID_CONFIG', message);
+export function configError(message: string, reason?: FailureReason): ClientError {
+  return new ClientError('org.apache.kafka.common.config.ConfigException', 'INVALID_CONFIG', message, false, {
+    reason,
+  });
 }
 
 /** The error when a connection closes or cannot be opened while a response is awaited. Clients retry. */
-export function disconnectError(message: string, cause?: unknown): ClientError {
-  return new ClientError(`${ERRORS_PACKAGE}DisconnectException`, 'NETWORK_EXCEPTION', message, true, { cause });
+export function disconnectError(message: string, cause?: unknown, reason?: FailureReason): ClientError {
+  return new ClientError(`${ERRORS_PACKAGE}DisconnectException`, 'NETWORK_EXCEPTION', message, true, { cause, reason });
 }
 
 /** The error when the client is closed, before or during a call. Clients do not retry. */
@@ -39,10 +80,21 @@ export function closedError(): ClientError {
 export class PeerError extends ClientError {
   /** The peer closed the connection or is unreachable, does not answer in time, or speaks another protocol. */
   readonly kind: 'gone' | 'silent' | 'wrong answer';
+  /** `host:port`; the message starts with it. */
+  readonly address: string;
 
-  constructor(message: string, kind: PeerError['kind'], cause?: unknown) {
-    super(`${ERRORS_PACKAGE}DisconnectException`, 'NETWORK_EXCEPTION', message, true, { cause });
+  constructor(peer: { host: string; port: number }, what: string, kind: PeerError['kind'], details?: FailureDetails) {
+    const address = `${peer.host}:${peer.port}`;
+    super(`${ERRORS_PACKAGE}DisconnectException`, 'NETWORK_EXCEPTION', `${address} ${what}`, true, details);
     this.kind = kind;
+    this.address = address;
+  }
+}
+
+/** The error when TLS fails because of a certificate, host name or protocol. A retry does not help. */
+export class TlsError extends ClientError {
+  constructor(message: string, details: FailureDetails) {
+    super(`${ERRORS_PACKAGE}SslAuthenticationException`, 'SASL_AUTHENTICATION_FAILED', message, false, details);
   }
 }
 
@@ -79,7 +131,8 @@ export function notServedByControllers(): KafkaError {
 /** Makes an error final, so that no call retries. NOT_CONTROLLER stays retriable. */
 export function finalError(error: KafkaError): KafkaError {
   if (!isRetriable(error) || error.errorName === 'NOT_CONTROLLER' || !isErrorName(error.errorName)) return error;
-  return new ClientError(exceptionName(error), error.errorName, error.message, false, { cause: error });
+  const reason = error instanceof ClientError ? error.reason : undefined;
+  return new ClientError(exceptionName(error), error.errorName, error.message, false, { cause: error, reason });
 }
 
 /** True when the same request may be sent again. */

@@ -1,4 +1,5 @@
 import type { Clock } from '../base/clock.ts';
+import { asError } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
@@ -16,7 +17,7 @@ import {
   signature,
 } from '../security/sasl/scram-keys.ts';
 import type { Connection } from './connection.ts';
-import { configError, disconnectError, errorOf, namedError } from './errors.ts';
+import { configError, disconnectError, errorOf, namedError, withReason } from './errors.ts';
 import { readJaasFile } from './jaas-file.ts';
 import type { Settings } from './settings.ts';
 
@@ -117,12 +118,15 @@ async function shakeHands(connection: Connection, mechanism: string, timeoutMs: 
   const error = errorOf(handshake.errorCode);
   if (error === undefined) return;
   const enabled = `enabled mechanisms are [${handshake.mechanisms.join(', ')}]`;
-  throw error.errorName === 'ILLEGAL_SASL_STATE'
-    ? namedError('ILLEGAL_SASL_STATE', `Unexpected handshake request with client mechanism ${mechanism}, ${enabled}`)
-    : namedError(
-        'UNSUPPORTED_SASL_MECHANISM',
-        `Client SASL mechanism '${mechanism}' not enabled in the server, ${enabled}`,
-      );
+  const text =
+    error.errorName === 'ILLEGAL_SASL_STATE'
+      ? `Unexpected handshake request with client mechanism ${mechanism}, ${enabled}`
+      : `Client SASL mechanism '${mechanism}' not enabled in the server, ${enabled}`;
+  const refusal = namedError(
+    error.errorName === 'ILLEGAL_SASL_STATE' ? error.errorName : 'UNSUPPORTED_SASL_MECHANISM',
+    text,
+  );
+  throw handshake.mechanisms.length === 0 ? withReason(refusal, 'takes-no-login') : refusal;
 }
 
 function required({ options }: Attempt, option: string): string {
@@ -180,6 +184,7 @@ async function oauthBearer({ connection, settings, options, clock, exchange }: A
   if (error === '') return;
   forgetToken(settings);
   // RFC 7628: the client confirms the error, and the server then fails the login.
-  await exchange(Uint8Array.of(1));
-  throw namedError('SASL_AUTHENTICATION_FAILED', error);
+  const failure = await exchange(Uint8Array.of(1)).then(() => namedError('SASL_AUTHENTICATION_FAILED', error), asError);
+  const isRefusal = failure instanceof KafkaError && failure.errorName === 'SASL_AUTHENTICATION_FAILED';
+  throw isRefusal ? withReason(failure, 'token-refused') : failure;
 }

@@ -4,7 +4,7 @@ import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } f
 import type { Clock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { readStores } from '../security/key-stores/stores.ts';
-import { ClientError, configError, disconnectError } from './errors.ts';
+import { ClientError, configError, disconnectError, type FailureReason, TlsError } from './errors.ts';
 import type { Settings } from './settings.ts';
 import { tlsContext, tlsReason } from './tls-context.ts';
 
@@ -20,13 +20,21 @@ export const UNTRUSTED: ReadonlySet<string> = new Set([
 const NO_PATH =
   'PKIX path building failed: sun.security.provider.certpath.SunCertPathBuilderException: unable to find valid certification path to requested target';
 
-/** The error when the TLS handshake fails because of the certificate, host name or protocol. A retry does not help. */
-function handshakeError(error: NodeJS.ErrnoException, text = 'SSL handshake failed'): ClientError {
+/** Only OpenSSL's text names the alert: Node gives the code EPROTO to all that arrive during a write. */
+const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
+
+function certificateReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
+  if (UNTRUSTED.has(code)) return 'server-certificate-untrusted';
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return 'server-certificate-of-other-host';
+  return CERTIFICATE_ALERT.test(message) ? 'client-certificate-refused' : undefined;
+}
+
+function handshakeError(error: NodeJS.ErrnoException, text = 'SSL handshake failed'): TlsError {
   const why = UNTRUSTED.has(error.code ?? '') ? NO_PATH : tlsReason(error);
-  const failure = (exception: string, message: string, cause: Error) =>
-    new ClientError(exception, 'SASL_AUTHENTICATION_FAILED', message, false, { cause });
-  const cause = failure('javax.net.ssl.SSLHandshakeException', why, error);
-  return failure('org.apache.kafka.common.errors.SslAuthenticationException', text, cause);
+  const cause = new ClientError('javax.net.ssl.SSLHandshakeException', 'SASL_AUTHENTICATION_FAILED', why, false, {
+    cause: error,
+  });
+  return new TlsError(text, { cause, reason: certificateReason(error) });
 }
 
 /**
@@ -50,20 +58,18 @@ export function startTls(
     };
     const timer = clock.schedule(timeoutMs, () => fail(disconnectError('the TLS handshake took too long')));
     // Keys exist only when the peer has answered with TLS.
-    let peer = 'the peer';
+    let isTls = false;
     secure.once('keylog', () => {
-      peer = 'the TLS server';
+      isTls = true;
     });
     const onError = (error: NodeJS.ErrnoException): void => {
       const isLost = error.code === 'ECONNRESET' || error.code === 'EPIPE';
-      fail(
-        isLost
-          ? disconnectError(`${peer} closed the connection during the TLS handshake`, error)
-          : handshakeError(error),
-      );
+      const text = `${isTls ? 'the TLS server' : 'the peer'} closed the connection during the TLS handshake`;
+      fail(isLost ? disconnectError(text, error, isTls ? 'lost-in-tls' : 'lost-before-tls') : handshakeError(error));
     };
     // The socket under the TLS stream was destroyed.
-    const onClose = (): void => fail(disconnectError('the connection ended during the TLS handshake'));
+    const onClose = (): void =>
+      fail(disconnectError('the connection ended during the TLS handshake', undefined, 'lost-before-tls'));
     secure.once('error', onError);
     secure.once('close', onClose);
     secure.once('secureConnect', () => {
@@ -80,6 +86,7 @@ export function startTls(
  * before the broker has checked its certificate.
  */
 export function lateHandshakeError({ cause }: Error): ClientError | undefined {
+  // The text is OpenSSL's, see CERTIFICATE_ALERT.
   const isAlert = cause instanceof Error && / alert /.test(tlsReason(cause));
   return isAlert ? handshakeError(cause, 'Failed to process post-handshake messages') : undefined;
 }

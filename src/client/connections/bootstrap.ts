@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { Logger } from '../../base/logger.ts';
 import type { Node } from '../../network/connection.ts';
 import { configError } from '../../network/errors.ts';
+import type { ClientLogger } from '../environment.ts';
 
 const HOST_PORT = /^(?:[0-9a-zA-Z\-%._]*:\/\/)?\[?([0-9a-zA-Z\-%._:]*)\]?:([0-9]+)$/;
 
@@ -31,7 +31,7 @@ export function addressText(host: string, address: string, port: number): string
  * The bootstrap addresses as nodes with the ids -1, -2, … Names that do not resolve are skipped with a warning. Throws
  * ClientError with Kafka's text when an address is malformed or none is left.
  */
-export async function bootstrapNodes(urls: readonly string[], setting: string, logger: Logger): Promise<Node[]> {
+export async function bootstrapNodes(urls: readonly string[], setting: string, logger: ClientLogger): Promise<Node[]> {
   if (urls.length === 0) {
     throw configError(`Configuration '${setting}' must not be empty. Valid values include: any non-empty value`);
   }
@@ -43,7 +43,10 @@ export async function bootstrapNodes(urls: readonly string[], setting: string, l
         await resolveHost(host);
         return { host, port };
       } catch {
-        logger.warn(`Couldn't resolve server ${url} from bootstrap.servers as DNS resolution failed for ${host}`);
+        logger.warn(
+          `Couldn't resolve server ${url} from bootstrap.servers as DNS resolution failed for ${host}`,
+          'unresolved-host',
+        );
         return undefined;
       }
     }),
@@ -51,13 +54,14 @@ export async function bootstrapNodes(urls: readonly string[], setting: string, l
   const nodes = resolvable
     .filter((address) => address !== undefined)
     .map(({ host, port }, i) => ({ id: -1 - i, host, port, rack: null }));
-  if (nodes.length === 0) throw configError('No resolvable bootstrap urls given in bootstrap.servers');
+  if (nodes.length === 0)
+    throw configError('No resolvable bootstrap urls given in bootstrap.servers', 'found-by-constructor');
   return nodes;
 }
 
 function validated(url: string, setting: string): { host: string; port: number } {
   const address = parseHostPort(url);
-  if (address === undefined) throw configError(`Invalid url in ${setting}: ${url}`);
-  if (address.port > 65535) throw configError(`Invalid port in ${setting}: ${url}`);
+  if (address === undefined) throw configError(`Invalid url in ${setting}: ${url}`, 'found-by-constructor');
+  if (address.port > 65535) throw configError(`Invalid port in ${setting}: ${url}`, 'found-by-constructor');
   return address;
 }

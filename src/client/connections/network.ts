@@ -1,6 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type Connection, type Node, silentPeer } from '../../network/connection.ts';
-import { closedError, disconnectError, finalError, PeerError } from '../../network/errors.ts';
+import { closedError, disconnectError, finalError, hasReason, PeerError } from '../../network/errors.ts';
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeNews } from '../environment.ts';
@@ -196,8 +196,7 @@ export class Network {
       link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
       // With TLS 1.2, a broker hangs up on a certificate before the client's handshake is done.
       const usesTls = this.#config.securityProtocol.endsWith('SSL');
-      const agreesOnTls =
-        (usesTls && link.isAccepted) || (isLostHandshake(error) && /^the TLS server/.test(error.message));
+      const agreesOnTls = (usesTls && link.isAccepted) || hasReason(error, 'lost-in-tls');
       if (agreesOnTls && this.#config.showsCertificate) {
         link.hangUps = (link.hangUps ?? 0) + 1;
         if (link.hangUps >= HANG_UPS_FOR_CERTIFICATE) this.#suspect(link, 'certificate', error);
@@ -235,7 +234,7 @@ export class Network {
     link.suspicion = undefined;
     if (suspicion === 'certificate') {
       const text = 'hangs up after the TLS handshake; it may not trust the certificate of this client';
-      throw new PeerError(`${link.node.host}:${link.node.port} ${text}`, 'wrong answer');
+      throw new PeerError(link.node, text, 'wrong answer', { reason: 'client-certificate-suspected' });
     }
     const [config, environment] = [this.#config, this.#environment];
     const error =
@@ -271,8 +270,8 @@ function unlessAborted<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   });
 }
 
-function isLostHandshake(error: unknown): error is KafkaError {
-  return error instanceof KafkaError && error.message.endsWith('during the TLS handshake');
+function isLostHandshake(error: unknown): boolean {
+  return hasReason(error, 'lost-before-tls', 'lost-in-tls');
 }
 
 function isSamePlace(a: Node, b: Node): boolean {

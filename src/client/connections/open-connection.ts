@@ -85,12 +85,15 @@ function logFailedAuthentication(
 ): void {
   environment.logger.error(
     `${config.logPrefix}Connection to node ${node.id} (${address}) failed authentication due to: ${failure.message}`,
+    undefined,
+    'connection-failed',
   );
 }
 
 function warnOfTermination(node: Node, address: string, config: ClientConfig, environment: ClientEnvironment): void {
   environment.logger.warn(
     `${config.logPrefix}Connection to node ${node.id} (${address}) terminated during authentication. This may happen due to any of the following reasons: (1) Firewall blocking Kafka TLS traffic (eg it may only allow HTTPS traffic), (2) Transient network issue.`,
+    'connection-failed',
   );
 }
 
@@ -132,6 +135,7 @@ async function connectToAny(
       else {
         environment.logger.warn(
           `${config.logPrefix}Connection to node ${node.id} (${address}) could not be established. Node may not be available.`,
+          'connection-failed',
         );
       }
     }

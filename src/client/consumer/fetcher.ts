@@ -366,18 +366,19 @@ export class Fetcher {
   }
 
   #partitionFailed(partition: FetchPartition, error: KafkaError): void {
-    const { config, environment } = this.client;
+    const { logPrefix } = this.client.config;
+    const { logger } = this.client.environment;
     switch (error.errorName) {
       case 'OFFSET_OUT_OF_RANGE':
         this.#outOfRange(partition);
         return;
       case 'TOPIC_AUTHORIZATION_FAILED':
-        environment.logger.warn(`${config.logPrefix}Not authorized to read from partition ${partition.name}.`);
+        logger.warn(`${logPrefix}Not authorized to read from partition ${partition.name}.`, 'partition-denied');
         this.#fail(topicsDenied([partition.topic]));
         break;
       case 'UNKNOWN_TOPIC_OR_PARTITION': {
         const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
-        environment.logger.warn(config.logPrefix + text);
+        logger.warn(logPrefix + text, 'unknown-partition');
         break;
       }
       case 'CORRUPT_MESSAGE': {

@@ -127,7 +127,10 @@ function deliveryTimeoutMs(values: ConfigValues): number {
   const leastMs = Math.min(values.number('linger.ms') + values.number('request.timeout.ms'), 0x7fffffff);
   if (deliveryMs >= leastMs) return deliveryMs;
   if (values.isSet('delivery.timeout.ms')) {
-    throw configError('delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms');
+    throw configError(
+      'delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms',
+      'found-by-constructor',
+    );
   }
   return leastMs;
 }

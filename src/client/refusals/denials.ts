@@ -1,8 +1,12 @@
 /** The errors that Kafka's producers and consumers throw for a missing permission. They name the topic or the group. */
 
-import type { KafkaError } from '../../base/kafka-error.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
 import { namedError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
+
+export function isDenial(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && error.errorName.endsWith('_AUTHORIZATION_FAILED');
+}
 
 export function topicsDenied(topics: readonly (string | null)[]): KafkaError {
   return namedError('TOPIC_AUTHORIZATION_FAILED', `Not authorized to access topics: [${topics.join(', ')}]`);

@@ -5,7 +5,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
-import { Connection, type Node, wrongAnswer } from '../../network/connection.ts';
+import { Connection, type Node, wrongProtocol } from '../../network/connection.ts';
 import { PeerError } from '../../network/errors.ts';
 import { negotiateVersions } from '../../network/negotiation.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
@@ -62,9 +62,7 @@ export async function tlsMismatch(
   const { host, port } = environment.addressOf?.(node) ?? node;
   if (!config.securityProtocol.endsWith('SSL')) {
     const isTls = await answersTls({ host, port }, environment.clock, PATIENCE_MS, signal);
-    return isTls
-      ? wrongAnswer(node, 'it speaks TLS (security.protocol is SSL or SASL_SSL then)', undefined)
-      : undefined;
+    return isTls ? wrongProtocol(node, 'speaks-tls') : undefined;
   }
   const socket = connectTcp({ host, port, signal });
   const open = (receive: (chunk: Buffer) => void) => socket.on('data', receive);
@@ -73,10 +71,8 @@ export async function tlsMismatch(
   connection.close();
   if (error !== undefined) return undefined;
   const protocol = config.securityProtocol === 'SSL' ? 'PLAINTEXT' : 'SASL_PLAINTEXT';
-  return new PeerError(
-    `${node.host}:${node.port} does not use TLS; it may need security.protocol=${protocol}`,
-    'wrong answer',
-  );
+  const what = `does not use TLS; it may need security.protocol=${protocol}`;
+  return new PeerError(node, what, 'wrong answer', { reason: 'speaks-plaintext' });
 }
 
 /** The error for a node that requires a login. Uses up the connection: only a listener with SASL names its mechanisms. */
@@ -85,7 +81,6 @@ export async function missingLogin(
   config: ClientConfig,
   signal: AbortSignal,
 ): Promise<PeerError | undefined> {
-  const { host, port } = connection.node;
   signal.addEventListener('abort', () => connection.close(), { once: true });
   const response = await connection
     .send(saslHandshakeRequest, saslHandshakeResponse, { mechanism: 'PLAIN' }, { timeoutMs: PATIENCE_MS })
@@ -93,5 +88,6 @@ export async function missingLogin(
   connection.close();
   if (response === undefined || response.errorCode === ErrorCode.ILLEGAL_SASL_STATE) return undefined;
   const settings = `security.protocol=SASL_${config.securityProtocol}, sasl.mechanism=${response.mechanisms.join(' or ')}`;
-  return new PeerError(`${host}:${port} requires a login (${settings}, and sasl.jaas.config)`, 'wrong answer');
+  const what = `requires a login (${settings}, and sasl.jaas.config)`;
+  return new PeerError(connection.node, what, 'wrong answer', { reason: 'needs-login' });
 }

@@ -48,6 +48,7 @@ function acquireLock(directory: string, lock: () => FileLock, holder?: string): 
     throw new KafkaError(
       'KAFKA_STORAGE_ERROR',
       `Failed to acquire lock on file ${LOCK_FILE} in ${directory}. A Kafka instance in another process or thread is using this directory${who === undefined ? '' : ` (${who})`}.`,
+      { cause: error },
     );
   }
 }

@@ -1,5 +1,6 @@
 import { asError } from '../../../base/errors.ts';
-import { errorOf } from '../../../network/errors.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { errorOf, withReason } from '../../../network/errors.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
@@ -36,7 +37,12 @@ interface ListGroupsOptions extends CallOptions {
 /** The groups of all brokers. The filters are Kafka's names of states and types. */
 export async function listGroups(client: KafkaClient, options: ListGroupsOptions = {}): Promise<ListedGroups> {
   const nowMs = client.environment.clock.nowMs();
-  await client.assign('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers');
+  await client
+    .assign('any', nowMs + (options.timeoutMs ?? client.config.defaultApiTimeoutMs), 'findAllBrokers')
+    .catch((error: unknown) => {
+      const isTimeout = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
+      throw isTimeout ? withReason(error, 'no-broker-to-list') : error;
+    });
   const answers = await askEveryBroker(client, (brokerId) => listAt(client, brokerId, options).catch(asError));
   const groups = new Map<string, GroupListing>();
   const errors: Error[] = [];

@@ -68,7 +68,8 @@ export function listShareGroupOffsets(
       for (const { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode, errorMessage } of partitions) {
         if (errorCode !== ErrorCode.NONE) {
           const text = `Skipping return offset for ${topic}-${partition} due to error ${errorCode}: ${errorMessage}.`;
-          client.environment.logger.warn(client.config.logPrefix + text);
+          const event = errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? 'denied' : undefined;
+          client.environment.logger.warn(client.config.logPrefix + text, event);
           continue;
         }
         const known = (value: number) => (startOffset < 0 || value < 0 ? undefined : value);

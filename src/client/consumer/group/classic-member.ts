@@ -1,5 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { isRetriable, namedError } from '../../../network/errors.ts';
+import { isRetriable, namedError, withReason } from '../../../network/errors.ts';
 import { ErrorCode } from '../../../protocol/error-codes.ts';
 import {
   type JoinGroupResponse,
@@ -65,7 +65,10 @@ export class ClassicMember implements Membership {
     this.#assignors = settings.assignmentStrategies.map((className) => {
       const assignor = findAssignor(className);
       if (assignor !== undefined) return assignor;
-      throw namedError('INCONSISTENT_GROUP_PROTOCOL', `Class ${className} cannot be found`);
+      throw withReason(
+        namedError('INCONSISTENT_GROUP_PROTOCOL', `Class ${className} cannot be found`),
+        'found-by-constructor',
+      );
     });
   }
 

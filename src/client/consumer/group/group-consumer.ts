@@ -4,6 +4,7 @@ import type { RecordCursor } from '../../../records/record-cursor.ts';
 import type { KafkaClient } from '../../client.ts';
 import { type ConfigDefinitions, ConfigValues } from '../../config-parser.ts';
 import type { ClientEnvironment } from '../../environment.ts';
+import { isDenial } from '../../refusals/denials.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import { Fetcher } from '../fetcher.ts';
 import { ClassicMember } from './classic-member.ts';
@@ -47,6 +48,8 @@ function checkHeartbeat(values: ConfigValues): void {
     'java.lang.IllegalArgumentException',
     'INVALID_CONFIG',
     'Heartbeat must be set lower than the session timeout',
+    false,
+    { reason: 'found-by-constructor' },
   );
 }
 
@@ -105,6 +108,7 @@ export class GroupConsumer {
     if (values.string('group.id') === '') {
       throw configError(
         'To use the group management or offset commit APIs, you must provide a valid group.id in the consumer configuration.',
+        'found-by-constructor',
       );
     }
     checkHeartbeat(values);
@@ -291,9 +295,8 @@ export class GroupConsumer {
       if (isRetriable(error) || this.#client.isClosed) return false;
       const { logPrefix } = this.#client.config;
       const positions = offsets.map(offsetText);
-      const why = messageOf(error);
-      const text = `Asynchronous auto-commit of offsets {${positions.join(', ')}} failed: ${why}`;
-      this.#client.environment.logger.warn(logPrefix + text);
+      const text = `Asynchronous auto-commit of offsets {${positions.join(', ')}} failed: ${messageOf(error)}`;
+      this.#client.environment.logger.warn(logPrefix + text, isDenial(error) ? 'denied' : undefined);
       return false;
     }
   }

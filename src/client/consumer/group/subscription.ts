@@ -1,6 +1,7 @@
 import { errorOf, isRetriable, namedError } from '../../../network/errors.ts';
 import { ErrorCode } from '../../../protocol/error-codes.ts';
 import type { KafkaClient } from '../../client.ts';
+import { topicErrorsEvent } from '../../metadata.ts';
 import { checkTopicsAllowed } from '../../refusals/denials.ts';
 
 /** The topics that a consumer reads: a list of names, or a pattern that must match the whole name. */
@@ -78,7 +79,7 @@ export class Subscription {
     const invalid = withError(ErrorCode.INVALID_TOPIC_EXCEPTION);
     if (invalid.length > 0) {
       const list = `[${invalid.join(', ')}]`;
-      logger.error(`${logPrefix}Metadata response reported invalid topics ${list}`);
+      logger.error(`${logPrefix}Metadata response reported invalid topics ${list}`, undefined, 'invalid-topics');
       throw namedError('INVALID_TOPIC_EXCEPTION', `Invalid topics: ${list}`);
     }
     checkTopicsAllowed({ topics });
@@ -87,6 +88,7 @@ export class Subscription {
     const texts = missing.map((topic) => `${topic.name}=${errorOf(topic.errorCode)?.errorName}`);
     logger.warn(
       `${logPrefix}The metadata response from the cluster reported a recoverable issue : {${texts.join(', ')}}`,
+      topicErrorsEvent(missing),
     );
   }
 }

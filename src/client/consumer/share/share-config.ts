@@ -1,4 +1,4 @@
-import { configError, namedError } from '../../../network/errors.ts';
+import { configError, namedError, withReason } from '../../../network/errors.ts';
 import { type ConfigDefinitions, ConfigValues, invalid } from '../../config-parser.ts';
 import { fetcherDefinitions } from '../fetcher-config.ts';
 
@@ -49,7 +49,10 @@ export function shareConfig(properties: ReadonlyMap<string, string>): ShareConfi
   }
   const groupId = values.string('group.id');
   if (groupId === '')
-    throw namedError('INVALID_GROUP_ID', 'You must provide a valid group.id in the consumer configuration.');
+    throw withReason(
+      namedError('INVALID_GROUP_ID', 'You must provide a valid group.id in the consumer configuration.'),
+      'found-by-constructor',
+    );
   const maxRecords = values.number('max.poll.records');
   return {
     groupId,

@@ -1,6 +1,5 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
 import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { ClientError } from '../../../network/errors.ts';
+import { ClientError, hasReason } from '../../../network/errors.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -66,7 +65,7 @@ export async function listedGroups(
     if (errors[0] !== undefined) throw errors[0];
     return groups;
   } catch (error) {
-    throw isWithoutBrokers(error) ? NO_BROKERS : error;
+    throw hasReason(error, 'no-broker-to-list') ? NO_BROKERS : error;
   }
 }
 
@@ -76,10 +75,6 @@ const NO_BROKERS = new ClientError(
   'BROKER_NOT_AVAILABLE',
   'Failed to find brokers to send ListGroups',
 );
-
-function isWithoutBrokers(error: unknown): boolean {
-  return error instanceof KafkaError && error.message.includes('Call: findAllBrokers');
-}
 
 /** The IDs of all consumer groups, of both protocols. */
 export async function listGroupIds(context: GroupsContext): Promise<string[]> {

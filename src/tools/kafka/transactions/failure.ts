@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
+import { hasReason } from '../../../network/errors.ts';
 import { javaMessageOf, reasonOf } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
 import { ToolExit } from '../../shared/tool.ts';
@@ -47,10 +48,10 @@ const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 export function coordinatorWording(api: 'DescribeTransactions' | 'InitProducerId', id: string): Wording {
-  return ({ errorName, message }) =>
-    message.startsWith('FindCoordinator request')
-      ? message
-      : `${api} request for transactionalId \`${id}\` failed ${REASONS[api]?.[errorName] ?? 'due to unexpected error'}`;
+  return (error) =>
+    hasReason(error, 'coordinator-lookup-denied')
+      ? error.message
+      : `${api} request for transactionalId \`${id}\` failed ${REASONS[api]?.[error.errorName] ?? 'due to unexpected error'}`;
 }
 
 /** Also logs the refusal, like Java's admin client. */

@@ -1,6 +1,6 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import type { ClientEnvironment } from '../../../client/environment.ts';
+import type { ClientEnvironment, LogEvent } from '../../../client/environment.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { transactionalProducers } from '../../../inspect/transactions.ts';
@@ -30,8 +30,6 @@ import { Reading } from './reading.ts';
 import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
 
 const COMMAND = 'ottla consume';
-/** Clients log this when a topic that they read does not exist. */
-const UNKNOWN_TOPIC = /unknown.topic.or.partition/i;
 
 async function printerOf(options: ConsumeOptions, topics: readonly string[], io: ToolIo): Promise<RecordPrinter> {
   if (options.output === 'json') return jsonPrinter;
@@ -126,9 +124,9 @@ class Consumption {
     if (!properties.has('isolation.level')) properties.set('isolation.level', 'read_committed');
     properties.set('auto.offset.reset', 'earliest');
     const news = connectionNews(COMMAND, this.#io);
-    const warn = (message: string): void => {
-      if (UNKNOWN_TOPIC.test(message)) void this.#endIfDeleted(fetcher.client);
-      else news.warn(message);
+    const warn = (message: string, event?: LogEvent): void => {
+      if (event === 'unknown-topics' || event === 'unknown-partition') void this.#endIfDeleted(fetcher.client);
+      else news.warn(message, event);
     };
     const environment = { clock: this.#io.clock, random: this.#io.random, logger: { ...news, warn } };
     const fetcher = await Fetcher.create(properties, { environment });

@@ -1,16 +1,14 @@
-/** Explains why a broker that runs does not let the doctor in. */
+/** Explains why a broker that runs refuses the doctor's connection. */
+
+import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { TlsError } from '../../../network/errors.ts';
 
 /** A rule of the doctor with its sentence. */
 export type Refusal = readonly [rule: string, sentence: string];
 
 const LOGIN_SETTINGS = 'sasl.mechanism and sasl.jaas.config';
 const SETTINGS_FILE = 'into a file and name it with --command-config';
-
-/** An error and its causes. */
-function causesOf(error: unknown): Error[] {
-  return error instanceof Error ? [error, ...causesOf(error.cause)] : [];
-}
 
 /**
  * The reason that a failed TLS handshake or login gives; undefined when the error is something else.
@@ -40,7 +38,7 @@ export function refusalOf(address: string, error: unknown, isPlain: boolean): Re
     ];
   }
   if (/ALERT_\w*(?:CERTIFICATE|UNKNOWN_CA)/.test(codes)) return clientCertificateRefusal(address);
-  const isHandshake = causes.some(({ message }) => message === 'SSL handshake failed');
+  const isHandshake = causes.some((cause) => cause instanceof TlsError);
   if (isHandshake && !isPlain) {
     return [
       'tls-failed',

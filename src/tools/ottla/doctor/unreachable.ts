@@ -1,7 +1,9 @@
 import { lookup } from 'node:dns/promises';
+import { causesOf } from '../../../base/errors.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { Finding } from '../../../doctor/types.ts';
-import { PeerError } from '../../../network/errors.ts';
+import { hasReason, PeerError } from '../../../network/errors.ts';
 import { protocolAt } from '../../shared/connection/port-protocol.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { isListening, protectionReminder, serveCommand } from '../../shared/local-nodes/local-broker.ts';
@@ -55,12 +57,15 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, evidence);
   }
   const reason = javaMessageOf(error);
-  const isTold = reason.includes(`${host}:${port} `) && reason.includes('it speaks TLS');
+  const peerError = causesOf(error).find((cause) => cause instanceof PeerError);
+  const isTold = peerError?.reason === 'speaks-tls' && peerError.address === `${host}:${port}`;
+  const isSilent = peerError?.kind === 'silent';
   const asksForLogin = attempt.hungUp.has(`${host}:${port}`);
   // A broker would report a needless probe as a client with wrong settings.
   const isKnownPlain = asksForLogin && !attempt.securityProtocol.endsWith('SSL');
   const protocol = isTold ? 'TLS' : isKnownPlain ? undefined : await protocolAt(host, port, io.clock);
-  const isPlain = protocol !== 'TLS' && !asksForLogin && !isSilence(error);
+  // A broker that needs a login answers or hangs up.
+  const isPlain = protocol !== 'TLS' && !asksForLogin && !isSilent;
   const refusal =
     refusalOf(address, error, isPlain) ??
     mismatchOf(address, attempt.securityProtocol, { isTls: protocol === 'TLS', isPlain, asksForLogin });
@@ -69,10 +74,11 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     const command = lacksSettings ? localExportLine([address], io) : undefined;
     return finding(...refusal, command, refusal[0] === 'wrong-mechanism' ? [reason] : []);
   }
-  if (protocol === 'HTTP' && !/SASL|authenticat/i.test(reason)) {
+  // The port of an ottla broker speaks HTTP, too.
+  if (protocol === 'HTTP' && !isAboutSettings(error)) {
     return finding('http-port', `${address} is an HTTP server, and not a Kafka broker.`);
   }
-  if (isSilence(error)) {
+  if (isSilent) {
     const sentence = `${address} accepts connections and then says nothing. The process there is frozen (kill -STOP, a debugger, a paused container) or overloaded, or it is no Kafka broker.`;
     return finding('silent-port', sentence);
   }
@@ -86,8 +92,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
   );
 }
 
-/** True when the peer neither answered nor hung up. A broker that needs a login does one of both. */
-function isSilence(error: unknown): boolean {
-  if (error instanceof PeerError) return error.kind === 'silent';
-  return error instanceof Error && isSilence(error.cause);
+function isAboutSettings(error: unknown): boolean {
+  const isInvalid = error instanceof KafkaError && error.errorName === 'INVALID_CONFIG';
+  return isInvalid || hasReason(error, 'needs-login', 'speaks-plaintext', 'speaks-tls');
 }

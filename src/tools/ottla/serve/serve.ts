@@ -3,6 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { logDate } from '../../../base/java/log-date.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
+import { FileInUseError } from '../../../base/system/files/file-lock.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { DATA_DIR_FILES, removeOwnFiles } from '../../../base/system/files/safe-removal.ts';
 import { makeBrokerFolder, TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-folder.ts';
@@ -36,7 +37,7 @@ function failure(error: unknown): string {
   if ((error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE') {
     return `${error.message}; a broker may run there already. --port 0 takes any free port`;
   }
-  const isInUse = /acquire lock/.test(error.message);
+  const isInUse = error.cause instanceof FileInUseError;
   return isInUse ? `${error.message} For another broker use --ephemeral or --data-dir DIR.` : error.message;
 }
 

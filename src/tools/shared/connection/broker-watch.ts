@@ -1,6 +1,7 @@
 import type { Timer } from '../../../base/clock.ts';
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { NodeNews } from '../../../client/environment.ts';
+import { hasReason } from '../../../network/errors.ts';
 import { startAdvice } from '../local-nodes/local-broker.ts';
 import { failedLoginText } from '../refusals/failed-login.ts';
 import { localExportLine } from '../refusals/local-settings.ts';
@@ -12,7 +13,6 @@ const QUIET_MS = 600;
 const UPDATE_MS = 1000;
 /** An address where nothing listens is retried for this long, because a broker may be starting there. */
 const PATIENCE_MS = 10_000;
-const LACKS_SETTINGS = / speaks TLS| requires? a login|a certificate that is not trusted/;
 
 interface Address extends NodeNews {
   /** The protocol that was detected at the port, see `protocolAt`. */
@@ -126,16 +126,16 @@ export class BrokerWatch {
   #settle(): void {
     this.#isSettled = true;
     for (const name of this.#addresses.keys()) this.#lostBrokers.add(name);
-    const reason = this.#reason();
-    this.#printLine(reason);
-    const line = LACKS_SETTINGS.test(reason) ? localExportLine([...this.#addresses.keys()], this.#io) : undefined;
+    this.#printLine(this.#reason());
+    const lacksSettings = [...this.#addresses.values()].some((address) => textOf(address, this.#io).lacksSettings);
+    const line = lacksSettings ? localExportLine([...this.#addresses.keys()], this.#io) : undefined;
     if (line !== undefined) this.#printLine(`This broker runs here, and has written such a file:\n  ${line}`);
   }
 
   // A port that accepts connections but does not answer may belong to any program, so its protocol is tested.
   async #examine(address: Address): Promise<void> {
     const { host, port, state, isTls, isBroker = false, isExamined = false, error } = address;
-    if (state === 'connecting' || isTls || isBroker || isExamined || isAbsence(error)) return;
+    if (state === 'connecting' || isTls || isBroker || isExamined || isUnreachable(error)) return;
     address.isExamined = true;
     const { protocolAt } = await import('./port-protocol.ts');
     const protocol = await protocolAt(host, port, this.#io.clock);
@@ -155,7 +155,7 @@ export function isUnknownHost(error: KafkaError | undefined): boolean {
 }
 
 /** True when the system refused the connection: no host or no process was found at the address. */
-function isAbsence(error: KafkaError | undefined): boolean {
+function isUnreachable(error: KafkaError | undefined): boolean {
   return codeOf(error) !== undefined && codeOf(error) !== 'ECONNRESET' && codeOf(error) !== 'EPIPE';
 }
 
@@ -163,6 +163,8 @@ interface Finding {
   readonly text: string;
   /** Tells whether waiting may help: 'some' = the program may become ready, 'little' = a broker may start there. */
   readonly hope: 'some' | 'little' | 'none';
+  /** True when a file with the client's settings would help. */
+  readonly lacksSettings?: boolean;
 }
 
 const LOCAL = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
@@ -174,8 +176,8 @@ function nameOf({ host, port }: NodeNews): string {
 
 /** The other protocol that the client recognised in the answer of a port; it does not try that port again. */
 function protocolToldBy(error: KafkaError | undefined): Address['protocol'] {
-  if (error?.message.includes('it speaks HTTP') === true) return 'HTTP';
-  return error?.message.includes('it speaks TLS') === true ? 'TLS' : undefined;
+  if (hasReason(error, 'speaks-http')) return 'HTTP';
+  return hasReason(error, 'speaks-tls') ? 'TLS' : undefined;
 }
 
 function textOf(address: Address, { env }: ToolIo): Finding {
@@ -183,18 +185,19 @@ function textOf(address: Address, { env }: ToolIo): Finding {
   const { protocol = protocolToldBy(error) } = address;
   const name = nameOf(address);
   const failedLogin = failedLoginText(name, error);
-  if (failedLogin !== undefined) return { text: failedLogin, hope: 'none' };
+  const lacksSettings = hasReason(error, 'needs-login', 'server-certificate-untrusted');
+  if (failedLogin !== undefined) return { text: failedLogin, hope: 'none', lacksSettings };
   if (protocol === 'HTTP') return { text: `${name} is an HTTP server, not a Kafka broker`, hope: 'none' };
   if (protocol === 'TLS') {
     const advice =
       'put security.protocol=SSL (or SASL_SSL) into a file and name it with --command-config or OTTLA_COMMAND_CONFIG';
-    return { text: `${name} speaks TLS: ${advice}`, hope: 'none' };
+    return { text: `${name} speaks TLS: ${advice}`, hope: 'none', lacksSettings: true };
   }
   if (isBroker) {
     const advice = 'it may require a login: security.protocol=SASL_PLAINTEXT, sasl.mechanism and sasl.jaas.config';
-    return { text: `the broker at ${name} closes the connection; ${advice}`, hope: 'little' };
+    return { text: `the broker at ${name} closes the connection; ${advice}`, hope: 'little', lacksSettings: true };
   }
-  if (isAbsence(error)) {
+  if (isUnreachable(error)) {
     const advice = LOCAL.test(host) ? `; ${startAdvice(port, env)}` : '';
     return { text: `no broker at ${name}${advice}`, hope: 'little' };
   }

@@ -1,39 +1,51 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import type { ClientLogger, Exchange } from '../../../client/environment.ts';
+import type { ClientLogger, Exchange, LogEvent } from '../../../client/environment.ts';
 import { logLine } from '../java/log-line.ts';
 import { addAdvice } from '../refusals/advice.ts';
 import { permissionAdvice } from '../refusals/missing-permissions.ts';
 import type { ToolIo } from '../tool.ts';
 import { BrokerWatch } from './broker-watch.ts';
 
-/** The Kafka class that logs a line, by the text of the line. All other lines come from the network client. */
-const LOGGERS: readonly (readonly [RegExp, string])[] = [
-  [/^Couldn't resolve server/, 'org.apache.kafka.clients.ClientUtils'],
-  [/Metadata response reported invalid topics/, 'org.apache.kafka.clients.Metadata'],
-  [/Topic authorization failed for topics/, 'org.apache.kafka.clients.Metadata'],
-  [/Not authorized to read from partition/, 'org.apache.kafka.clients.consumer.internals.FetchCollector'],
-  [/invalid topic error for topic/, 'org.apache.kafka.clients.admin.internals.PartitionLeaderStrategy'],
-];
-const NETWORK_CLIENT = 'org.apache.kafka.clients.NetworkClient';
+/** The class of org.apache.kafka.clients that logs a line. All other lines come from NetworkClient. */
+const LOGGERS: Partial<Record<LogEvent, string>> = {
+  'unresolved-host': 'ClientUtils',
+  'invalid-topics': 'Metadata',
+  'topics-denied': 'Metadata',
+  'partition-denied': 'consumer.internals.FetchCollector',
+};
 /** Warnings that come at every attempt. People get {@link BrokerWatch} and the tools' own messages instead. */
-const REPEATED =
-  /recoverable issue|could not be established|terminated during authentication|failed authentication|Topic authorization failed|Not authorized to |Bootstrap broker .* disconnected$/;
+const REPEATED = new Set<LogEvent | undefined>([
+  'connection-failed',
+  'topic-errors',
+  'unknown-topics',
+  'topics-denied',
+  'partition-denied',
+  'denied',
+]);
 
 /**
  * Prints the warnings and errors of a client on stderr like Kafka's scripts do. At a terminal, one line about the broker replaces
  * the warning for each attempt, and every other warning is printed only once.
  */
 export function clientLogger(io: ToolIo): ClientLogger {
-  const log = (level: 'WARN' | 'ERROR', message: string) => {
-    const logger = LOGGERS.find(([pattern]) => pattern.test(message))?.[1] ?? NETWORK_CLIENT;
-    logLine(io, level, safeLine(message), logger);
+  const printed = new Set<string>();
+  const log = (level: 'WARN' | 'ERROR', message: string, event: LogEvent | undefined): void => {
+    if (io.terminal.stderr) {
+      // Two warnings that differ only in numbers, such as correlation IDs, count as the same.
+      const form = message.replaceAll(/\d+/g, '0');
+      if (REPEATED.has(event) || printed.has(form)) return;
+      printed.add(form);
+    }
+    logLine(io, level, safeLine(message), `org.apache.kafka.clients.${(event && LOGGERS[event]) ?? 'NetworkClient'}`);
   };
-  const plain: ClientLogger = {
+  const logger: ClientLogger = {
     info: () => {},
-    warn: (message) => log('WARN', message),
-    error: (message) => log('ERROR', message),
+    warn: (message, event) => log('WARN', message, event),
+    error: (message, _cause, event) => log('ERROR', message, event),
   };
-  return io.terminal.stderr ? { ...loggerForPeople(plain, new BrokerWatch(io)), answered: adviser(io) } : plain;
+  if (!io.terminal.stderr) return logger;
+  const watch = new BrokerWatch(io);
+  return { ...logger, nodeNews: watch.hear, closed: watch.end, answered: adviser(io) };
 }
 
 /** Requests that tools send on their own. They do without the answer, so a refusal needs no advice. */
@@ -45,18 +57,4 @@ function adviser(io: ToolIo): (exchange: Exchange) => void {
     if (OPTIONAL_REQUESTS.has(exchange.apiName) && !isAskedFor) return;
     for (const text of permissionAdvice(exchange, io)) addAdvice(io, text);
   };
-}
-
-function loggerForPeople(plain: ClientLogger, watch: BrokerWatch): ClientLogger {
-  const printed = new Set<string>();
-  const once =
-    (log: (message: string) => void) =>
-    (message: string): void => {
-      // Two warnings that differ only in numbers, such as correlation IDs, count as the same.
-      const kind = message.replaceAll(/\d+/g, '0');
-      if (REPEATED.test(message) || printed.has(kind)) return;
-      printed.add(kind);
-      log(message);
-    };
-  return { info: () => {}, warn: once(plain.warn), error: once(plain.error), nodeNews: watch.hear, closed: watch.end };
 }

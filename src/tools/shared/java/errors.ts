@@ -2,7 +2,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { exceptionName } from '../../../network/errors.ts';
+import { exceptionName, hasReason } from '../../../network/errors.ts';
 import { plainError } from '../plain-error.ts';
 import { systemFailureOf } from '../system-failure.ts';
 
@@ -99,13 +99,9 @@ function causeOf(error: unknown): unknown {
   return cause instanceof JavaException || cause instanceof KafkaError ? cause : undefined;
 }
 
-/** Errors that the constructors of Kafka's clients report; errors from the checks of single settings are not wrapped. */
-const FOUND_BY_CONSTRUCTOR =
-  /^(?:No resolvable|Invalid (?:url|port) in|To use the group management|You must provide a valid group|Heartbeat must|delivery\.timeout\.ms should|Class \S+ cannot be found)/;
-
 /** Converts a failure to create a client to the error that Kafka throws: errors from the constructor are wrapped. */
 export function constructionFailure(client: 'producer' | 'consumer' | 'share consumer', error: unknown): unknown {
-  if (!(error instanceof KafkaError) || !FOUND_BY_CONSTRUCTOR.test(error.message)) return error;
+  if (!hasReason(error, 'found-by-constructor')) return error;
   const name = client === 'share consumer' ? 'Kafka share consumer' : `kafka ${client}`;
   const text = `Failed to construct ${name}\nCaused by: ${exceptionName(error)}: ${error.message}`;
   return new JavaException('org.apache.kafka.common.KafkaException', text, { cause: error });

@@ -3,7 +3,8 @@
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import type { NodeNews } from '../../../../src/client/environment.ts';
-import { disconnectError, PeerError } from '../../../../src/network/errors.ts';
+import { wrongProtocol } from '../../../../src/network/connection.ts';
+import { disconnectError } from '../../../../src/network/errors.ts';
 import { BrokerWatch } from '../../../../src/tools/shared/connection/broker-watch.ts';
 import type { TerminalFlags } from '../../../../src/tools/shared/tool.ts';
 import { ManualClock } from '../../../support/clock.ts';
@@ -96,11 +97,11 @@ describe('before a broker has answered', () => {
   });
 
   test.each([
-    ['it speaks HTTP', 'localhost:9092 is an HTTP server, not a Kafka broker\n'],
-    ['it speaks TLS (…)', /^localhost:9092 speaks TLS: put security\.protocol=SSL/],
-  ])('a port that answers in another protocol (%s) ends the tool at once', (text, expected) => {
+    ['speaks-http', 'localhost:9092 is an HTTP server, not a Kafka broker\n'],
+    ['speaks-tls', /^localhost:9092 speaks TLS: put security\.protocol=SSL/],
+  ] as const)('a port that answers in another protocol (%s) ends the tool at once', (reason, expected) => {
     const { io, hear } = watching();
-    hear('failed', { error: new PeerError(text, 'wrong answer') });
+    hear('failed', { error: wrongProtocol({ id: -1, host: 'localhost', port: 9092, rack: null }, reason) });
     expect(io.ends).toEqual([1]);
     expect(io.stderr.text).toMatch(expected);
   });

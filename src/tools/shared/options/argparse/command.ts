@@ -2,7 +2,7 @@ import { closest } from '../../../../base/text/closest.ts';
 import { ToolExit, type ToolIo } from '../../tool.ts';
 import type { Example } from '../command-line.ts';
 import { argparseHelp } from './help.ts';
-import { ArgumentError, argumentErrorText, type ParsedArguments, parseArguments, TOO_FEW_ARGUMENTS } from './parser.ts';
+import { ArgumentError, argumentErrorText, type ParsedArguments, parseArguments, TooFewArguments } from './parser.ts';
 import { type ArgumentDeclaration, type ArgumentParser, OUTPUT_ARGUMENT, SHOWN_OUTPUT_ARGUMENT } from './types.ts';
 
 /** A tool with an argparse4j command line. */
@@ -50,7 +50,7 @@ function usualReason(parser: ArgumentParser, error: ArgumentError): string {
   if (lateOption(parser, error) !== undefined)
     return `${unknownFlag} must come before ${subcommand?.name}, and only once`;
   const commands = subcommand === undefined ? (parser.subcommands ?? []).map(({ name }) => name) : [];
-  if (message === TOO_FEW_ARGUMENTS && commands.length > 0) return `a command is missing: ${commands.join(', ')}`;
+  if (error instanceof TooFewArguments && commands.length > 0) return `a command is missing: ${commands.join(', ')}`;
   const word = unknownFlag?.replace(/^-+/, '') ?? '';
   const [command] = commands.includes(word)
     ? [word]

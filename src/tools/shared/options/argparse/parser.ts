@@ -11,9 +11,6 @@ import {
   textualName,
 } from './types.ts';
 
-/** The message for a missing subcommand or positional argument. */
-export const TOO_FEW_ARGUMENTS = 'too few arguments';
-
 /** An error for a command line that argparse4j would refuse. */
 export class ArgumentError extends Error {
   readonly subcommand: Subcommand | undefined;
@@ -33,6 +30,13 @@ export class ArgumentError extends Error {
     this.subcommand = subcommand;
     this.candidates = candidates;
     this.unknownFlag = unknownFlag;
+  }
+}
+
+/** A subcommand or a positional argument is missing. */
+export class TooFewArguments extends ArgumentError {
+  constructor(subcommand: Subcommand | undefined) {
+    super('too few arguments', subcommand);
   }
 }
 
@@ -120,8 +124,8 @@ class ArgumentScan {
         throw this.#fail(`unrecognized arguments: '${[word, ...this.#rest].join(' ')}'`);
       }
     }
-    if (part === this.#parser && this.#parser.subcommands !== undefined) throw this.#fail(TOO_FEW_ARGUMENTS);
-    if (positional.some((argument) => argument.required === true)) throw this.#fail(TOO_FEW_ARGUMENTS);
+    if (part === this.#parser && this.#parser.subcommands !== undefined) throw new TooFewArguments(this.#subcommand);
+    if (positional.some((argument) => argument.required === true)) throw new TooFewArguments(this.#subcommand);
     this.#checkRequired(part, used);
   }
 
