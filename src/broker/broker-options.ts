@@ -1,63 +1,10 @@
-import { statfsSync } from 'node:fs';
-import { type Clock, systemClock } from '../base/clock.ts';
-import { type Logger, silentLogger } from '../base/logger.ts';
-import { type Random, systemRandom } from '../base/random.ts';
-import { type FileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
-import { type Connector, tcpConnector } from '../network/connector.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import type { BrokerServer } from './broker-server.ts';
-import { type ListenFunction, tcpListen } from './listeners/tcp-server.ts';
+import type { BrokerEnvironment } from './config/environment.ts';
+import type { InitialController } from './kraft/open-metadata-log.ts';
 import type { TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
-
-/** A first voter of a new cluster's quorum, as in `--initial-controllers ID@HOST:PORT:DIRECTORY_ID`. */
-export interface InitialController {
-  readonly id: number;
-  readonly host: string;
-  readonly port: number;
-  readonly directoryId: Uuid;
-}
-
-/** The environment of a broker, which simulations replace. */
-export interface BrokerEnvironment {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly fileSystem: FileSystem;
-  readonly logger: Logger;
-  /** The first level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
-  readonly logLevel?: string;
-  readonly connector: Connector;
-  readonly listen: ListenFunction;
-  /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */
-  readonly maxFetchWaitMs: number;
-  /** The current addresses of the controllers, if they have moved since the metadata log was written. */
-  readonly controllerAddresses?: readonly { readonly id: number; readonly host: string; readonly port: number }[];
-  /** Asks the system for the address of a host name. It prefers IPv4, as Java does. */
-  addressOfHost(name: string, done: (address: string | undefined) => void): void;
-  /** The total and free bytes of the disk that holds a folder. */
-  diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };
-}
-
-/** The environment of a real broker. */
-export const systemEnvironment: BrokerEnvironment = {
-  clock: systemClock,
-  random: systemRandom,
-  fileSystem: nodeFileSystem,
-  logger: silentLogger,
-  connector: tcpConnector,
-  listen: tcpListen,
-  maxFetchWaitMs: Number.POSITIVE_INFINITY,
-  addressOfHost(name, done) {
-    void import('node:dns').then(({ lookup }) =>
-      lookup(name, { verbatim: false }, (error, address) => done(error === null ? address : undefined)),
-    );
-  },
-  diskSpace(directory) {
-    const { bsize, blocks, bavail } = statfsSync(directory);
-    return { totalBytes: bsize * blocks, usableBytes: bsize * bavail };
-  },
-};
 
 export interface BrokerServerOptions {
   /** Broker properties with Kafka's names, as in server.properties. */

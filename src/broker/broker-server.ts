@@ -8,23 +8,22 @@ import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';
 import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
-import { type BrokerServerOptions, systemEnvironment } from './broker-options.ts';
+import type { BrokerServerOptions } from './broker-options.ts';
 import type { BrokerView } from './broker-view.ts';
+import { buildDispatcher } from './build-dispatcher.ts';
+import { systemEnvironment } from './config/environment.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
+import type { NodeContext } from './config/node-context.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
 import { newQuorum } from './kraft/open-metadata-log.ts';
 import { Listeners } from './listeners/listeners.ts';
-import { makeServices } from './make-services.ts';
 import { NodeLife } from './node-life.ts';
-import { type NodeContext, NodeParts } from './node-parts.ts';
+import { buildParts, type NodeParts } from './node-parts.ts';
 import { brokerView, httpGateway } from './outside.ts';
 import { createInitialTopics } from './peers/topic-creation.ts';
-import { Dispatcher, DispatchTable } from './requests/dispatch.ts';
-import { powerlessNodeWarning } from './security/authorizer.ts';
-import { openLogins } from './security/logins.ts';
-import { tlsListenersOf } from './security/routes.ts';
+import { type NodeSecurity, openSecurity } from './security/node-security.ts';
 import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
@@ -60,21 +59,25 @@ export class BrokerServer {
     const environment = { ...given, loggers, logger: loggers.of('node') };
     const config = new BrokerConfig(options.properties);
     const node = nodeConfig(options.properties, config);
-    const listening = { ...node, ...environment, config, logger: loggers.of('listeners') };
-    const tlsListeners = tlsListenersOf(node);
-    const tls =
-      tlsListeners.size === 0 ? undefined : new (await import('./security/tls.ts')).NodeTls(tlsListeners, listening);
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;
     const users = (): ScramUsers => {
       const changes = server === undefined ? undefined : server.#userChanges;
       return changes === undefined ? loader.image.security : withoutChanging(loader.image.security, changes);
     };
-    const logins = await openLogins({ ...environment, node, config, javaOptions: options.javaOptions, users });
-    const warning =
-      node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, logins.atControllers);
-    if (warning !== undefined) environment.logger.warn(warning);
-    const listeners = new Listeners({ ...listening, logins: logins.ofListeners, tlsAcceptors: tls?.acceptors });
+    const { clock, random, logger, listen } = environment;
+    const { javaOptions } = options;
+    const security = await openSecurity({ node, config, clock, random, logger, loggers, javaOptions, users });
+    const listeners = new Listeners({
+      listeners: node.listeners,
+      interBrokerListenerName: node.interBrokerListenerName,
+      logins: security.logins,
+      tlsAcceptors: security.tls?.acceptors,
+      listen,
+      config,
+      clock,
+      logger: loggers.of('listeners'),
+    });
     // The ports are bound first, because the quorum needs the port of our controller listener.
     await listeners.bind();
     try {
@@ -83,11 +86,8 @@ export class BrokerServer {
       const absolute = { ...node, logDirs, metadataLogDir };
       const reserves = new DiskReserves(allDataDirs(absolute), environment);
       const { fileSystem } = reserves;
-      server = new BrokerServer(
-        options,
-        { ...environment, fileSystem, reserves, config, node: absolute, loader, tls, logins },
-        listeners,
-      );
+      const context = { ...environment, fileSystem, reserves, config, node: absolute, loader };
+      server = new BrokerServer(options, context, listeners, security);
     } catch (error) {
       await listeners.close(0);
       throw error;
@@ -107,11 +107,15 @@ export class BrokerServer {
     options: BrokerServerOptions,
     environment: Omit<NodeContext, 'nodeId' | 'clusterId' | 'incarnationId' | 'image'>,
     listeners: Listeners,
+    security: NodeSecurity,
   ) {
-    const { node, logger, random, loader } = environment;
+    const { node, fileSystem, clock, random, logger, loader } = environment;
     const { nodeId } = node;
     const dataDirs = openDataDirs({
-      ...environment,
+      fileSystem,
+      clock,
+      random,
+      logger,
       directories: allDataDirs(node),
       nodeId,
       clusterId: options.clusterId,
@@ -128,20 +132,16 @@ export class BrokerServer {
     const { clusterId } = dataDirs;
     const incarnationId = randomUuid(random);
     this.#context = { ...environment, nodeId, clusterId, incarnationId, image: loader.image };
-    this.#parts = new NodeParts(this.#context, listeners, dataDirs, {
+    this.#parts = buildParts(this.#context, {
+      listeners,
+      security,
+      dataDirs,
       onFatal: this.#life.fail,
       onUnfenced: () => this.#createInitialTopics(),
     });
-    this.view = brokerView(this.#parts);
-    this.gateway = httpGateway(this.#parts);
-    listeners.handleFrame = this.#makeDispatcher().handleFrame;
-  }
-
-  #makeDispatcher(): Dispatcher {
-    const table = new DispatchTable(this.#options.handlers ?? ALL_HANDLERS);
-    const services = makeServices(this.#parts, table, (...request) => dispatcher.handleForwarded(...request));
-    const dispatcher = new Dispatcher(table, services);
-    return dispatcher;
+    this.view = brokerView(this.#context, this.#parts);
+    this.gateway = httpGateway(this.#context, this.#parts);
+    listeners.handleFrame = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS).handleFrame;
   }
 
   #createInitialTopics(): void {
@@ -234,7 +234,8 @@ export class BrokerServer {
     this.#parts.listeners.stopAccepting('broker');
     if (this.config.boolean('controlled.shutdown.enable') && !this.#life.hasFailed) {
       const { raft, lifecycle } = this.#parts;
-      await controlledShutdown({ ...this.#context, raft, lifecycle, hasFailed: () => this.#life.hasFailed });
+      const { nodeId, clock, image } = this.#context;
+      await controlledShutdown({ nodeId, clock, image, raft, lifecycle, hasFailed: () => this.#life.hasFailed });
     }
     await this.#abort();
   }

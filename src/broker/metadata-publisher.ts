@@ -13,12 +13,10 @@ export interface MetadataPublisherOptions {
   readonly replicaManager: ReplicaManager;
   readonly groups: Groups;
   readonly shareState: ShareState;
-  /** Applies changed configs, before any other change. */
-  readonly onConfigs: (changes: MetadataChanges) => void;
 }
 
 /**
- * Applies committed metadata to the broker: first configs, then topics and leadership, then the parts that depend on
+ * Applies committed metadata to the broker: first the configs of logs, then topics and leadership, then the parts that depend on
  * them. Before {@link start} it applies only configs; the logs follow when all metadata is known.
  */
 export class MetadataPublisher {
@@ -30,7 +28,6 @@ export class MetadataPublisher {
   }
 
   readonly publish = (image: MetadataImage, changes: MetadataChanges): void => {
-    this.#options.onConfigs(changes);
     this.#publishConfigs(changes);
     if (this.#isStarted) {
       this.#logTopics(image, changes);

@@ -1,13 +1,15 @@
 /** Implements the two interfaces for code outside the broker. No other file connects them with the parts of a node. */
+
 import type { StreamsGroup } from '../groups/streams/streams-group.ts';
 import type { BrokerView } from './broker-view.ts';
+import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
-import { clientAddress, firstListener } from './node-identity.ts';
+import { clientAddress, firstListener } from './listeners/listener-config.ts';
 import type { NodeParts } from './node-parts.ts';
 import { ownConnection } from './peers/broker-channel.ts';
 
-export function brokerView(parts: NodeParts): BrokerView {
-  const { context, raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = parts;
+export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
+  const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = parts;
   const { node, clusterId, loader, image } = context;
   const port = (name = firstListener(node.listeners).name): number => listeners.portOf(name);
   return {
@@ -85,7 +87,7 @@ function groupsView({ groups: { coordinator } }: NodeParts): GroupsView {
   };
 }
 
-export function httpGateway({ context, listeners, network }: NodeParts): HttpGateway {
+export function httpGateway(context: NodeContext, { listeners, network }: NodeParts): HttpGateway {
   const { problems } = listeners;
   // An HTTP client has neither a client id nor a library.
   const clientAt = (remoteAddress: string) => ({
@@ -107,7 +109,7 @@ export function httpGateway({ context, listeners, network }: NodeParts): HttpGat
       problems.log(logger, problems.noteDenial(clientAt(address), '', request, denied)),
     connectInProcess(clientId, principal) {
       const connection = {
-        ...ownConnection(clientId, { ...context, ...context.node }),
+        ...ownConnection(clientId, context.clock, context.node.interBrokerListenerName),
         ...(principal && { principal }),
       };
       return (frame, sink, link) => listeners.handleFrame(frame, connection, sink, link);

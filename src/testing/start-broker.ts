@@ -8,8 +8,8 @@ import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-s
 import { leftAlone, removeDataDir } from '../base/system/files/safe-removal.ts';
 import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
-import { type BrokerEnvironment, systemEnvironment } from '../broker/broker-options.ts';
 import { BrokerServer } from '../broker/broker-server.ts';
+import { type BrokerEnvironment, systemEnvironment } from '../broker/config/environment.ts';
 import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { PageDoor } from '../node/http/entry.ts';

@@ -16,8 +16,8 @@ const services = {
   image: new MetadataImage(),
   config: new BrokerConfig(new Map()),
   nodeId: 1,
-  loggers: new Loggers(silentLogger),
-  checkKeyStores: () => {},
+  monitoring: { loggers: new Loggers(silentLogger) },
+  security: { checkKeyStores: () => {} },
 };
 const listener: ListenerInfo = { name: 'PLAINTEXT', type: 'broker', securityProtocol: 'PLAINTEXT', boundHost: '' };
 

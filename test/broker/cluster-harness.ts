@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach } from 'vitest';
-import type { BrokerEnvironment } from '../../src/broker/broker-options.ts';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
+import type { BrokerEnvironment } from '../../src/broker/config/environment.ts';
 import { OwnTimeClock } from '../support/clock.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../support/raw-client.ts';

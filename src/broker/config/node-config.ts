@@ -2,8 +2,8 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { checkBrokerConstraints } from '../../metadata/configs/broker-constraints.ts';
 import { type MetadataImage, RESOURCE_BROKER } from '../../metadata/metadata-image.ts';
+import type { AuthorizerOptions } from '../../security/acls/authorizer.ts';
 import { controllerProtocol, type ListenerConfig, parseListeners } from '../listeners/listener-config.ts';
-import { type AuthorizerConfig, authorizerConfig } from '../security/authorizer.ts';
 
 /** A role of a node in `process.roles`. */
 export type NodeRole = 'broker' | 'controller';
@@ -35,6 +35,10 @@ export interface HostAndPort {
   readonly port: number;
 }
 
+/** The configs of the authorizer. */
+export type AuthorizerConfig = Pick<AuthorizerOptions, 'superUsers' | 'allowsWithoutAcl'>;
+
+const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 const DEFAULT_NODE_ID = 1;
 const DEFAULT_CONTROLLER_LISTENER = 'CONTROLLER';
 
@@ -82,6 +86,25 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
 /** All data dirs of a node; the first holds the metadata log. */
 export function allDataDirs({ metadataLogDir, logDirs }: NodeConfig): string[] {
   return [...new Set([metadataLogDir, ...logDirs])];
+}
+
+/** Reads the configs of the authorizer; undefined when the node has none. Throws KafkaError INVALID_CONFIG. */
+function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undefined {
+  const className = config.stringOrNull('authorizer.class.name') ?? '';
+  if (className === '') return undefined;
+  if (className !== STANDARD_AUTHORIZER) {
+    const why = `must be ${STANDARD_AUTHORIZER} or empty, because Java classes cannot be loaded`;
+    throw new KafkaError('INVALID_CONFIG', `authorizer.class.name ${why}; received "${className}"`);
+  }
+  const properties = config.staticProperties;
+  const listed = (properties.get('super.users') ?? '').split(';').map((user) => user.trim());
+  const superUsers = listed.filter((user) => user !== '');
+  const wrong = superUsers.find((user) => !user.includes(':'));
+  if (wrong !== undefined) {
+    throw new KafkaError('INVALID_CONFIG', `super.users must look like User:alice;User:bob, received "${wrong}"`);
+  }
+  const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
+  return { superUsers: new Set(superUsers), allowsWithoutAcl };
 }
 
 function nodeIdOf(properties: ReadonlyMap<string, string>): number {

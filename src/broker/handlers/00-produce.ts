@@ -26,8 +26,9 @@ import { firstBatchSize, onlyBatchOfProduceRequest } from '../../records/batch-v
 import * as recordBatch from '../../records/record-batch.ts';
 import { RecordValidationError } from '../../records/record-errors.ts';
 import type { Partition } from '../partitions/partition.ts';
-import { defineHandler, type Reply, type RequestContext } from '../requests/handler.ts';
+import { defineHandler, type Reply } from '../requests/handler.ts';
 import { type Access, checked } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { WriteToVerify } from '../transactions/transaction-verifier.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
@@ -174,7 +175,7 @@ class ProduceCall {
       sizeBytes: requestSizeBytes,
     };
     let isWaiting = true;
-    this.#services.transactionVerifier.verify(sender, writes, () => {
+    this.#services.transactions.verifier.verify(sender, writes, () => {
       isWaiting = false;
       for (const write of writes) {
         if (write.errorCode !== 0) this.#refuseUnverified(write, sender.addsPartitions);

@@ -21,7 +21,7 @@ export const fetch = defineHandler({
   handle(services, request, context, reply) {
     if (context.listener.type === 'controller') {
       context.access.require('CLUSTER_ACTION', 'CLUSTER');
-      services.raft.handleFetch(request, raftContext(context), reply);
+      services.kraft.raft.handleFetch(request, raftContext(context), reply);
       return;
     }
     context.connection.lastFetchMs = context.receivedAtMs;

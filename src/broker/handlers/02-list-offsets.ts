@@ -14,8 +14,9 @@ import {
   listOffsetsResponse,
 } from '../../protocol/messages/02-list-offsets.ts';
 import type { FetchIsolation } from '../partitions/partition.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
 import { checked, split } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number];

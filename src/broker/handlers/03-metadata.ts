@@ -22,8 +22,9 @@ import {
   metadataRequest,
   metadataResponse,
 } from '../../protocol/messages/03-metadata.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
 import { checked, OPERATIONS_NOT_ASKED, split } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { noteProblems } from './metadata-problems.ts';
 import { isValidTopicName } from './topic-names.ts';
@@ -70,7 +71,7 @@ export const metadata = defineHandler({
     const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
     if (toCreate.length === 0) answer();
-    else services.autoCreateTopics(toCreate, context.link, answer);
+    else services.autoTopics.create(toCreate, context.link, answer);
   },
   errorResponse: (error, request, context) => ({
     errorCode: error.code,
@@ -129,12 +130,12 @@ class MetadataCall {
   }
 
   response(): MetadataResponseInput {
-    const { cluster, clusterId, random } = this.#services;
+    const { cluster, clusterId } = this.#services;
     const brokers = cluster.aliveBrokers(this.#context);
     return {
       brokers,
       clusterId,
-      controllerId: brokers[random.int(Math.max(1, brokers.length))]?.nodeId ?? -1,
+      controllerId: cluster.controllerId(brokers),
       topics: this.#topics(),
       clusterAuthorizedOperations: this.#request.includeClusterAuthorizedOperations
         ? this.#context.access.operationsOnCluster()
@@ -181,7 +182,7 @@ class MetadataCall {
 
   #missingTopic(name: string): TopicAnswer {
     // Clients keep asking for an unknown topic, but give up at once on an invalid one.
-    const isUnstorable = this.#request.allowAutoTopicCreation && this.#services.isUnstorableTopic(name);
+    const isUnstorable = this.#request.allowAutoTopicCreation && this.#services.autoTopics.isUnstorable(name);
     return {
       errorCode:
         isValidTopicName(name) && !isUnstorable

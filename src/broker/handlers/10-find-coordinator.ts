@@ -18,8 +18,9 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from '../../protocol/messages/10-find-coordinator.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { noteAddress } from './metadata-problems.ts';
 
@@ -53,7 +54,7 @@ export const findCoordinator = defineHandler({
     // Without its log, this broker would answer the client's next request with NOT_COORDINATOR.
     const respondAfterLogs = (): void =>
       services.replicaManager.afterLogsOf(topic, LOGS_WAIT_MS, context.link, respond);
-    if (services.image.topic(topic) === undefined) services.autoCreateTopics([topic], context.link, respondAfterLogs);
+    if (services.image.topic(topic) === undefined) services.autoTopics.create([topic], context.link, respondAfterLogs);
     else respondAfterLogs();
   },
   errorResponse(error, request, context) {

@@ -13,12 +13,12 @@ export const saslHandshake = defineHandler({
   response: saslHandshakeResponse,
   listeners: ['broker', 'controller'],
   needs: [],
-  handle({ problems }, { mechanism }, { connection, clientId, apiVersion }, reply) {
+  handle({ listeners }, { mechanism }, { connection, clientId, apiVersion }, reply) {
     const { login } = connection;
     if (login === undefined) {
       const describe = () =>
         'wants to log in, and this listener has no logins; leave the SASL settings out of the client';
-      problems.note('needless-login', connection, clientId, describe);
+      listeners.problems.note('needless-login', connection, clientId, describe);
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
     login.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);

@@ -9,7 +9,8 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { SUPPORTED_FEATURES } from '../../configs/features.ts';
 import type { ApiVersionsRequest } from '../../protocol/messages/18-api-versions.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_CLIENT_SOFTWARE = 3;
@@ -35,11 +36,13 @@ export const apiVersions = defineHandler({
       connection.clientSoftwareVersion = request.clientSoftwareVersion;
     }
     if (listener.type === 'broker') services.logger.debug?.(connectionLine(context));
-    const apis = services.advertisedApis(listener.type);
+    const apis = services.dispatch.advertisedApis(listener.type);
     reply({
-      apiKeys: services.telemetry.isEnabled ? apis : apis.filter(({ apiKey }) => !TELEMETRY_KEYS.includes(apiKey)),
+      apiKeys: services.monitoring.telemetry.isEnabled
+        ? apis
+        : apis.filter(({ apiKey }) => !TELEMETRY_KEYS.includes(apiKey)),
       supportedFeatures: supportedFeatures(apiVersion),
-      finalizedFeaturesEpoch: services.metadataOffset(),
+      finalizedFeaturesEpoch: services.kraft.metadataOffset(),
       finalizedFeatures: finalizedFeatures(services),
     });
   },
@@ -71,7 +74,12 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
     const found = isSameCluster ? `node ${services.nodeId}` : `cluster ${services.clusterId}`;
     return `looks for ${expected} at this address and finds ${found}; two brokers share an address, or a port leads to the wrong one`;
   };
-  const problem = services.problems.note('other-broker-expected', context.connection, context.clientId, describe);
+  const problem = services.listeners.problems.note(
+    'other-broker-expected',
+    context.connection,
+    context.clientId,
+    describe,
+  );
   if (problem.count === 1) services.logger.warn(problem.sentence);
   throw new KafkaError('REBOOTSTRAP_REQUIRED');
 }
@@ -86,7 +94,7 @@ function supportedFeatures(apiVersion: number) {
 
 function finalizedFeatures(services: BrokerServices) {
   const levels = new Map(services.image.features);
-  const { kraftVersion } = services.raft.status;
+  const { kraftVersion } = services.kraft.raft.status;
   if (kraftVersion > 0) levels.set('kraft.version', kraftVersion);
   return [...levels].map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level }));
 }

@@ -20,7 +20,7 @@ export const createTopics = defineHandler({
       maySeeConfigs: (topic: string) => access.has('DESCRIBE_CONFIGS', 'TOPIC', topic),
     };
     const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
-    services.controller.createTopics({ ...request, permissions, chargeQuota }, { isForwarded }, reply);
+    services.kraft.controller.createTopics({ ...request, permissions, chargeQuota }, { isForwarded }, reply);
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name }) => ({

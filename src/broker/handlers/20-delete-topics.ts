@@ -21,7 +21,7 @@ export const deleteTopics = defineHandler({
       mayDelete: (topic: string) => mayDeleteAll || access.may('DELETE', 'TOPIC', topic),
     };
     const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
-    services.controller.deleteTopics({ ...request, permissions, chargeQuota }, apiVersion, reply);
+    services.kraft.controller.deleteTopics({ ...request, permissions, chargeQuota }, apiVersion, reply);
   },
   errorResponse: (error, request) => {
     const result = { errorCode: error.code, errorMessage: error.message };

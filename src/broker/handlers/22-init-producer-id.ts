@@ -31,12 +31,14 @@ export const initProducerId = defineHandler({
       throw new KafkaError('INVALID_REQUEST');
     }
     if (transactionalId === null) {
-      services.nextProducerId((id) => reply(id instanceof KafkaError ? id : { producerId: id, producerEpoch: 0 }));
+      services.transactions.producerIds.next((id) =>
+        reply(id instanceof KafkaError ? id : { producerId: id, producerEpoch: 0 }),
+      );
       return;
     }
     const sender = { transactionalId, producerId, producerEpoch };
     const knowsFenced = context.apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
-    services.transactions.initProducer(sender, request.transactionTimeoutMs, (answer) =>
+    services.transactions.coordinator.initProducer(sender, request.transactionTimeoutMs, (answer) =>
       reply({ ...answer, errorCode: fencedAs(answer.errorCode, knowsFenced) }),
     );
   },

@@ -50,7 +50,7 @@ export const addPartitionsToTxn = defineHandler({
       const done = (errorOf: PartitionErrors): void =>
         collect(i, { transactionalId, topicResults: resultsOf(transaction.topics, errorOf) });
       if (i >= MAX_TRANSACTIONS) done(() => ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-      else services.transactions.addOrVerify(transaction, FIRST_LEVEL_WITH_EPOCH_BUMP, done);
+      else services.transactions.coordinator.addOrVerify(transaction, FIRST_LEVEL_WITH_EPOCH_BUMP, done);
     });
   },
   errorResponse: (error, request) => ({
@@ -83,7 +83,7 @@ function addForClient(
     verifyOnly: false,
     topics,
   };
-  services.transactions.addOrVerify(transaction, 0, done);
+  services.transactions.coordinator.addOrVerify(transaction, 0, done);
 }
 
 function resultsOf(topics: readonly TopicPartitions[], errorOf: PartitionErrors, knowsFenced = true) {

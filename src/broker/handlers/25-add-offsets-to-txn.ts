@@ -19,7 +19,7 @@ export const addOffsetsToTxn = defineHandler({
   needs: [onTransactionalId('WRITE'), onGroup('READ')],
   handle({ groups, transactions }, request, { apiVersion }, reply) {
     const topics = [{ name: OFFSETS_TOPIC, partitions: [groups.runtime.partitionFor(request.groupId)] }];
-    transactions.addPartitions(request, topics, 0, ({ errorCode }) =>
+    transactions.coordinator.addPartitions(request, topics, 0, ({ errorCode }) =>
       reply({ errorCode: fencedAs(errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
     );
   },

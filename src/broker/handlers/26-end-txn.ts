@@ -20,7 +20,7 @@ export const endTxn = defineHandler({
   needs: [onTransactionalId('WRITE')],
   handle({ transactions }, request, { apiVersion }, reply) {
     const transactionVersion = apiVersion >= FIRST_VERSION_WITH_EPOCH_BUMP ? FIRST_LEVEL_WITH_EPOCH_BUMP : 0;
-    transactions.end(request, request.committed, transactionVersion, (answer) =>
+    transactions.coordinator.end(request, request.committed, transactionVersion, (answer) =>
       reply({ ...answer, errorCode: fencedAs(answer.errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
     );
   },

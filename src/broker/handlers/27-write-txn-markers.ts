@@ -21,7 +21,7 @@ export const writeTxnMarkers = defineHandler({
   response: writeTxnMarkersResponse,
   listeners: ['broker'],
   needs: [checked('ALTER', 'CLUSTER'), checked('CLUSTER_ACTION', 'CLUSTER')],
-  handle({ transactionMarkers }, request, { access }, reply) {
+  handle({ transactions }, request, { access }, reply) {
     // ALTER lets an administrator abort a hanging transaction (KIP-1037).
     if (!access.has('ALTER', 'CLUSTER')) access.require('CLUSTER_ACTION', 'CLUSTER');
     if (request.markers.some(({ producerId, producerEpoch }) => producerId < 0 || producerEpoch < 0)) {
@@ -52,7 +52,7 @@ export const writeTxnMarkers = defineHandler({
         for (const index of new Set(partitionIndexes)) {
           unsettled++;
           if (++writeCount > MAX_WRITES) report(name, index, ErrorCode.REQUEST_TIMED_OUT);
-          else transactionMarkers.write(marker, name, index, report);
+          else transactions.markers.write(marker, name, index, report);
         }
       }
     }

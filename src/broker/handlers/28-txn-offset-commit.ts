@@ -23,7 +23,7 @@ export const txnOffsetCommit = defineHandler({
   response: txnOffsetCommitResponse,
   listeners: ['broker'],
   needs: [onTransactionalId('WRITE'), onGroup('READ'), checked('READ', 'TOPIC')],
-  handle({ groups, replicaManager, transactionVerifier }, request, context, reply) {
+  handle({ groups, replicaManager, transactions }, request, context, reply) {
     const { apiVersion, requestSizeBytes } = context;
     const { transactionalId, producerId, producerEpoch } = request;
     const sender = {
@@ -37,7 +37,7 @@ export const txnOffsetCommit = defineHandler({
     const verify: VerifyProducer = (index, done) => {
       const partition = replicaManager.getOrThrow(OFFSETS_TOPIC, index);
       const write: WriteToVerify = { partition, firstSequence: NO_SEQUENCE, guard: undefined, errorCode: 0 };
-      transactionVerifier.verify(sender, [write], () => {
+      transactions.verifier.verify(sender, [write], () => {
         if (write.errorCode !== 0) done(new KafkaError(errorNameOf(write.errorCode)));
         else done({ producerId, producerEpoch, verificationGuard: write.guard });
       });

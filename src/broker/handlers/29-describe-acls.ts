@@ -12,12 +12,12 @@ export const describeAcls = defineHandler({
   response: describeAclsResponse,
   listeners: ['broker', 'controller'],
   needs: [onCluster('DESCRIBE')],
-  handle({ authorizer, image }, request, _context, reply) {
+  handle({ security, image }, request, _context, reply) {
     if (hasUnknownElements(request)) {
       reply.disconnect('DescribeAcls contains UNKNOWN elements');
       return;
     }
-    if (authorizer === undefined)
+    if (security.authorizer === undefined)
       throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured on the broker');
     const byPattern = new Map<string, Acl & { acls: Acl[] }>();
     for (const acl of image.security.acls.values()) {

@@ -12,13 +12,13 @@ export const createAcls = defineHandler({
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,
-  handle({ authorizer, controller }, request, _context, reply) {
+  handle({ security, kraft }, request, _context, reply) {
     if (request.creations.some(hasUnknownElements)) {
       reply.disconnect('CreateAcls contains UNKNOWN elements');
       return;
     }
-    if (authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
-    controller.createAcls(request, reply);
+    if (security.authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
+    kraft.controller.createAcls(request, reply);
   },
   errorResponse: (error, request) => ({
     results: request.creations.map(() => ({ errorCode: error.code, errorMessage: error.message })),

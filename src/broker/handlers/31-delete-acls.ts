@@ -12,13 +12,13 @@ export const deleteAcls = defineHandler({
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,
-  handle({ authorizer, controller }, request, _context, reply) {
+  handle({ security, kraft }, request, _context, reply) {
     if (request.filters.some(hasUnknownElements)) {
       reply.disconnect('DeleteAcls contains UNKNOWN elements');
       return;
     }
-    if (authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
-    controller.deleteAcls(request, reply);
+    if (security.authorizer === undefined) throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured.');
+    kraft.controller.deleteAcls(request, reply);
   },
   errorResponse: (error, request) => ({
     filterResults: request.filters.map(() => ({ errorCode: error.code, errorMessage: error.message })),

@@ -123,7 +123,7 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
     case RESOURCE_BROKER_LOGGER:
       if (resourceName === '') throw invalid('Broker id must not be empty');
       checkBrokerId(resourceName, services.nodeId, '');
-      return describeLoggers(services.loggers, names);
+      return describeLoggers(services.monitoring.loggers, names);
     default:
       throw invalid(`Unexpected resource type UNKNOWN for resource ${resourceName}`);
   }

@@ -49,7 +49,7 @@ function responseTo(
 }
 
 function move(
-  { logDirs, logManager, replicaManager }: BrokerServices,
+  { storage: { logDirs, logManager }, replicaManager }: BrokerServices,
   topic: string,
   index: number,
   path: string,

@@ -26,8 +26,8 @@ export const describeLogDirs = defineHandler({
   expectedMs: ({ image }, { topics }) => (topics === null ? image.partitionCount / PARTITIONS_PER_MS : 0),
   handle(services, request, _context, reply) {
     const logs = requestedLogs(services, request);
-    const online = services.logManager.directoryIds;
-    const results = [...new Set(services.logDirs)].map((directory) => {
+    const online = services.storage.logManager.directoryIds;
+    const results = [...new Set(services.storage.logDirs)].map((directory) => {
       if (!online.has(directory)) return { logDir: directory, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
       return describeDirectory(services, directory, logs);
     });
@@ -37,7 +37,7 @@ export const describeLogDirs = defineHandler({
 });
 
 function requestedLogs(services: BrokerServices, request: DescribeLogDirsRequest): PartitionLog[] {
-  const { logManager } = services;
+  const { logManager } = services.storage;
   if (request.topics === null) return [...logManager.logs()];
   const logs = new Set<PartitionLog>();
   for (const { topic, partitions } of request.topics) {
@@ -51,7 +51,7 @@ function requestedLogs(services: BrokerServices, request: DescribeLogDirsRequest
 
 function describeDirectory(services: BrokerServices, directory: string, logs: readonly PartitionLog[]) {
   try {
-    const { totalBytes, usableBytes } = services.diskSpace(directory);
+    const { totalBytes, usableBytes } = services.storage.diskSpace(directory);
     const replicasByTopic = new Map<string, DescribedReplica[]>();
     for (const log of logs) {
       const replica = describeReplica(services, directory, log);
@@ -63,7 +63,7 @@ function describeDirectory(services: BrokerServices, directory: string, logs: re
       topics,
       totalBytes,
       usableBytes,
-      isCordoned: services.logManager.isCordoned(directory),
+      isCordoned: services.storage.logManager.isCordoned(directory),
     };
   } catch (error) {
     services.logger.error(`the data folder ${directory} cannot be described`, error);
@@ -79,7 +79,7 @@ interface DescribedReplica {
 }
 
 function describeReplica(
-  { logManager, replicaManager }: BrokerServices,
+  { storage: { logManager }, replicaManager }: BrokerServices,
   directory: string,
   log: PartitionLog,
 ): DescribedReplica | undefined {

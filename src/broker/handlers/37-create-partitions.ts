@@ -16,7 +16,7 @@ export const createPartitions = defineHandler({
   handle(services, request, context, reply) {
     const mayAlter = (topic: string): boolean => context.access.may('ALTER', 'TOPIC', topic);
     const chargeQuota = mutationQuota(context, FIRST_VERSION_WITH_QUOTA_ERROR);
-    services.controller.createPartitions({ ...request, mayAlter, chargeQuota }, reply);
+    services.kraft.controller.createPartitions({ ...request, mayAlter, chargeQuota }, reply);
   },
   errorResponse: (error, request) => ({
     results: request.topics.map(({ name }) => ({ name, errorCode: error.code, errorMessage: error.message })),

@@ -8,8 +8,9 @@ import {
 } from '../../protocol/messages/41-describe-delegation-token.ts';
 import { recordedPrincipal, tokenHmac, tokenParties } from '../../security/delegation-tokens.ts';
 import { principalText } from '../../security/principal.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import { isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts';
 
 /** The time to sign and encode one token. */

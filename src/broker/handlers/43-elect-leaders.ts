@@ -13,7 +13,7 @@ export const electLeaders = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.electLeaders(request, reply);
+    services.kraft.controller.electLeaders(request, reply);
   },
   errorResponse: (error, request, { apiVersion }) => ({
     ...(apiVersion >= FIRST_VERSION_WITH_REQUEST_ERROR ? { errorCode: error.code } : {}),

@@ -14,7 +14,7 @@ export const alterPartitionReassignments = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.alterPartitionReassignments(request, reply);
+    services.kraft.controller.alterPartitionReassignments(request, reply);
   },
   errorResponse: (error, request) => ({
     errorCode: error.code,

@@ -14,7 +14,7 @@ export const listPartitionReassignments = defineHandler({
   needs: [onCluster('DESCRIBE')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.listPartitionReassignments(request, reply);
+    services.kraft.controller.listPartitionReassignments(request, reply);
   },
   errorResponse: (error, { topics }) => ({
     errorCode: error.code,

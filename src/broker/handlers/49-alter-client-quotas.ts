@@ -20,7 +20,9 @@ export const alterClientQuotas = defineHandler({
     const addresses = request.entries.flatMap(({ entity }) => entity).filter(({ entityType }) => entityType === 'ip');
     const names = new Set(addresses.map(({ entityName }) => entityName ?? ''));
     const hosts = [...names].filter((name) => HOST_NAME.test(name) && isIP(name) === 0);
-    lookUp(services, hosts, (knownHosts) => services.controller.alterClientQuotas({ ...request, knownHosts }, reply));
+    lookUp(services, hosts, (knownHosts) =>
+      services.kraft.controller.alterClientQuotas({ ...request, knownHosts }, reply),
+    );
   },
   errorResponse: (error, request) => ({
     entries: request.entries.map(({ entity }) => ({
@@ -32,7 +34,7 @@ export const alterClientQuotas = defineHandler({
 });
 
 // Looks up one name at a time, because a lookup takes one of the threads that also sync the disk.
-function lookUp({ clock, isKnownHost }: BrokerServices, hosts: string[], done: (known: Set<string>) => void): void {
+function lookUp({ clock, security }: BrokerServices, hosts: string[], done: (known: Set<string>) => void): void {
   const known = new Set<string>();
   let isDone = false;
   const finish = (): void => {
@@ -45,8 +47,8 @@ function lookUp({ clock, isKnownHost }: BrokerServices, hosts: string[], done: (
     const host = hosts.pop();
     if (host === undefined) finish();
     else {
-      isKnownHost(host, (isKnown) => {
-        if (isKnown) known.add(host);
+      security.addressOfHost(host, (address) => {
+        if (address !== undefined) known.add(host);
         if (!isDone) next();
       });
     }

@@ -14,7 +14,7 @@ export const alterUserScramCredentials = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.alterUserScramCredentials(request, reply);
+    services.kraft.controller.alterUserScramCredentials(request, reply);
   },
   errorResponse: (error, request) => ({
     results: [...request.deletions, ...request.upsertions].map(({ name }) => ({

@@ -11,7 +11,7 @@ export const alterPartition = defineHandler({
   needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, context, reply) {
-    services.controller.alterPartition(request, context.apiVersion, reply);
+    services.kraft.controller.alterPartition(request, context.apiVersion, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

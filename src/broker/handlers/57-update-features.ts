@@ -11,7 +11,7 @@ export const updateFeatures = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, { apiVersion }, reply) {
-    services.controller.updateFeatures(request, apiVersion, reply);
+    services.kraft.controller.updateFeatures(request, apiVersion, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message, results: [] }),
 });

@@ -23,7 +23,7 @@ export const envelope = defineHandler({
     const principal = decodePrincipal(requestPrincipal === null ? null : Buffer.from(requestPrincipal));
     const clientAddress = addressText(Buffer.from(clientHostAddress));
     if (clientAddress === undefined) throw new KafkaError('INVALID_REQUEST', 'the client has no IP address');
-    services.handleForwarded(Buffer.from(requestData), { principal, clientAddress }, context, {
+    services.dispatch.handleForwarded(Buffer.from(requestData), { principal, clientAddress }, context, {
       send: (chunks) => reply({ responseData: Buffer.concat(chunks).subarray(SIZE_BYTES) }),
       nothing: () => reply({ responseData: null }),
       disconnect: (reason) => reply.disconnect(reason),

@@ -9,8 +9,9 @@ import {
   describeClusterRequest,
   describeClusterResponse,
 } from '../../protocol/messages/60-describe-cluster.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
 import { checked, OPERATIONS_NOT_ASKED } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_ENDPOINT_TYPE = 1;
@@ -23,6 +24,7 @@ export const describeCluster = defineHandler({
   listeners: ['broker', 'controller'],
   needs: [checked('DESCRIBE', 'CLUSTER'), checked('ALTER', 'CLUSTER')],
   handle(services, request, context, reply) {
+    const { cluster, clusterId } = services;
     const endpointType = context.listener.type === 'broker' ? BROKERS : CONTROLLERS;
     // Kafka asks for ALTER here, so that only administrators learn the addresses of controllers (KIP-919).
     if (endpointType === CONTROLLERS) context.access.require('ALTER', 'CLUSTER');
@@ -31,8 +33,11 @@ export const describeCluster = defineHandler({
       endpointType === BROKERS ? brokerNodes(services, request, context) : controllerNodes(services, context);
     reply({
       endpointType,
-      clusterId: services.clusterId,
-      controllerId: endpointType === BROKERS ? randomAlive(services, context) : activeController(services, brokers),
+      clusterId,
+      controllerId:
+        endpointType === BROKERS
+          ? cluster.controllerId(cluster.aliveBrokers(context))
+          : activeController(services, brokers),
       brokers,
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
         ? context.access.operationsOnCluster()
@@ -74,12 +79,7 @@ function controllerNodes(services: BrokerServices, context: RequestContext) {
   });
 }
 
-function randomAlive(services: BrokerServices, context: RequestContext): number {
-  const alive = services.cluster.aliveBrokers(context);
-  return alive[services.random.int(Math.max(1, alive.length))]?.nodeId ?? -1;
-}
-
 function activeController(services: BrokerServices, nodes: readonly { readonly brokerId: number }[]): number {
-  const { leaderId } = services.raft.leaderAndEpoch;
+  const { leaderId } = services.kraft.raft.leaderAndEpoch;
   return nodes.some(({ brokerId }) => brokerId === leaderId) ? (leaderId ?? -1) : -1;
 }

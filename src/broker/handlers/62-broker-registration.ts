@@ -14,7 +14,7 @@ export const brokerRegistration = defineHandler({
   needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
-    services.controller.registerBroker(request, reply);
+    services.kraft.controller.registerBroker(request, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -11,7 +11,7 @@ export const brokerHeartbeat = defineHandler({
   needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
-    services.controller.heartbeat(request, reply);
+    services.kraft.controller.heartbeat(request, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -11,7 +11,7 @@ export const unregisterBroker = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.unregisterBroker(request.brokerId, reply);
+    services.kraft.controller.unregisterBroker(request.brokerId, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
 });

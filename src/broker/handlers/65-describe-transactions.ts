@@ -21,7 +21,7 @@ export const describeTransactions = defineHandler({
       try {
         access.require('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId);
         const { state, timeoutMs, startTimeMs, producerId, producerEpoch, topics } =
-          transactions.describe(transactionalId);
+          transactions.coordinator.describe(transactionalId);
         return {
           transactionalId,
           transactionState: state,

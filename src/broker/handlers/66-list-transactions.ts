@@ -24,8 +24,8 @@ export const listTransactions = defineHandler({
   needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID')],
   handle(services, request, { link, access }, reply) {
     const { clock, transactions } = services;
-    if (transactions.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
-    if (transactions.runtime.isLoading) throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS');
+    if (transactions.coordinator.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
+    if (transactions.coordinator.runtime.isLoading) throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS');
     const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !STATES.has(state));
     const candidates = filteredTransactions(services, request).filter(({ transactionalId }) =>
       access.has('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId),
@@ -58,7 +58,7 @@ function filteredTransactions({ transactions, clock }: BrokerServices, request: 
   const states = new Set(request.stateFilters);
   const producerIds = new Set(request.producerIdFilters);
   const nowMs = clock.nowMs();
-  return [...transactions.list()]
+  return [...transactions.coordinator.list()]
     .filter(([, { state }]) => states.size === 0 || states.has(state))
     .filter(([, { producerId }]) => producerIds.size === 0 || producerIds.has(producerId))
     .filter(([, { startTimeMs }]) => request.durationFilter < 0 || nowMs - startTimeMs > request.durationFilter)

@@ -14,7 +14,7 @@ export const allocateProducerIds = defineHandler({
   needs: [onCluster('CLUSTER_ACTION')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.allocateProducerIds(request, reply);
+    services.kraft.controller.allocateProducerIds(request, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -14,7 +14,7 @@ export const controllerRegistration = defineHandler({
   needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
-    services.controller.registerController(request, reply);
+    services.kraft.controller.registerController(request, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

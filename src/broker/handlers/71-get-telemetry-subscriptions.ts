@@ -10,8 +10,8 @@ export const getTelemetrySubscriptions = defineHandler({
   response: getTelemetrySubscriptionsResponse,
   listeners: ['broker'],
   needs: [],
-  handle({ telemetry }, request, context, reply) {
-    reply(telemetry.subscribe(request.clientInstanceId, context));
+  handle({ monitoring }, request, context, reply) {
+    reply(monitoring.telemetry.subscribe(request.clientInstanceId, context));
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

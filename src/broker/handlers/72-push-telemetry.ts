@@ -7,8 +7,8 @@ export const pushTelemetry = defineHandler({
   response: pushTelemetryResponse,
   listeners: ['broker'],
   needs: [],
-  handle({ telemetry }, request, context, reply) {
-    telemetry.push(request, context);
+  handle({ monitoring }, request, context, reply) {
+    monitoring.telemetry.push(request, context);
     reply({});
   },
   errorResponse: (error) => ({ errorCode: error.code }),

@@ -14,7 +14,7 @@ export const assignReplicasToDirs = defineHandler({
   needs: [onCluster('CLUSTER_ACTION')],
 
   handle(services, request, _context, reply) {
-    services.controller.assignReplicasToDirs(request, reply);
+    services.kraft.controller.assignReplicasToDirs(request, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

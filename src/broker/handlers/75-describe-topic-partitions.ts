@@ -14,8 +14,9 @@ import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
 } from '../../protocol/messages/75-describe-topic-partitions.ts';
-import { defineHandler, type RequestContext } from '../requests/handler.ts';
+import { defineHandler } from '../requests/handler.ts';
 import { checked, split } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { isValidTopicName } from './topic-names.ts';
 

@@ -18,7 +18,7 @@ export const shareFetch = defineHandler({
   listeners: ['broker'],
   needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    const { shareDelivery, replicaManager, image } = services;
+    const { share, replicaManager, image } = services;
     const { shareSessionEpoch: epoch, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs } = request;
     const member = shareMemberOf(services, context, request);
     const acknowledges = request.topics.some(({ partitions }) =>
@@ -28,14 +28,14 @@ export const shareFetch = defineHandler({
     if (renewsAndFetches || (epoch === INITIAL_EPOCH && acknowledges)) throw new KafkaError('INVALID_REQUEST');
     const session =
       epoch === INITIAL_EPOCH
-        ? shareDelivery.openSession(member.groupId, member.memberId, context.link)
-        : shareDelivery.continueSession(member.groupId, member.memberId, epoch);
+        ? share.delivery.openSession(member.groupId, member.memberId, context.link)
+        : share.delivery.continueSession(member.groupId, member.memberId, epoch);
     if (session === undefined) {
       // The refusal waits, because clients try again at once.
       const complete = (): void => reply({ errorCode: ErrorCode.SHARE_SESSION_LIMIT_REACHED });
       replicaManager.purgatory.waitOrComplete(
         { isReady: () => false, complete },
-        [shareDelivery],
+        [share.delivery],
         maxWaitMs,
         context.link,
       );

@@ -17,8 +17,8 @@ export const shareAcknowledge = defineHandler({
     const member = shareMemberOf(services, context, request);
     const epoch = request.shareSessionEpoch;
     if (epoch === INITIAL_EPOCH) throw new KafkaError('INVALID_SHARE_SESSION_EPOCH');
-    const session = services.shareDelivery.continueSession(member.groupId, member.memberId, epoch);
-    const acquisitionLockTimeoutMs = services.shareDelivery.settings(member.groupId).lockDurationMs;
+    const session = services.share.delivery.continueSession(member.groupId, member.memberId, epoch);
+    const acquisitionLockTimeoutMs = services.share.delivery.settings(member.groupId).lockDurationMs;
     acknowledgeAll(services, context, member, request, (results) => {
       if (epoch === FINAL_EPOCH) session.close();
       const hints = new LeaderHints();

@@ -12,7 +12,7 @@ export const addRaftVoter = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, context, reply) {
-    services.raft.handleAddRaftVoter(request, raftContext(context), reply);
+    services.kraft.raft.handleAddRaftVoter(request, raftContext(context), reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

@@ -12,7 +12,7 @@ export const removeRaftVoter = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, context, reply) {
-    services.raft.handleRemoveRaftVoter(request, raftContext(context), reply);
+    services.kraft.raft.handleRemoveRaftVoter(request, raftContext(context), reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

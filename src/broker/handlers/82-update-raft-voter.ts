@@ -11,7 +11,7 @@ export const updateRaftVoter = defineHandler({
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
-    services.raft.handleUpdateRaftVoter(request, raftContext(context), reply);
+    services.kraft.raft.handleUpdateRaftVoter(request, raftContext(context), reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

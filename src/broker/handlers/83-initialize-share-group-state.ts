@@ -16,9 +16,9 @@ export const initializeShareGroupState = defineHandler({
   response: initializeShareGroupStateResponse,
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
-  handle({ shareCoordinator }, request, _context, reply) {
+  handle({ share }, request, _context, reply) {
     answerEachPartition(request, reply, (key, { stateEpoch, startOffset }, done) =>
-      shareCoordinator.initialize(key, stateEpoch, startOffset, done),
+      share.coordinator.initialize(key, stateEpoch, startOffset, done),
     );
   },
   errorResponse: failEachPartition,

@@ -16,8 +16,8 @@ export const readShareGroupState = defineHandler({
   response: readShareGroupStateResponse,
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
-  handle({ shareCoordinator }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, { leaderEpoch }, done) => shareCoordinator.read(key, leaderEpoch, done));
+  handle({ share }, request, _context, reply) {
+    answerEachPartition(request, reply, (key, { leaderEpoch }, done) => share.coordinator.read(key, leaderEpoch, done));
   },
   errorResponse: failEachPartition,
 });

@@ -18,10 +18,10 @@ export const writeShareGroupState = defineHandler({
   response: writeShareGroupStateResponse,
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
-  handle({ shareCoordinator }, request, _context, reply) {
+  handle({ share }, request, _context, reply) {
     answerEachPartition(request, reply, (key, last, done, earlier) => {
       const ofSameState = earlier.filter(({ stateEpoch }) => stateEpoch === last.stateEpoch);
-      shareCoordinator.write(key, combineWrites(ofSameState, last), done);
+      share.coordinator.write(key, combineWrites(ofSameState, last), done);
     });
   },
   errorResponse: failEachPartition,

@@ -16,8 +16,8 @@ export const deleteShareGroupState = defineHandler({
   response: deleteShareGroupStateResponse,
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
-  handle({ shareCoordinator }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, _entry, done) => shareCoordinator.delete(key, done));
+  handle({ share }, request, _context, reply) {
+    answerEachPartition(request, reply, (key, _entry, done) => share.coordinator.delete(key, done));
   },
   errorResponse: failEachPartition,
 });

@@ -16,8 +16,8 @@ export const readShareGroupStateSummary = defineHandler({
   response: readShareGroupStateSummaryResponse,
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
-  handle({ shareCoordinator }, request, _context, reply) {
-    answerEachPartition(request, reply, (key, _entry, done) => shareCoordinator.readSummary(key, done));
+  handle({ share }, request, _context, reply) {
+    answerEachPartition(request, reply, (key, _entry, done) => share.coordinator.readSummary(key, done));
   },
   errorResponse: failEachPartition,
 });

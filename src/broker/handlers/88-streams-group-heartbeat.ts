@@ -65,7 +65,7 @@ function createMissingTopics(services: BrokerServices, access: Access, result: H
     replicationFactor: replicationFactor || undefined,
     configs: topicConfigs.map(({ key, value }) => ({ name: key, value })),
   }));
-  const refusals = services.createStreamsTopics(topics, 2 * heartbeatIntervalMs);
+  const refusals = services.autoTopics.createDefined(topics, 2 * heartbeatIntervalMs);
   if (refusals.length === 0) return result;
   const reasons = summarize(
     refusals.map(({ name, reason }) => `${name} (${reason})`),

@@ -14,7 +14,7 @@ export const unregisterController = defineHandler({
   needs: [onCluster('ALTER')],
   forwarded: true,
   handle(services, request, _context, reply) {
-    services.controller.unregisterController(request.controllerId, reply);
+    services.kraft.controller.unregisterController(request.controllerId, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: error.message }),
 });

@@ -14,9 +14,15 @@ import { CLUSTER_NAME, type Operation } from '../../protocol/acls.ts';
 import { errorInfo } from '../../protocol/error-codes.ts';
 import type { Fields } from '../../protocol/schema.ts';
 import type { PassedOn } from '../peers/forwarder.ts';
-import { type HandlerError, handlerError, type RequestContext } from '../requests/handler.ts';
+import { type HandlerError, handlerError } from '../requests/handler.ts';
 import type { Access } from '../requests/needs.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
+
+interface AlterServices extends Pick<BrokerServices, 'image' | 'config' | 'nodeId'> {
+  readonly security: Pick<BrokerServices['security'], 'checkKeyStores'>;
+  readonly monitoring: Pick<BrokerServices['monitoring'], 'loggers'>;
+}
 
 /**
  * The common part of AlterConfigs and IncrementalAlterConfigs: checks every resource on this broker, sends those that
@@ -24,14 +30,15 @@ import type { BrokerServices } from '../requests/services.ts';
  * @param alter sends the resources that passed to the controller
  */
 export function alterConfigs<R extends AlteredResource>(
-  services: Pick<BrokerServices, 'image' | 'config' | 'nodeId' | 'loggers' | 'checkKeyStores'>,
+  services: AlterServices,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   context: Pick<RequestContext, 'listener' | 'isForwarded' | 'access'>,
   isLegacy: boolean,
   alter: (passed: R[], reply: Callback<readonly AlterResult[]>) => void,
   reply: Callback<{ responses: readonly AlterResult[] }>,
 ): void {
-  const { image, config, checkKeyStores } = services;
+  const { image, config } = services;
+  const { checkKeyStores } = services.security;
   // The broker that forwarded the request has already checked the broker id.
   const isForThisNode = context.listener.type === 'broker' && !context.isForwarded;
   const counts = new Map<string, number>();
@@ -51,7 +58,7 @@ export function alterConfigs<R extends AlteredResource>(
       checkAlteredResource(resource, { image, config, nodeId, isLegacy, ...(isOwn ? { checkKeyStores } : {}) });
       if (!isLogger) continue;
       for (const { name, configOperation, value } of validateOnly ? [] : configs) {
-        services.loggers.setLevel(name, configOperation === OP_DELETE ? null : value);
+        services.monitoring.loggers.setLevel(name, configOperation === OP_DELETE ? null : value);
       }
       answered.set(resource, { resourceType, resourceName, errorMessage: null });
     } catch (error) {
@@ -124,13 +131,14 @@ export function configDenial(
 
 /** A request to the controller, in this process or in another. */
 interface ControllerRequest<Q extends Fields, P extends Fields>
-  extends Pick<PassedOn<Q, P, readonly AlterResult[]>, 'request' | 'response' | 'body' | 'context' | 'remote'> {
+  extends Pick<PassedOn<Q, P, readonly AlterResult[]>, 'request' | 'response' | 'body' | 'remote'> {
+  readonly context: RequestContext;
   local(controller: ControllerApi, origin: RequestOrigin, reply: Callback<readonly AlterResult[]>): void;
 }
 
 /** Sends a request to the active controller; one from a controller listener stays with this node's controller. */
 export function askController<Q extends Fields, P extends Fields>(
-  { controller, forwarder }: Pick<BrokerServices, 'controller' | 'forwarder'>,
+  { kraft: { controller, forwarder } }: BrokerServices,
   { local, ...request }: ControllerRequest<Q, P>,
   reply: Callback<readonly AlterResult[]>,
 ): void {

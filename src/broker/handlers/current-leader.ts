@@ -1,5 +1,5 @@
 import type { BrokerNode } from '../requests/cluster-view.ts';
-import type { RequestContext } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** The current leader, for a client that sent its request to the wrong broker (KIP-951). */

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../protocol/error-codes.ts';
-import type { RequestContext } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** The parts of a group request that identify a static member. */
@@ -19,7 +19,7 @@ function nameText(name: string): string {
  * (KIP-345).
  */
 export function noteFencing(
-  { problems, logger }: BrokerServices,
+  { listeners, logger }: BrokerServices,
   { connection, clientId }: RequestContext,
   { groupId, instanceId }: MemberRequest,
   errorCode = 0,
@@ -29,6 +29,6 @@ export function noteFencing(
   const describe = (): string =>
     `is refused by group ${nameText(groupId)}, because another process has the same group.instance.id, ${nameText(instanceId)}`;
   const subject = { group: groupId, instance: instanceId };
-  const problem = problems.note('fenced-member', connection, clientId, describe, subject);
+  const problem = listeners.problems.note('fenced-member', connection, clientId, describe, subject);
   if (problem.count === 1) logger.warn(problem.sentence);
 }

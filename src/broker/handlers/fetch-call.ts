@@ -6,7 +6,8 @@ import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fet
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
 import type { FetchContext, FetchPartition } from '../requests/fetch-session.ts';
-import type { Reply, RequestContext } from '../requests/handler.ts';
+import type { Reply } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, LeaderHints } from './current-leader.ts';
 import {
@@ -37,18 +38,8 @@ const MAX_REMEMBERED_PARTITIONS = 1000;
 /** The parts of the broker that a fetch uses. */
 export type FetchServices = Pick<
   BrokerServices,
-  | 'nodeId'
-  | 'clock'
-  | 'logger'
-  | 'config'
-  | 'image'
-  | 'cluster'
-  | 'replicaManager'
-  | 'networkMemory'
-  | 'turns'
-  | 'fetchSessions'
-  | 'maxFetchWaitMs'
->;
+  'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch'
+> & { readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'turns'> };
 
 /** Serves one Fetch request: reads, waits if there is too little data, reads again, responds. */
 export class FetchCall {
@@ -87,7 +78,7 @@ export class FetchCall {
     if (this.#isFollower && context.meter !== undefined) context.meter.isExempt = true;
     this.#mustLead =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
-    this.#session = services.fetchSessions.newContext<Answer>(
+    this.#session = services.fetch.sessions.newContext<Answer>(
       request,
       context.apiVersion,
       this.#isFollower,
@@ -97,15 +88,15 @@ export class FetchCall {
 
   // A response that the client does not read must not use up the memory of other connections.
   get #limitBytes(): number {
-    const { networkMemory, config } = this.#services;
-    const limitBytes = Math.min(this.#request.maxBytes, config.number('fetch.max.bytes'), networkMemory.shareBytes);
+    const { listeners, config } = this.#services;
+    const limitBytes = Math.min(this.#request.maxBytes, config.number('fetch.max.bytes'), listeners.memory.shareBytes);
     const { meter } = this.#context;
     return meter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, meter.maxFetchBytes);
   }
 
   // A large response must not delay the requests that wait for their turn.
   get #maxBytes(): number {
-    return this.#services.turns.areWanted ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN) : this.#limitBytes;
+    return this.#services.listeners.turns.areWanted ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN) : this.#limitBytes;
   }
 
   // This limit does not shrink while others wait for their turn: a thousand long polls would then be answered at once.
@@ -134,7 +125,7 @@ export class FetchCall {
       this.#respond([]);
       return;
     }
-    const { turns } = this.#services;
+    const { turns } = this.#services.listeners;
     if (turns.isOver && this.#arrivals(LARGE_BYTES).isEnough()) turns.later(() => this.#serveLater());
     else this.#serve();
   }
@@ -193,7 +184,7 @@ export class FetchCall {
   }
 
   #wait(arrivals: FetchArrivals): void {
-    const { replicaManager, maxFetchWaitMs } = this.#services;
+    const { replicaManager, fetch } = this.#services;
     const { maxWaitMs } = this.#request;
     this.#context.meter?.pause();
     replicaManager.purgatory.waitOrComplete(
@@ -202,7 +193,7 @@ export class FetchCall {
         complete: () => this.#respond(this.#readAll(false)),
       },
       arrivals.keys,
-      this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, maxFetchWaitMs),
+      this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs),
       this.#context.link,
     );
   }
@@ -237,7 +228,7 @@ export class FetchCall {
       const follower = this.#isFollower
         ? partition.followerOrThrow(this.#replicaId, requested.currentLeaderEpoch >= 0)
         : undefined;
-      const { take } = this.#services.networkMemory.buffers;
+      const { take } = this.#services.listeners.memory.buffers;
       const read = partition.read(
         fetchOffset,
         lastFetchedEpoch,
@@ -376,7 +367,7 @@ export class FetchCall {
 
   // The session does not see the answers, so the next response has them. A new session is not even created.
   #respondThrottled(answers: readonly Answer[]): void {
-    const { buffers } = this.#services.networkMemory;
+    const { buffers } = this.#services.listeners.memory;
     for (const { chunks } of answers) for (const chunk of chunks) buffers.giveBack(chunk);
     const session = this.#request.sessionEpoch > 0 ? this.#session.respond([]) : undefined;
     this.#reply({ errorCode: ErrorCode[session?.error ?? 'NONE'], sessionId: session?.sessionId ?? 0 });

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
 import { LOOP_COUNT } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { RequestContext } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 /** A request with more topics comes from a tool or a page, and not from a client that reads or writes them. */
@@ -28,11 +28,11 @@ export function noteProblems(services: BrokerServices, context: RequestContext, 
   if (isAnyHere && told !== undefined) noteAddress(services, context, told, isAllHere);
 }
 
-function noteUnknownTopic({ problems, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
+function noteUnknownTopic({ listeners, image, logger }: BrokerServices, context: RequestContext, topic: string): void {
   // A Streams application asks for its internal topics several times before it creates them.
   if (isNamedLikeStreamsTopic(topic) && STREAMS_CLIENT_ID.test(context.clientId)) return;
   const describe = () => `asks for topic ${topic}, which does not exist`;
-  const problem = problems.note('unknown-topic', context.connection, context.clientId, describe, { topic });
+  const problem = listeners.problems.note('unknown-topic', context.connection, context.clientId, describe, { topic });
   if (problem.count !== LOOP_COUNT) return;
   const similar = similarName(
     topic,
@@ -43,7 +43,7 @@ function noteUnknownTopic({ problems, image, logger }: BrokerServices, context: 
 
 /** @param mustCome true when the client can do nothing without coming to this address */
 export function noteAddress(
-  { problems }: BrokerServices,
+  { listeners: { problems } }: BrokerServices,
   { connection, clientId }: RequestContext,
   told: { readonly host?: string | undefined; readonly port?: number | undefined },
   mustCome: boolean,

@@ -1,5 +1,5 @@
 import type { RaftRequestContext } from '../../raft/raft-types.ts';
-import type { RequestContext } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 
 /** The parts of the request context that the raft layer uses. */
 export function raftContext(context: RequestContext): RaftRequestContext {

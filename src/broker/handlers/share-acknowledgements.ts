@@ -6,7 +6,7 @@ import type { Uuid } from '../../base/uuid.ts';
 import { ErrorCode, errorCodeOf, errorInfo } from '../../protocol/error-codes.ts';
 import type { ShareAcknowledgeRequest } from '../../protocol/messages/79-share-acknowledge.ts';
 import { type AcknowledgementBatch, areWellFormed } from '../../share/partition/acknowledgement.ts';
-import type { RequestContext } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, type LeaderHints } from './current-leader.ts';
 import { requireShareGroups } from './share-group-feature.ts';
@@ -41,7 +41,7 @@ export function shareMemberOf(
 
 /** Applies the acknowledgements of a request, and calls `done`, now or later, when all are written or refused. */
 export function acknowledgeAll(
-  { image, replicaManager, shareDelivery }: BrokerServices,
+  { image, replicaManager, share: { delivery } }: BrokerServices,
   { access }: RequestContext,
   { groupId, memberId }: ShareMember,
   { topics, isRenewAck }: ShareAcknowledgeRequest,
@@ -59,7 +59,7 @@ export function acknowledgeAll(
   const acknowledge = (topic: string, index: number, result: Acknowledged): void => {
     hasWork = true;
     const partition = replicaManager.get(topic, index);
-    const share = partition && shareDelivery.find(groupId, partition)?.share;
+    const share = partition && delivery.find(groupId, partition)?.share;
     if (share === undefined) {
       // Kafka says so even when the partition has another leader (SharePartitionManager.acknowledge).
       result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

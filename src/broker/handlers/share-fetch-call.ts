@@ -8,7 +8,8 @@ import type { ShareFetchRequest, shareFetchResponse } from '../../protocol/messa
 import type { AcquiredRecords } from '../../share/partition/acquisition.ts';
 import { sizeOf } from '../../share/partition/window.ts';
 import type { WaitingRequest } from '../partitions/purgatory.ts';
-import type { Reply, RequestContext } from '../requests/handler.ts';
+import type { Reply } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import type { DeliveredRecords, ShareLeader } from '../share/share-leader.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH, type SessionPartition, type ShareSession } from '../share/share-session.ts';
@@ -69,7 +70,7 @@ export class ShareFetchCall implements WaitingRequest {
   get #limitBytes(): number {
     const { request, services, context } = this.#options;
     const maxBytes = Math.min(request.maxBytes, context.meter?.maxFetchBytes ?? request.maxBytes);
-    return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.networkMemory.shareBytes);
+    return Math.min(maxBytes, services.config.number('fetch.max.bytes'), services.listeners.memory.shareBytes);
   }
 
   runAfter(acknowledged: ByPartition<Acknowledged>): void {
@@ -93,7 +94,7 @@ export class ShareFetchCall implements WaitingRequest {
         reply.fail(error);
       }
     };
-    if (services.turns.isOver) services.turns.later(start);
+    if (services.listeners.turns.isOver) services.listeners.turns.later(start);
     else start();
   }
 
@@ -102,7 +103,7 @@ export class ShareFetchCall implements WaitingRequest {
     if (request.shareSessionEpoch === FINAL_EPOCH) session.close();
     if (session.isOpen && !request.isRenewAck && context.link.isConnected()) this.#findSources();
     const waitedMs = services.clock.monotonicMs() - context.receivedAtMs;
-    const waitMs = Math.ceil(Math.min(request.maxWaitMs, services.maxFetchWaitMs) - waitedMs);
+    const waitMs = Math.ceil(Math.min(request.maxWaitMs, services.fetch.maxFetchWaitMs) - waitedMs);
     this.#minBytes = Math.min(request.minBytes, this.#limitBytes);
     this.#loadsAll = this.#sources.every(({ leader }) => leader.share === undefined);
     if (this.#sources.length === 0 || this.isReady()) this.complete();
@@ -128,7 +129,7 @@ export class ShareFetchCall implements WaitingRequest {
           this.#report(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         } else if (maxRecords !== 0 && maxBytes > 0) {
           const partition = services.replicaManager.getOrThrow(topicName, index);
-          this.#sources.push({ entry, leader: services.shareDelivery.findOrLoad(groupId, partition), sizeBytes: 0 });
+          this.#sources.push({ entry, leader: services.share.delivery.findOrLoad(groupId, partition), sizeBytes: 0 });
         }
       } catch (error) {
         this.#fail(entry, error);
@@ -172,7 +173,7 @@ export class ShareFetchCall implements WaitingRequest {
     if (session.isOpen && !isOvertaken && mayFetch) this.#deliver();
     reply({
       errorCode: isOvertaken ? ErrorCode.INVALID_SHARE_SESSION_EPOCH : ErrorCode.NONE,
-      acquisitionLockTimeoutMs: services.shareDelivery.settings(groupId).lockDurationMs,
+      acquisitionLockTimeoutMs: services.share.delivery.settings(groupId).lockDurationMs,
       responses: [...this.#answers].map(([topicId, answers]) => ({ topicId, partitions: [...answers.values()] })),
       nodeEndpoints: this.#hints.endpoints,
     });
@@ -187,7 +188,9 @@ export class ShareFetchCall implements WaitingRequest {
       batchSize,
       isRecordLimit: shareAcquireMode === RECORD_LIMIT,
     };
-    const maxBytes = services.turns.areWanted ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN) : this.#limitBytes;
+    const maxBytes = services.listeners.turns.areWanted
+      ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN)
+      : this.#limitBytes;
     let sizeBytes = 0;
     for (const { entry, leader } of this.#sources) {
       if (leader.error !== undefined) this.#fail(entry, leader.error);

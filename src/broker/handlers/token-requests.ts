@@ -2,7 +2,7 @@
 import type { Fields } from '../../protocol/schema.ts';
 import { mayManageTokens } from '../../security/delegation-tokens.ts';
 import type { PassedOn } from '../peers/forwarder.ts';
-import type { RequestContext } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
 const FIRST_VERSION_WITH_REQUESTER = 3;
@@ -28,6 +28,6 @@ export function executeAtController<Q extends Fields, P extends Fields, R extend
   services: BrokerServices,
   call: PassedOn<Q, P, R>,
 ): void {
-  if (call.context.listener.type === 'controller') call.local(services.controller, call.reply);
-  else services.forwarder.passOn(call);
+  if (call.context.connection.listener.type === 'controller') call.local(services.kraft.controller, call.reply);
+  else services.kraft.forwarder.passOn(call);
 }

@@ -1,27 +1,19 @@
-import type { Clock, Timer } from '../../base/clock.ts';
+import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { BrokerRegistrationRequest } from '../../protocol/messages/62-broker-registration.ts';
 import type { BrokerHeartbeatResponseInput } from '../../protocol/messages/63-broker-heartbeat.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 
-export interface BrokerLifecycleOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface BrokerLifecycleOptions extends FromNode<'clock' | 'logger' | 'config'> {
   readonly channel: Pick<ControllerChannel, 'registerBroker' | 'heartbeat'>;
   /** The current registration data of this broker. */
   registration(): BrokerRegistrationRequest;
-  /** `broker.heartbeat.interval.ms`. */
-  readonly heartbeatIntervalMs: number;
-  /** `initial.broker.registration.timeout.ms`. */
-  readonly registrationTimeoutMs: number;
-  /** `log.dir.failure.timeout.ms`. */
-  readonly directoryFailureTimeoutMs: number;
   cordonedDirectories(): Uuid[];
   /** The offset of the last metadata record that was applied. */
   metadataOffset(): number;
-  /** Called once when the broker knows all metadata up to its registration, and may load its logs. */
+  /** Called once when the broker knows all metadata up to its registration, and may load its logs. The broker is ready afterwards. */
   readonly onCaughtUp: () => void;
   /** Called once when the controller unfences the broker, so that it may serve clients. */
   readonly onUnfenced: () => void;
@@ -42,6 +34,7 @@ const RETRIABLE: ReadonlySet<string> = new Set([
  */
 export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions;
+  readonly #registrationTimeoutMs: number;
   #brokerEpoch = -1;
   #isCaughtUp = false;
   #wantsFence = true;
@@ -62,6 +55,7 @@ export class BrokerLifecycle {
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
+    this.#registrationTimeoutMs = options.config.number('initial.broker.registration.timeout.ms');
   }
 
   /** The epoch of this incarnation's registration; -1 before it is registered. */
@@ -81,7 +75,7 @@ export class BrokerLifecycle {
   /** Starts the registration; does nothing when it was started before. */
   start(): void {
     if (this.#registrationDeadlineMs !== 0) return;
-    this.#registrationDeadlineMs = this.#options.clock.monotonicMs() + this.#options.registrationTimeoutMs;
+    this.#registrationDeadlineMs = this.#options.clock.monotonicMs() + this.#registrationTimeoutMs;
     this.#register();
   }
 
@@ -99,18 +93,18 @@ export class BrokerLifecycle {
         this.#brokerEpoch = answer.brokerEpoch ?? -1;
         this.#heartbeat();
       },
-      this.#options.registrationTimeoutMs,
+      this.#registrationTimeoutMs,
     );
   }
 
   #registrationFailed(error: KafkaError): void {
-    const { clock, onFatal, registrationTimeoutMs } = this.#options;
+    const { clock, onFatal } = this.#options;
     if (!RETRIABLE.has(error.errorName)) {
       onFatal(new KafkaError(error.errorName, `the controller refused to register this broker: ${error.message}`));
       return;
     }
     if (clock.monotonicMs() >= this.#registrationDeadlineMs) {
-      const what = `the broker could not be registered within ${registrationTimeoutMs} ms`;
+      const what = `the broker could not be registered within ${this.#registrationTimeoutMs} ms`;
       onFatal(new KafkaError('REQUEST_TIMED_OUT', `${what}; the last answer was ${error.errorName}`));
       return;
     }
@@ -123,12 +117,6 @@ export class BrokerLifecycle {
     this.#heartbeatSoon(0);
   }
 
-  /** Called when the broker has loaded its logs and wants to be unfenced. */
-  ready(): void {
-    this.#wantsFence = false;
-    this.#heartbeatSoon(0);
-  }
-
   /** Asks the controller to fence or unfence a ready broker. A fenced broker loses all its leaderships. */
   fence(isFenced: boolean): void {
     this.#wantsFence = isFenced;
@@ -137,7 +125,8 @@ export class BrokerLifecycle {
 
   /** Reports at once to the controller that the disk of a data dir has failed. */
   directoryFailed(directoryId: Uuid): void {
-    const { clock, directoryFailureTimeoutMs, onFatal } = this.#options;
+    const { clock, config, onFatal } = this.#options;
+    const directoryFailureTimeoutMs = config.number('log.dir.failure.timeout.ms');
     this.#offlineDirectories.push(directoryId);
     // The partitions get no other leader until the controller knows about the failure, or this broker is gone.
     this.#directoryTimer ??= clock.schedule(directoryFailureTimeoutMs, () => {
@@ -226,7 +215,7 @@ export class BrokerLifecycle {
     );
   }
 
-  #scheduleNext(delayMs = this.#options.heartbeatIntervalMs): void {
+  #scheduleNext(delayMs = this.#options.config.number('broker.heartbeat.interval.ms')): void {
     if (this.#isClosed) return;
     if (this.#needsHeartbeat) this.#heartbeat();
     else if (!this.#isHeartbeatPending) this.#heartbeatSoon(delayMs);
@@ -240,6 +229,7 @@ export class BrokerLifecycle {
     if (isCaughtUp && !this.#isCaughtUp) {
       this.#isCaughtUp = true;
       this.#options.onCaughtUp();
+      this.fence(false);
     }
     if (!isFenced && !this.#isUnfenced) {
       this.#isUnfenced = true;

@@ -1,14 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { StateName } from '../../raft/election/epoch-state.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { BrokerLifecycle } from './broker-lifecycle.ts';
 
-export interface ControlledShutdownOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
+export interface ControlledShutdownOptions extends FromNode<'nodeId' | 'clock' | 'image'> {
   readonly raft: RaftNode;
-  readonly image: MetadataImage;
   readonly lifecycle: BrokerLifecycle;
   /** True when the broker has failed, e.g. because of its disk; the shutdown then waits for nothing. */
   hasFailed(): boolean;

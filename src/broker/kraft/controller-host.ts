@@ -1,27 +1,16 @@
-import type { Clock } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Random } from '../../base/random.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { DiskLimits } from '../../metadata/controller/topics/topic-folders.ts';
-import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { LeaderAndEpoch } from '../../raft/raft-types.ts';
+import type { FromNode } from '../config/node-context.ts';
 
-export interface ControllerHostOptions {
-  readonly nodeId: number;
-  readonly clusterId: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
+export interface ControllerHostOptions
+  extends FromNode<
+    'nodeId' | 'clusterId' | 'incarnationId' | 'clock' | 'random' | 'logger' | 'config' | 'loader' | 'reserves'
+  > {
   readonly raft: RaftNode;
-  readonly loader: MetadataLoader;
-  readonly reserves: { readonly isFull: boolean };
   readonly logManager: { readonly disks: DiskLimits };
-  /** The incarnation id of the broker in this process. */
-  readonly incarnationId: string;
   /** Called when this node leads the quorum but cannot be the active controller: it lacks a feature of the cluster. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -30,22 +19,13 @@ export interface ControllerHostOptions {
 export class ControllerHost {
   readonly #options: ControllerHostOptions;
   #bootstrapRecords: MetadataRecord[] | undefined;
-  readonly #controller: ControllerApi;
+  /** The controller; it replies NOT_CONTROLLER while it is not active. */
+  readonly controller: ControllerApi;
 
   constructor(options: ControllerHostOptions) {
     this.#options = options;
-    this.#controller = this.#create();
-  }
-
-  /** The controller; it replies NOT_CONTROLLER while it is not active. */
-  get controller(): ControllerApi {
-    return this.#controller;
-  }
-
-  #create(): ControllerApi {
-    const { nodeId, clusterId, clock, random, logger, config, raft, incarnationId, logManager, reserves } =
-      this.#options;
-    const controller = new ControllerApi({
+    const { nodeId, clusterId, clock, random, logger, config, raft, incarnationId, logManager, reserves } = options;
+    this.controller = new ControllerApi({
       nodeId,
       clusterId,
       clock,
@@ -63,8 +43,7 @@ export class ControllerHost {
       },
       bootstrapRecords: () => this.#bootstrapRecords,
     });
-    controller.ownBrokerIncarnationId = incarnationId;
-    return controller;
+    this.controller.ownBrokerIncarnationId = incarnationId;
   }
 
   /** Sets the records that the folder was formatted with. */
@@ -75,11 +54,11 @@ export class ControllerHost {
   leaderChanged({ leaderId, epoch }: LeaderAndEpoch): void {
     const { nodeId, raft, loader, onFatal } = this.#options;
     if (leaderId !== nodeId) {
-      this.#controller.deactivate();
+      this.controller.deactivate();
       return;
     }
     try {
-      this.#controller.activate(epoch, loader.image, loader.isInTransaction);
+      this.controller.activate(epoch, loader.image, loader.isInTransaction);
     } catch (error) {
       raft.resign(epoch);
       onFatal(error);
@@ -88,10 +67,10 @@ export class ControllerHost {
 
   /** Called when the loader has applied more of the committed log. */
   committed(): void {
-    this.#controller.handleCommitted(this.#options.loader.lastAppliedOffset);
+    this.controller.handleCommitted(this.#options.loader.lastAppliedOffset);
   }
 
   close(): void {
-    this.#controller.deactivate();
+    this.controller.deactivate();
   }
 }

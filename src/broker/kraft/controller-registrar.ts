@@ -1,14 +1,10 @@
-import type { Clock, Timer } from '../../base/clock.ts';
+import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { ControllerRegistrationRequest } from '../../protocol/messages/70-controller-registration.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 
-export interface ControllerRegistrarOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly image: MetadataImage;
+export interface ControllerRegistrarOptions extends FromNode<'clock' | 'logger' | 'image'> {
   readonly channel: Pick<ControllerChannel, 'registerController'>;
   registration(): ControllerRegistrationRequest;
 }

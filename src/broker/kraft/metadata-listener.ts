@@ -1,16 +1,10 @@
-import type { Clock, Timer } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
-import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
+import type { Timer } from '../../base/clock.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { CommittedBatch, LeaderAndEpoch, RaftListener, SnapshotContent } from '../../raft/raft-types.ts';
+import type { FromNode } from '../config/node-context.ts';
 
-export interface MetadataListenerOptions {
+export interface MetadataListenerOptions extends FromNode<'clock' | 'logger' | 'config' | 'loader'> {
   readonly raft: RaftNode;
-  readonly loader: MetadataLoader;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
   /** Called with the records that the folder was formatted with. The first active controller writes them into the log. */
   readonly onBootstrap: (values: readonly Buffer[]) => void;
   readonly onLeaderChange: (leader: LeaderAndEpoch) => void;

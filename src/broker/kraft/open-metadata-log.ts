@@ -1,16 +1,25 @@
 import { join } from 'node:path';
+import type { Logger } from '../../base/logger.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
+import type { Uuid } from '../../base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { NodeNetwork } from '../../network/node-network.ts';
 import { raftConfigFrom } from '../../raft/raft-config.ts';
 import { RaftNode } from '../../raft/raft-node.ts';
 import type { RaftEndpoint } from '../../raft/raft-types.ts';
-import type { InitialController } from '../broker-options.ts';
 import type { HostAndPort, NodeConfig } from '../config/node-config.ts';
-import type { NodeContext } from '../node-parts.ts';
+import type { NodeContext } from '../config/node-context.ts';
 import { NetworkRaftTransport } from '../peers/raft-transport.ts';
 import { type DataDirs, METADATA_DIRECTORY, type NewQuorum, storageError } from '../storage/data-dir.ts';
+
+/** A first voter of a new cluster's quorum, as in `--initial-controllers ID@HOST:PORT:DIRECTORY_ID`. */
+export interface InitialController {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  readonly directoryId: Uuid;
+}
 
 const DEFAULT_CONTROLLER_PORT = 9093;
 
@@ -80,10 +89,11 @@ export interface MetadataLogOptions {
 
 /** Opens a node's metadata log and its replication: as a voter, or as an observer on a node without the controller role. */
 export function openMetadataLog(context: NodeContext, options: MetadataLogOptions): RaftNode {
-  const { fileSystem, clock, random, logger, config, node, controllerAddresses } = context;
+  const { fileSystem, clock, random, loggers, config, node, controllerAddresses } = context;
+  const logger = loggers.of('raft');
   const { dataDirs, network, logManager, portOf, onFatal } = options;
   const isController = node.roles.has('controller');
-  restrictMetadata(context);
+  restrictMetadata(context, logger);
   const moved = new Map<string, HostAndPort>();
   const raft = new RaftNode({
     nodeId: node.nodeId,
@@ -119,7 +129,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
 }
 
 /** The metadata log of a protected node has SCRAM credentials, tokens and passwords, so only its owner may read it. */
-function restrictMetadata({ node, fileSystem, logger }: NodeContext): void {
+function restrictMetadata({ node, fileSystem }: NodeContext, logger: Logger): void {
   const isOpen = node.listeners.every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT');
   if (isOpen && node.authorizer === undefined) return;
   const folder = join(node.metadataLogDir, METADATA_DIRECTORY);

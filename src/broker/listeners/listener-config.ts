@@ -141,3 +141,19 @@ function checkRoles({ roles, listeners: text }: ListenerOptionTexts, listeners: 
     throw invalid('listeners', text, 'a node whose process.roles is broker cannot have a controller listener');
   }
 }
+
+/** The first broker listener, or the first listener if there is none. Throws INVALID_CONFIG when there are no listeners. */
+export function firstListener(listeners: readonly ListenerConfig[]): ListenerConfig {
+  const listener = listeners.find(({ type }) => type === 'broker') ?? listeners[0];
+  if (listener === undefined) throw new KafkaError('INVALID_CONFIG', 'there is no listener');
+  return listener;
+}
+
+/** The `host:port` of a listener for clients on this machine. */
+export function clientAddress(
+  { name, boundHost, advertised }: ListenerConfig,
+  portOf: (listenerName: string) => number,
+): string {
+  const host = advertised?.host || boundHost || 'localhost';
+  return `${host.includes(':') ? `[${host}]` : host}:${advertised?.port || portOf(name)}`;
+}

@@ -107,10 +107,10 @@ export class Listeners {
 
   constructor(options: ListenersOptions) {
     this.#options = options;
-    const limits = connectionLimits(options.config);
+    const { listen, config, clock, logger } = options;
+    const limits = connectionLimits(config);
     this.#quotas = { broker: new ConnectionQuotas(limits), controller: new ConnectionQuotas(limits) };
-    const { listen, clock, logger } = options;
-    const memory = new NetworkMemory(networkMemoryBytes(options.config), clock);
+    const memory = new NetworkMemory(networkMemoryBytes(config), clock);
     const turns = new Turns(clock);
     this.memory = memory;
     this.turns = turns;
@@ -118,7 +118,7 @@ export class Listeners {
     this.problems = problems;
     const handleFrame: FrameHandler = (frame, connection, sink, link) =>
       this.handleFrame(frame, connection, sink, link);
-    const clientQuotas = new ClientQuotas(...quotaWindows(options.config));
+    const clientQuotas = new ClientQuotas(...quotaWindows(config));
     this.clientQuotas = clientQuotas;
     const rates = { broker: new SampledRate(clientQuotas.windows), controller: new SampledRate(clientQuotas.windows) };
     const hasClientListener = options.listeners.filter(({ type }) => type === 'broker').length > 1;
@@ -128,7 +128,15 @@ export class Listeners {
       const httpAcceptor = () => (info.type === 'broker' ? this.httpAcceptor : undefined);
       const tlsAcceptor = options.tlsAcceptors?.get(info.name);
       const nodeRate = isForBrokersAlone ? undefined : rates[info.type];
-      const throttle = new AcceptThrottle({ ...options, listenerName: info.name, nodeRate, clientQuotas, problems });
+      const throttle = new AcceptThrottle({
+        listenerName: info.name,
+        nodeRate,
+        clientQuotas,
+        config,
+        problems,
+        clock,
+        logger,
+      });
       this.acceptThrottles.set(info.name, throttle);
       const logins = options.logins.get(info.name);
       return new Listener({

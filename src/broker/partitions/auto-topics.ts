@@ -1,15 +1,11 @@
-import type { Callback } from '../../base/callback.ts';
-import type { Clock } from '../../base/clock.ts';
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
-import { isRefusalOfDisk } from '../../metadata/controller/topics/topic-folders.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
-import { errorNameOf } from '../../protocol/error-codes.ts';
-import type { CreateTopicsResponseInput } from '../../protocol/messages/19-create-topics.ts';
+import { unifyCollisionCharacters } from '../../metadata/topic-name.ts';
+import { ErrorCode, errorNameOf } from '../../protocol/error-codes.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
-import type { CreatableTopic } from '../peers/topic-creation.ts';
+import type { ControllerChannel } from '../peers/controller-channel.ts';
+import { type CreatableTopic, createTopics } from '../peers/topic-creation.ts';
 import type { Purgatory } from './purgatory.ts';
 
 /** Creating a topic takes a few milliseconds. It takes longer without a quorum; the client then asks again. */
@@ -61,14 +57,10 @@ export interface TopicRefusal {
   readonly retryAtMs: number;
 }
 
-export interface AutoTopicsOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
-  /** Called with the image when topics were created. */
+export interface AutoTopicsOptions extends FromNode<'clock' | 'logger' | 'config' | 'image'> {
+  /** It is touched with the image when topics were created. */
   readonly purgatory: Purgatory;
-  readonly create: (topics: readonly CreatableTopic[], reply: Callback<CreateTopicsResponseInput>) => void;
+  readonly channel: Pick<ControllerChannel, 'createTopics'>;
 }
 
 /** Creates topics on first use: topics that clients request, and the broker's internal topics. */
@@ -121,6 +113,7 @@ export class AutoTopics {
     return refusals;
   }
 
+  /** True when the last automatic creation of a topic failed because the disk cannot have its folders. */
   isUnstorable(name: string): boolean {
     return this.#unstorable.has(name);
   }
@@ -130,18 +123,20 @@ export class AutoTopics {
   }
 
   #create(topics: readonly CreatableTopic[], onRefused?: (name: string, reason: string) => void): void {
-    const { image, logger, purgatory } = this.#options;
+    const { image, logger, purgatory, channel } = this.#options;
     const missing = topics.map(({ name = '' }) => name);
     if (missing.length === 0) return;
     for (const name of missing) {
       this.#inFlight.add(name);
       this.#unstorable.delete(name);
     }
+    const invalidNames: string[] = [];
     const settle = (): void => {
       for (const name of missing) this.#inFlight.delete(name);
+      this.#noteUnstorable(invalidNames);
       purgatory.touch(image);
     };
-    this.#options.create(topics, (response) => {
+    createTopics(channel, topics, (response) => {
       if (response instanceof KafkaError) {
         settle();
         for (const name of missing) onRefused?.(name, response.message);
@@ -158,11 +153,20 @@ export class AutoTopics {
         const reason = errorMessage ?? errorNameOf(errorCode);
         logger.warn(`topic ${name} was not created automatically: ${reason}`);
         onRefused?.(name, reason);
-        if (this.#unstorable.size >= MAX_REFUSALS) this.#unstorable.clear();
-        if (isRefusalOfDisk(reason)) this.#unstorable.add(name);
+        if (errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) invalidNames.push(name);
       }
       purgatory.waitOrComplete({ isReady, complete: settle }, [image], MAX_WAIT_MS);
     });
+  }
+
+  // The controller calls a legal name invalid for two reasons: it collides with a topic's name, or a disk cannot store it.
+  #noteUnstorable(invalidNames: readonly string[]): void {
+    if (invalidNames.length === 0) return;
+    const taken = new Set(Array.from(this.#options.image.topics(), ({ name }) => unifyCollisionCharacters(name)));
+    for (const name of invalidNames) {
+      if (this.#unstorable.size >= MAX_REFUSALS) this.#unstorable.clear();
+      if (!taken.has(unifyCollisionCharacters(name))) this.#unstorable.add(name);
+    }
   }
 
   #definition(name: string): CreatableTopic {

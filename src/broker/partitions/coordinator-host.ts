@@ -24,8 +24,7 @@ interface Unconfirmed {
 export interface CoordinatorHostOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Returns the replica manager. It is created after this host, because it reports leadership changes to the host. */
-  replicaManager(): ReplicaManager;
+  readonly replicaManager: ReplicaManager;
 }
 
 type HostedRuntime = Pick<
@@ -68,13 +67,13 @@ export class CoordinatorHost {
   /** Returns the function that appends a coordinator's records to its topic. */
   appenderTo(topic: string): AppendRecords {
     return (index, records, onCommitted, transaction) =>
-      this.#append(this.#options.replicaManager().getOrThrow(topic, index), records, onCommitted, transaction);
+      this.#append(this.#options.replicaManager.getOrThrow(topic, index), records, onCommitted, transaction);
   }
 
   /** Deletes committed records that newer ones have replaced. The newer ones are synced first, to survive a power loss. */
   deleteRecords(topic: string, index: number, offset: number): void {
     try {
-      const partition = this.#options.replicaManager().getOrThrow(topic, index);
+      const partition = this.#options.replicaManager.getOrThrow(topic, index);
       if (offset <= partition.log.logStartOffset) return;
       partition.log.flush();
       partition.deleteRecords(offset);
@@ -89,7 +88,7 @@ export class CoordinatorHost {
     onCommitted: (error?: KafkaError) => void,
     transaction: VerifiedProducer | undefined,
   ): number {
-    const replicaManager = this.#options.replicaManager();
+    const { replicaManager } = this.#options;
     const codec = codecName(this.#loadOptions.get(partition.topic)?.codecId ?? 0);
     const batch = buildCoordinatorBatch(records, this.#options.clock.nowMs(), transaction, codec);
     const verificationGuard = transaction?.verificationGuard;
@@ -111,7 +110,7 @@ export class CoordinatorHost {
     this.#unconfirmed.set(partition, [{ requiredOffset, onCommitted }]);
     this.#stopWatching.set(
       partition,
-      this.#options.replicaManager().watch(partition, () => this.#confirm(partition)),
+      this.#options.replicaManager.watch(partition, () => this.#confirm(partition)),
     );
   }
 

@@ -1,12 +1,8 @@
-import type { Clock, Timer } from '../../base/clock.ts';
-import type { Logger } from '../../base/logger.ts';
+import type { Timer } from '../../base/clock.ts';
 import { isDiskFull } from '../../base/system/files/disk-error.ts';
-import type { FileSystem } from '../../base/system/files/file-system.ts';
+import type { FromNode } from '../config/node-context.ts';
 
-export interface FullDiskOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly fileSystem: FileSystem;
+export interface FullDiskOptions extends FromNode<'clock' | 'logger' | 'fileSystem'> {
   /** The data dirs without a failure. */
   directories(): Iterable<string>;
   /** True when another broker could lead a partition that this one leads. */

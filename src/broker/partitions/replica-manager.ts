@@ -1,14 +1,13 @@
-import type { Clock, Timer } from '../../base/clock.ts';
+import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { UNASSIGNED_DIRECTORY, type Uuid } from '../../base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory } from '../../log/log-manager-options.ts';
 import type { AppendOptions, AppendResult } from '../../log/partition-log-types.ts';
 import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts';
+import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
 import { DiskErrorLog } from './disk-errors.ts';
 import { FullDisk } from './full-disk.ts';
@@ -28,20 +27,13 @@ const STORAGE_BACKOFF_MS = 5000;
 /** The delay when the folder of a deleted log with the same name is still in the way. */
 const RENAME_BACKOFF_MS = 10;
 
-export interface ReplicaManagerOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly fileSystem: FileSystem;
+export interface ReplicaManagerOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'fileSystem' | 'image'> {
   readonly logManager: LogManager;
-  readonly image: MetadataImage;
   readonly replication: Replication;
   readonly replicaLagTimeMaxMs: number;
   brokerEpoch(): number;
   minInsyncReplicas(topic: string): number;
   fence(isFenced: boolean): void;
-  /** Called when this broker becomes or is no longer the leader of a partition. */
-  readonly onLeadership: (partition: Partition, isLeader: boolean) => void;
 }
 
 /**
@@ -63,23 +55,28 @@ export class ReplicaManager {
   readonly writers = new WriterHistory();
   readonly traffic = new TopicTraffic();
   readonly #fullDisk: FullDisk;
+  readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
   #creationTimer: Timer | undefined;
   #isShutDown = false;
 
   constructor(options: ReplicaManagerOptions) {
+    const { nodeId, clock, logger } = options;
     this.#options = options;
     this.#fullDisk = new FullDisk({
-      ...options,
+      clock,
+      logger,
+      fileSystem: options.fileSystem,
+      fence: options.fence,
       directories: () => options.logManager.directoryIds.keys(),
       canOthersLead: () => this.#canOthersLead(),
     });
-    this.diskErrors = new DiskErrorLog(options.clock, options.logger, (error) => this.#fullDisk.refused(error));
-    this.purgatory = new Purgatory(options.clock, options.logger);
+    this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.refused(error));
+    this.purgatory = new Purgatory(clock, logger);
     this.replication = options.replication;
     this.#environment = {
-      nodeId: options.nodeId,
-      clock: options.clock,
-      logger: options.logger,
+      nodeId,
+      clock,
+      logger,
       traffic: this.traffic,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       minInsyncReplicas: options.minInsyncReplicas,
@@ -106,6 +103,15 @@ export class ReplicaManager {
       listeners.delete(listener);
       if (listeners.size === 0) this.#highWatermarkListeners.delete(partition);
     };
+  }
+
+  /** Calls `listener` when this broker becomes or is no longer the leader of a partition. */
+  onLeadership(listener: (partition: Partition, isLeader: boolean) => void): void {
+    this.#leadershipListeners.push(listener);
+  }
+
+  #leadershipChanged(partition: Partition, isLeader: boolean): void {
+    for (const listener of this.#leadershipListeners) listener(partition, isLeader);
   }
 
   /** The partition, if this broker has a replica of it. */
@@ -305,15 +311,15 @@ export class ReplicaManager {
 
   #lead(partition: Partition, registration: PartitionRegistration): void {
     this.replication.fetchers.unfollow(partition);
-    if (partition.becomeLeader(registration)) this.#options.onLeadership(partition, true);
+    if (partition.becomeLeader(registration)) this.#leadershipChanged(partition, true);
   }
 
   #follow(partition: Partition, registration: PartitionRegistration): void {
-    const { nodeId, image, onLeadership } = this.#options;
+    const { nodeId, image } = this.#options;
     const { fetchers } = this.replication;
     const wasLeader = partition.isLeader;
     partition.becomeFollower(registration);
-    if (wasLeader && !partition.isLeader) onLeadership(partition, false);
+    if (wasLeader && !partition.isLeader) this.#leadershipChanged(partition, false);
     const isLeaving = image.brokers.get(nodeId)?.inControlledShutdown === true;
     // During a controlled shutdown, a replica outside the ISR stops fetching. Otherwise it would join the ISR again.
     if (isLeaving && !registration.isr.includes(nodeId)) fetchers.unfollow(partition);
@@ -362,7 +368,7 @@ export class ReplicaManager {
     const wasLeader = partition.isLeader;
     const { registration, partitionEpoch } = partition;
     partition.becomeFollower({ ...registration, partitionEpoch, leader: -1 });
-    if (wasLeader) this.#options.onLeadership(partition, false);
+    if (wasLeader) this.#leadershipChanged(partition, false);
   }
 
   /** Appends records of this broker itself, e.g. group records, in one atomic write. */

@@ -8,12 +8,10 @@ import { encodeRequest, readResponseHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import { THIS_NODE } from '../../security/principal.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
 
-export interface BrokerChannelOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly image: MetadataImage;
+export interface BrokerChannelOptions extends FromNode<'nodeId' | 'clock' | 'image'> {
   readonly network: Pick<NodeNetwork, 'link'>;
   readonly interBrokerListenerName: string;
   /** The time limit of a request to another broker. */
@@ -42,7 +40,7 @@ export class BrokerChannel {
   constructor(clientId: string, options: BrokerChannelOptions) {
     this.#clientId = clientId;
     this.#options = options;
-    this.#ownConnection = ownConnection(clientId, options);
+    this.#ownConnection = ownConnection(clientId, options.clock, options.interBrokerListenerName);
   }
 
   /** The leader of a partition; undefined when it has none or does not exist. */
@@ -63,13 +61,13 @@ export class BrokerChannel {
     done: Callback<DecodedFields<P>>,
   ): void {
     if (this.#isClosed) return;
-    const { nodeId, network, requestTimeoutMs } = this.#options;
+    const { nodeId, image, network, interBrokerListenerName, requestTimeoutMs } = this.#options;
     if (brokerId === nodeId) {
       this.#soon(() => this.#sendToSelf(request, response, body, (result) => this.#soon(() => done(result))));
       return;
     }
     const link = getOrInsert(this.#links, brokerId, () =>
-      network.link(this.#clientId, () => this.#addressOf(brokerId)),
+      network.link(this.#clientId, () => brokerAddress(image, brokerId, interBrokerListenerName)),
     );
     link.send(request, response, body, requestTimeoutMs, (result) => {
       if (!this.#isClosed) done(result.error === undefined ? result.response : result.error);
@@ -104,23 +102,40 @@ export class BrokerChannel {
     }
   }
 
-  #addressOf(id: number): NodeAddress | undefined {
-    const { image, interBrokerListenerName } = this.#options;
-    const endpoint = image.brokers.get(id)?.listeners.find(({ name }) => name === interBrokerListenerName);
-    return endpoint === undefined ? undefined : { id, host: endpoint.host, port: endpoint.port };
-  }
-
   close(): void {
     this.#isClosed = true;
     for (const link of this.#links.values()) link.close();
   }
 }
 
+/** The channels of one broker, one for each purpose. */
+export class BrokerChannels {
+  readonly #options: BrokerChannelOptions;
+  readonly #channels: BrokerChannel[] = [];
+
+  constructor(options: BrokerChannelOptions) {
+    this.#options = options;
+  }
+
+  open(purpose: string): BrokerChannel {
+    const channel = new BrokerChannel(`broker-${this.#options.nodeId}-${purpose}`, this.#options);
+    this.#channels.push(channel);
+    return channel;
+  }
+
+  close(): void {
+    for (const channel of this.#channels) channel.close();
+  }
+}
+
+/** The address of a broker on one of its listeners; undefined when it is not registered with that listener. */
+export function brokerAddress(image: MetadataImage, id: number, listenerName: string): NodeAddress | undefined {
+  const endpoint = image.brokers.get(id)?.listeners.find(({ name }) => name === listenerName);
+  return endpoint === undefined ? undefined : { id, host: endpoint.host, port: endpoint.port };
+}
+
 /** The connection of a request that a broker sends to itself. */
-export function ownConnection(
-  clientId: string,
-  { clock, interBrokerListenerName }: Pick<BrokerChannelOptions, 'clock' | 'interBrokerListenerName'>,
-): ConnectionInfo {
+export function ownConnection(clientId: string, clock: Clock, interBrokerListenerName: string): ConnectionInfo {
   return {
     id: clientId,
     localAddress: '127.0.0.1',

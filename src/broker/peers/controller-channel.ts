@@ -36,7 +36,7 @@ export interface ControllerChannelOptions {
   readonly clock: Clock;
   readonly network: NodeNetwork;
   /** The controller in this process; replies NOT_CONTROLLER while it is not active. */
-  controller(): ControllerApi;
+  readonly controller: ControllerApi;
   /** The leader of the quorum and the address of its controller listener; undefined while it is unknown. */
   leader(): RaftDestination | undefined;
 }
@@ -143,8 +143,8 @@ export class ActiveControllerChannel implements ControllerChannel {
       else if (RETRIED.has(result.errorName)) this.#wait(call);
       else call.fail(result);
     };
-    if (controller().isActive) {
-      question.local(controller(), answered);
+    if (controller.isActive) {
+      question.local(controller, answered);
       return;
     }
     const destination = leader();

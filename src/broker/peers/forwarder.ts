@@ -6,17 +6,14 @@ import type { NodeLink } from '../../network/node-network.ts';
 import type { PeerResult } from '../../network/peer-connection.ts';
 import { defaultPrincipalData } from '../../protocol/control-records.ts';
 import { ErrorCode, errorNameOf } from '../../protocol/error-codes.ts';
-import { decodeWhole, encodeRequest, readResponseHeader } from '../../protocol/header.ts';
+import { decodeWhole, encodeRequest, type RequestHeader, readResponseHeader } from '../../protocol/header.ts';
 import { type EnvelopeResponse, envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import { Writer } from '../../protocol/writer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
-import type { ResponseSink } from '../listeners/connection-info.ts';
-import type { RegisteredHandler, RequestContext } from '../requests/handler.ts';
-import type { BrokerServices } from '../requests/services.ts';
-import { throttleForwarded } from '../requests/throttling.ts';
-import type { ActiveControllerChannel } from './controller-channel.ts';
+import type { ConnectionInfo } from '../listeners/connection-info.ts';
+import type { ActiveControllerChannel, Question } from './controller-channel.ts';
 
 const SIZE_BYTES = 4;
 const PRINCIPAL_VERSION = 0;
@@ -45,15 +42,19 @@ export function decodePrincipal(bytes: Buffer | null): KafkaPrincipal {
   }
 }
 
-/** Sends a response, or does what replaces it. */
-type Answer = (sink: ResponseSink) => void;
+/** The client whose request is forwarded. */
+interface Sender {
+  readonly header: RequestHeader;
+  readonly principal: KafkaPrincipal;
+  readonly connection: ConnectionInfo;
+}
 
 /** A request that its handler forwards itself, after its own checks. */
 export interface PassedOn<Q extends Fields, P extends Fields, R extends object> {
   readonly request: MessageSchema<Q>;
   readonly response: MessageSchema<P>;
   readonly body: InputFields<Q>;
-  readonly context: RequestContext;
+  readonly context: Sender;
   /** Executes the request on the controller in this process. */
   local(controller: ControllerApi, reply: Callback<R>): void;
   /** Converts another controller's response to the result. */
@@ -78,73 +79,43 @@ export class Forwarder {
   }
 
   /**
-   * Forwards a client's request without a change. Throws KafkaError INVALID_REQUEST when it cannot be decoded.
-   * @param reader positioned at the request's body
+   * Forwards the frame of a request.
+   * @param decode converts the bytes of another controller's response to the result
    */
-  forward(
-    handler: RegisteredHandler,
-    services: BrokerServices,
+  forward<R extends object>(
     frame: Buffer,
-    reader: Reader,
-    context: RequestContext,
-    sink: ResponseSink,
+    sender: Sender,
+    { local, reply }: Pick<Question<R>, 'local' | 'reply'>,
+    decode: (responseData: Buffer) => R,
   ): void {
-    const request = handler.decode(reader, context);
-    const answerOf = (responseData: Buffer): Answer => {
-      const throttled = throttleForwarded(services, context, handler.response, responseData);
-      return throttled === undefined ? sendResponse(responseData) : (client) => client.send(throttled);
+    const remote: Question<R>['remote'] = (answered, timeoutMs) => {
+      const envelope = {
+        requestData: frame,
+        requestPrincipal: encodePrincipal(sender.principal),
+        clientHostAddress: addressBytes(sender.connection.remoteAddress),
+      };
+      this.#link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, (result) => {
+        const bytes = unwrap(result);
+        try {
+          answered(bytes instanceof KafkaError ? bytes : decode(bytes));
+        } catch (error) {
+          if (!(error instanceof KafkaError)) throw error;
+          answered(new KafkaError('UNKNOWN_SERVER_ERROR', "the controller's response is not valid", { cause: error }));
+        }
+      });
     };
-    this.#channel.ask<Answer>({
-      local: (_controller, answered) => request.handle(services, sinkFor(answered)),
-      remote: (answered, timeoutMs) => this.#send(frame, context, timeoutMs, answered, answerOf),
-      reply: (answer) => {
-        if (answer instanceof KafkaError) request.refuse(services, answer, sink);
-        else answer(sink);
-      },
-      timeoutMs: this.#timeoutMs,
-    });
+    this.#channel.ask({ local, remote, reply, timeoutMs: this.#timeoutMs });
   }
 
   /** Forwards the part of a request that its handler has not handled itself. */
   passOn<Q extends Fields, P extends Fields, R extends object>(passedOn: PassedOn<Q, P, R>): void {
-    const { request, response, body, context, local, remote, reply } = passedOn;
-    const { correlationId, clientId } = context.header;
-    const frame = Buffer.concat(encodeRequest(request, context.apiVersion, correlationId, clientId, body)).subarray(
-      SIZE_BYTES,
-    );
-    const decode = (bytes: Buffer): R => {
+    const { request, response, body, context, remote } = passedOn;
+    const { apiVersion, correlationId, clientId } = context.header;
+    const frame = Buffer.concat(encodeRequest(request, apiVersion, correlationId, clientId, body)).subarray(SIZE_BYTES);
+    this.forward(frame, context, passedOn, (bytes) => {
       const reader = new Reader(bytes);
-      readResponseHeader(response, context.apiVersion, reader);
-      return remote(decodeWhole(response, context.apiVersion, reader));
-    };
-    this.#channel.ask<R>({
-      local,
-      remote: (answered, timeoutMs) => this.#send(frame, context, timeoutMs, answered, decode),
-      reply,
-      timeoutMs: this.#timeoutMs,
-    });
-  }
-
-  #send<T>(
-    requestData: Buffer,
-    context: RequestContext,
-    timeoutMs: number,
-    reply: Callback<T>,
-    decode: (responseData: Buffer) => T,
-  ): void {
-    const envelope = {
-      requestData,
-      requestPrincipal: encodePrincipal(context.principal),
-      clientHostAddress: addressBytes(context.connection.remoteAddress),
-    };
-    this.#link.send(envelopeRequest, envelopeResponse, envelope, timeoutMs, (result) => {
-      const bytes = unwrap(result);
-      try {
-        reply(bytes instanceof KafkaError ? bytes : decode(bytes));
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        reply(new KafkaError('UNKNOWN_SERVER_ERROR', "the controller's response is not valid", { cause: error }));
-      }
+      readResponseHeader(response, apiVersion, reader);
+      return remote(decodeWhole(response, apiVersion, reader));
     });
   }
 }
@@ -156,24 +127,4 @@ function unwrap({ response, error }: PeerResult<EnvelopeResponse>): Buffer | Kaf
   if (errorCode === ErrorCode.NOT_CONTROLLER) return new KafkaError('NOT_CONTROLLER');
   if (errorCode === ErrorCode.NONE && responseData !== null) return Buffer.from(responseData);
   return new KafkaError('UNKNOWN_SERVER_ERROR', `the controller refused the envelope: ${errorNameOf(errorCode)}`);
-}
-
-function sendResponse(responseData: Buffer): Answer {
-  const size = Buffer.alloc(SIZE_BYTES);
-  size.writeInt32BE(responseData.length);
-  return (sink) => sink.send([size, responseData]);
-}
-
-/** Passes on the answer of a handler. The error NOT_CONTROLLER becomes the reply, so that the request is retried. */
-function sinkFor(reply: Callback<Answer>): ResponseSink {
-  return {
-    send: (chunks) => reply((sink) => sink.send(chunks)),
-    nothing: () => reply((sink) => sink.nothing()),
-    disconnect: (reason) => reply((sink) => sink.disconnect(reason)),
-    takesError: (error) => {
-      if (!(error instanceof KafkaError) || error.errorName !== 'NOT_CONTROLLER') return false;
-      reply(error);
-      return true;
-    },
-  };
 }

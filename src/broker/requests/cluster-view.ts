@@ -1,9 +1,10 @@
+import type { Random } from '../../base/random.ts';
 import { UNASSIGNED_DIRECTORY } from '../../base/uuid.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import { type BrokerRegistration, hasOnlineDirectory } from '../../metadata/registrations.ts';
 import type { ListenerConfig } from '../listeners/listener-config.ts';
-import type { RequestContext } from './handler.ts';
+import type { RequestContext } from './request-context.ts';
 
 /** A broker in the responses to clients. */
 export interface BrokerNode {
@@ -22,9 +23,11 @@ export interface BrokerNode {
 export class ClusterView {
   readonly #image: MetadataImage;
   readonly #nodeId: number;
+  readonly #random: Random;
   readonly #listeners: ReadonlyMap<string, ListenerConfig>;
 
-  constructor(image: MetadataImage, nodeId: number, listeners: readonly ListenerConfig[]) {
+  constructor(image: MetadataImage, nodeId: number, listeners: readonly ListenerConfig[], random: Random) {
+    this.#random = random;
     this.#image = image;
     this.#nodeId = nodeId;
     this.#listeners = new Map(listeners.map((listener) => [listener.name, listener]));
@@ -35,16 +38,21 @@ export class ClusterView {
     const nodes: BrokerNode[] = [];
     for (const broker of this.#image.brokers.values()) {
       if (broker.fenced) continue;
-      const node = this.#nodeOf(broker, context);
+      const node = this.node(broker, context);
       if (node !== undefined) nodes.push(node);
     }
     return nodes.sort((a, b) => a.nodeId - b.nodeId);
   }
 
+  /** The controller id for clients. Every broker forwards requests to the controller, so it is any of the live brokers. */
+  controllerId(alive: readonly BrokerNode[]): number {
+    return alive[this.#random.int(Math.max(1, alive.length))]?.nodeId ?? -1;
+  }
+
   /** The broker, if it is unfenced and has the request's listener. */
   aliveBroker(id: number, context: RequestContext): BrokerNode | undefined {
     const broker = this.#image.brokers.get(id);
-    return broker === undefined || broker.fenced ? undefined : this.#nodeOf(broker, context);
+    return broker === undefined || broker.fenced ? undefined : this.node(broker, context);
   }
 
   /** True when a broker is registered, fenced or not, and has the request's listener. */
@@ -73,10 +81,6 @@ export class ClusterView {
 
   /** The node of a broker, fenced or not; undefined when it does not have the request's listener. */
   node(broker: BrokerRegistration, context: RequestContext): BrokerNode | undefined {
-    return this.#nodeOf(broker, context);
-  }
-
-  #nodeOf(broker: BrokerRegistration, context: RequestContext): BrokerNode | undefined {
     const endpoint = broker.listeners.find(({ name }) => name === context.listener.name);
     if (endpoint === undefined) return undefined;
     const { id: nodeId, rack } = broker;

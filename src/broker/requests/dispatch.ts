@@ -1,4 +1,3 @@
-import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from '../../protocol/header.ts';
@@ -9,20 +8,15 @@ import { ALL_PERMISSIONS } from '../../security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { RequestMeter } from '../../security/quotas/request-meter.ts';
 import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../listeners/connection-info.ts';
-import type { ForwardedClient, RegisteredHandler, RequestContext } from './handler.ts';
+import { serveByController } from './forwarding.ts';
+import type { RegisteredHandler } from './handler.ts';
 import { Access } from './needs.ts';
 import { reportDenial, unsupportedText } from './refused-clients.ts';
-import type { BrokerServices } from './services.ts';
+import type { ForwardedClient, RequestContext } from './request-context.ts';
+import type { AdvertisedApi, BrokerServices } from './services.ts';
 import { meterOf } from './throttling.ts';
 
 const API_VERSIONS_KEY = 18;
-
-/** An entry in the ApiVersions response. */
-export interface AdvertisedApi {
-  readonly apiKey: number;
-  readonly minVersion: number;
-  readonly maxVersion: number;
-}
 
 export class DispatchTable {
   readonly #handlers: readonly (RegisteredHandler | undefined)[];
@@ -62,12 +56,10 @@ function advertise(handlers: readonly (RegisteredHandler | undefined)[], listene
 export class Dispatcher {
   readonly #table: DispatchTable;
   readonly #services: BrokerServices;
-  readonly #clock: Clock;
 
   constructor(table: DispatchTable, services: BrokerServices) {
     this.#table = table;
     this.#services = services;
-    this.#clock = services.clock;
   }
 
   /**
@@ -87,7 +79,7 @@ export class Dispatcher {
       if (header.apiKey !== API_VERSIONS_KEY) {
         throw new KafkaError(
           'UNSUPPORTED_VERSION',
-          unsupportedText(this.#services.problems, handler, header, connection),
+          unsupportedText(this.#services.listeners.problems, handler, header, connection),
         );
       }
       sink.send(unsupportedApiVersions(handler, header));
@@ -105,13 +97,13 @@ export class Dispatcher {
       header,
       connection,
       frame.length,
-      this.#clock.monotonicMs(),
+      this.#services.clock.monotonicMs(),
       link,
     );
     if (connection.login?.state === 'refused') {
       handler.decode(reader, context).refuse(this.#services, duringLogin(handler), sink);
     } else if (handler.isPassedOn && connection.listener.type === 'broker') {
-      this.#services.forwarder.forward(handler, this.#services, frame, reader, context, sink);
+      serveByController(handler, this.#services, frame, reader, context, sink);
     } else handler.serve(this.#services, reader, context, sink);
     context.meter?.pause();
   };
@@ -120,7 +112,7 @@ export class Dispatcher {
    * Handles a request from an Envelope. Throws KafkaError INVALID_REQUEST or UNSUPPORTED_VERSION when such a request
    * cannot be forwarded.
    */
-  readonly handleForwarded: BrokerServices['handleForwarded'] = (frame, client, envelope, sink) => {
+  readonly handleForwarded: BrokerServices['dispatch']['handleForwarded'] = (frame, client, envelope, sink) => {
     const reader = new Reader(frame);
     const header = readRequestHeader(reader);
     const handler = this.#table.lookup(header.apiKey, 'controller');
@@ -188,7 +180,7 @@ class DispatchContext implements RequestContext {
     this.receivedAtMs = receivedAtMs;
     this.link = link;
     this.meter = meterOf(services, this);
-    const { authorizer } = services;
+    const { authorizer } = services.security;
     this.access =
       authorizer === undefined
         ? new Access(ALL_PERMISSIONS, handler.declaredOperations)

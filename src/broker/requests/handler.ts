@@ -17,56 +17,17 @@
 import { KafkaError, withoutStackTraces } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { errorCodeOf, errorNameOf } from '../../protocol/error-codes.ts';
-import { encodeResponse, type RequestHeader } from '../../protocol/header.ts';
+import { encodeResponse } from '../../protocol/header.ts';
 import type { Reader } from '../../protocol/reader.ts';
 import { errorsIn } from '../../protocol/response-errors.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import type { VersionRange } from '../../protocol/versions.ts';
 import { ShorteningWriter, StringTooLongError } from '../../protocol/writer.ts';
-import type { KafkaPrincipal } from '../../security/principal.ts';
-import type { RequestMeter } from '../../security/quotas/request-meter.ts';
-import type {
-  ConnectionInfo,
-  ListenerInfo,
-  ListenerType,
-  PeerLink,
-  ResponseSink,
-} from '../listeners/connection-info.ts';
+import type { ListenerType, ResponseSink } from '../listeners/connection-info.ts';
 import { type Access, type DeclaredOperations, declaredOperations, type Need } from './needs.ts';
+import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 import { throttle, throttleUnanswered } from './throttling.ts';
-
-/** The client that sent a forwarded request. */
-export interface ForwardedClient {
-  readonly principal: KafkaPrincipal;
-  /** The client's IP address. */
-  readonly clientAddress: string;
-}
-
-/** The context of a request: everything except its body. */
-export interface RequestContext {
-  readonly header: RequestHeader;
-  /** The version of the request and its response, the same as header.apiVersion. */
-  readonly apiVersion: number;
-  /** The client id; empty when the client sent none. */
-  readonly clientId: string;
-  /** The client's address in the form that group members show: `/127.0.0.1`. */
-  readonly clientHost: string;
-  readonly connection: ConnectionInfo;
-  readonly listener: ListenerInfo;
-  readonly principal: KafkaPrincipal;
-  /** The permissions of the principal. */
-  readonly access: Access;
-  /** Charges the request to the quotas of its client; undefined while there are none. */
-  readonly meter?: RequestMeter | undefined;
-  /** True when a broker forwarded the request in an Envelope; `connection` is then the broker's connection. */
-  readonly isForwarded: boolean;
-  readonly requestSizeBytes: number;
-  /** The monotonic time at which the request was read. */
-  readonly receivedAtMs: number;
-  /** Tells whether the connection is still open. */
-  readonly link: PeerLink;
-}
 
 /**
  * Answers a request, now or later. Only the first call counts. Responses on one connection are always sent in the order
@@ -108,7 +69,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
   readonly needs: readonly Need<DecodedFields<NoInfer<Q>>>[];
   /** True when only the active controller can execute the request. Any other broker forwards it in an Envelope (KIP-590). */
   readonly forwarded?: boolean;
-  /** True when the handler itself forwards the request with services.forwarder, after checks by the client's broker. */
+  /** True when the handler itself forwards the request with services.kraft.forwarder, after checks by the client's broker. */
   readonly forwardsItself?: boolean;
   /**
    * The expected duration, for APIs where a short request can cause much work. From one millisecond on, it may have to wait.
@@ -204,7 +165,7 @@ function run<Q extends Fields, P extends Fields>(
     try {
       withoutStackTraces(() => {
         handler.checkFeature?.(services);
-        if (services.authorizer !== undefined) requireNeeds(handler.needs, request, context.access);
+        if (services.security.authorizer !== undefined) requireNeeds(handler.needs, request, context.access);
         handler.handle(services, request, context, reply);
       });
     } catch (error) {
@@ -212,11 +173,11 @@ function run<Q extends Fields, P extends Fields>(
     }
   };
   const expectedMs = handler.expectedMs?.(services, request, context) ?? 0;
-  if (expectedMs < 1 || !services.turns.mustWait(expectedMs)) {
+  if (expectedMs < 1 || !services.listeners.turns.mustWait(expectedMs)) {
     handle();
     return;
   }
-  services.turns.later(() => {
+  services.listeners.turns.later(() => {
     if (!context.link.isConnected()) return;
     context.meter?.resume();
     handle();

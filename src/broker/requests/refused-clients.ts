@@ -3,7 +3,8 @@ import type { RequestHeader } from '../../protocol/header.ts';
 import { principalText } from '../../security/principal.ts';
 import type { ClientProblems } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { RegisteredHandler, RequestContext } from './handler.ts';
+import type { RegisteredHandler } from './handler.ts';
+import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 
 /**
@@ -40,7 +41,7 @@ export function unsupportedText(
 
 /** Notes a missing permission for the doctor and in the log. */
 export function reportDenial(
-  { problems, loggers }: BrokerServices,
+  { listeners: { problems }, monitoring }: BrokerServices,
   requestName: string,
   { connection, clientId, principal, clientHost }: RequestContext,
   operation: Operation,
@@ -50,5 +51,5 @@ export function reportDenial(
   const denied = { principal: principalText(principal), operation, resourceType, name };
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
   const problem = problems.noteDenial(client, clientId, requestName, denied);
-  problems.log(loggers.of('authorizer'), problem);
+  problems.log(monitoring.loggers.of('authorizer'), problem);
 }

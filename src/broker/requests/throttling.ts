@@ -10,7 +10,7 @@ import type { MessageSchema } from '../../protocol/schema.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import { RequestMeter } from '../../security/quotas/request-meter.ts';
 import { noteThrottle } from '../listeners/throttled-clients.ts';
-import type { RequestContext } from './handler.ts';
+import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 
 const PRODUCE = 0;
@@ -20,7 +20,8 @@ const SASL_HANDSHAKE = 17;
 const EXEMPT_KEYS: ReadonlySet<number> = new Set([27, 52, 53, 54, 55, 56, 58, 59, 80, 81, 82]);
 
 /** The meter of a request; undefined when no quota can apply to it. */
-export function meterOf({ quotas, clock }: BrokerServices, context: RequestContext): RequestMeter | undefined {
+export function meterOf({ security, clock }: BrokerServices, context: RequestContext): RequestMeter | undefined {
+  const { quotas } = security;
   if (!quotas.limitsRequests) return undefined;
   const { principal, listener, header, connection } = context;
   const { login } = connection;
@@ -40,7 +41,7 @@ export function throttle(services: BrokerServices, context: RequestContext, mete
   const pause = meter.settle();
   if (pause === undefined) return 0;
   const client = { ...context.connection, remoteAddress: context.clientHost.slice(1) };
-  noteThrottle(services.problems, services.logger, client, context.clientId, pause);
+  noteThrottle(services.listeners.problems, services.logger, client, context.clientId, pause);
   // The connection of a forwarded request belongs to a broker, and that broker mutes the client.
   if (!context.isForwarded) context.link.mute?.(pause.timeMs);
   return pause.timeMs;

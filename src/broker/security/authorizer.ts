@@ -1,33 +1,8 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { Settings } from '../../network/settings.ts';
-import { Authorizer, type AuthorizerOptions } from '../../security/acls/authorizer.ts';
+import { Authorizer } from '../../security/acls/authorizer.ts';
 import { parseJaasConfig } from '../../security/sasl/jaas.ts';
-
-const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
-
-/** The configs of the authorizer. */
-export type AuthorizerConfig = Pick<AuthorizerOptions, 'superUsers' | 'allowsWithoutAcl'>;
-
-/** Reads the configs of the authorizer; undefined when the node has none. Throws KafkaError INVALID_CONFIG. */
-export function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undefined {
-  const className = config.stringOrNull('authorizer.class.name') ?? '';
-  if (className === '') return undefined;
-  if (className !== STANDARD_AUTHORIZER) {
-    const why = `must be ${STANDARD_AUTHORIZER} or empty, because Java classes cannot be loaded`;
-    throw new KafkaError('INVALID_CONFIG', `authorizer.class.name ${why}; received "${className}"`);
-  }
-  const properties = config.staticProperties;
-  const listed = (properties.get('super.users') ?? '').split(';').map((user) => user.trim());
-  const superUsers = listed.filter((user) => user !== '');
-  const wrong = superUsers.find((user) => !user.includes(':'));
-  if (wrong !== undefined) {
-    throw new KafkaError('INVALID_CONFIG', `super.users must look like User:alice;User:bob, received "${wrong}"`);
-  }
-  const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
-  return { superUsers: new Set(superUsers), allowsWithoutAcl };
-}
+import type { AuthorizerConfig } from '../config/node-config.ts';
 
 /**
  * The warning for a node whose user at the controllers is no super user. A node does not check its own requests, but Apache

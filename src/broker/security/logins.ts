@@ -1,8 +1,8 @@
 /** Reads the SASL configs of a node: the logins that its listeners accept, and its own logins at other nodes. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { readJaasFile } from '../../network/jaas-file.ts';
 import type { Settings } from '../../network/settings.ts';
 import {
@@ -21,14 +21,11 @@ import { oauthBearerMechanism } from '../../security/sasl/oauth-bearer.ts';
 import { outdatedCheck, plainMechanism, plainUsers } from '../../security/sasl/plain.ts';
 import { ScramMechanism, type ScramUsers } from '../../security/sasl/scram.ts';
 import { unsecuredToken, unsecuredValidator } from '../../security/sasl/unsecured-tokens.ts';
-import type { BrokerEnvironment } from '../broker-options.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
-import type { NodeConfig } from '../config/node-config.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { ListenerLogins } from '../listeners/listener-logins.ts';
 
-export interface LoginContext extends Pick<BrokerEnvironment, 'clock' | 'random' | 'logger'> {
-  readonly node: NodeConfig;
-  readonly config: BrokerConfig;
+export interface LoginContext extends FromNode<'node' | 'config' | 'clock' | 'random' | 'logger'> {
   readonly javaOptions: string | undefined;
   readonly users: () => ScramUsers;
 }
@@ -146,8 +143,9 @@ async function openMechanism(
   const { mechanism, modules, prefix } = configs;
   if (mechanism === 'PLAIN') return plainMechanism(plainUsers(modules), outdatedCheck(modules, context.users));
   if (mechanism !== 'OAUTHBEARER') {
-    const tokenSecretKey = context.config.stringOrNull('delegation.token.secret.key') ?? '';
-    return new ScramMechanism(mechanism, { ...context, tokenSecretKey });
+    const { users, clock, random, config } = context;
+    const tokenSecretKey = config.stringOrNull('delegation.token.secret.key') ?? '';
+    return new ScramMechanism(mechanism, { users, tokenSecretKey, clock, random });
   }
   if (configs.own(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER) {
     const { openSignedTokens } = await import('./signed-logins.ts');

@@ -1,15 +1,13 @@
 import { isIP } from 'node:net';
 import { addressBytes, addressText } from '../../base/host-address.ts';
-import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import type { EntityName, Quota } from '../../security/quotas/quota-table.ts';
-import type { BrokerEnvironment } from '../broker-options.ts';
+import type { FromNode } from '../config/node-context.ts';
 
 /** Keeps the quotas of a node equal to those in the committed metadata. */
 export function followQuotas(
   quotas: ClientQuotas,
-  loader: MetadataLoader,
-  addressOfHost: BrokerEnvironment['addressOfHost'],
+  { loader, addressOfHost }: FromNode<'loader' | 'addressOfHost'>,
 ): void {
   /** The addresses of the host names in quotas; undefined while a name has none. */
   let addresses = new Map<string, string | undefined>();

@@ -1,8 +1,6 @@
 import type { SecureContext } from 'node:tls';
-import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
 import { KEY_STORE_CONFIGS } from '../../configs/config-tables.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { NodeRoute } from '../../network/node-network.ts';
@@ -15,14 +13,10 @@ import { alternativeNames, whyDistrusted } from '../../security/certificate-user
 import { subjectName } from '../../security/certificate-users/x500-name.ts';
 import { StoreReader, type Stores, storeWarnings } from '../../security/key-stores/stores.ts';
 import { listenerSettings } from '../config/listener-settings.ts';
-import type { NodeConfig } from '../config/node-config.ts';
+import type { FromNode } from '../config/node-context.ts';
 import { TlsAcceptor } from '../listeners/tls-acceptor.ts';
 
-export interface NodeTlsOptions extends Pick<NodeConfig, 'listeners' | 'interBrokerListenerName'> {
-  readonly config: BrokerConfig;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+type NodeTlsOptions = FromNode<'node' | 'config' | 'clock' | 'logger'>;
 
 /** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
 export class NodeTls {
@@ -114,8 +108,8 @@ class ListenerTls {
   #loaded: Loaded;
 
   constructor(name: string, reader: StoreReader, options: NodeTlsOptions) {
-    const { config, listeners, logger } = options;
-    const protocol = listeners.find((listener) => listener.name === name)?.securityProtocol;
+    const { config, node, logger } = options;
+    const protocol = node.listeners.find((listener) => listener.name === name)?.securityProtocol;
     this.isServed = protocol !== undefined;
     this.#name = name;
     this.#reader = reader;
@@ -142,7 +136,8 @@ class ListenerTls {
 
   makeAcceptor(): TlsAcceptor {
     return new TlsAcceptor({
-      ...this.#options,
+      clock: this.#options.clock,
+      logger: this.#options.logger,
       context: () => this.#loaded.server,
       clientAuth: this.#clientAuth,
       principalMapping: principalMapping(this.#settings.string('ssl.principal.mapping.rules')),
@@ -216,7 +211,7 @@ class ListenerTls {
   /** Throws when a broker with the stores `checking` would refuse one with the stores `shown`. */
   #checkBrokersAgree(shown: Stores, checking: Stores, nowMs = this.#options.clock.nowMs()): void {
     const { identity } = shown;
-    if (this.#name !== this.#options.interBrokerListenerName || identity === undefined) return;
+    if (this.#name !== this.#options.node.interBrokerListenerName || identity === undefined) return;
     const why =
       whyDistrusted(identity, checking.trusted, 'server', nowMs) ??
       (this.#clientAuth === 'none' ? undefined : whyDistrusted(identity, checking.trusted, 'client', nowMs));

@@ -10,14 +10,16 @@ import {
   alterUserScramCredentialsResponse,
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
+import type { RaftNode } from '../../raft/raft-node.ts';
 import { recordedPrincipal, tokenHmac } from '../../security/delegation-tokens.ts';
-import type { ScramUsers } from '../../security/sasl/scram.ts';
-import { isCredentialOf, SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
+import { outdatedPasswordCheck, type ScramUsers } from '../../security/sasl/scram.ts';
+import { SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
 import { passwordResetText } from '../../security/setup/choice.ts';
 import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';
-import type { NodeContext, NodeParts } from '../node-parts.ts';
+import type { FromNode } from '../config/node-context.ts';
 import { type ControllerCall, controllerCall } from '../peers/controller-calls.ts';
+import type { ActiveControllerChannel } from '../peers/controller-channel.ts';
 import { encodePrincipal } from '../peers/forwarder.ts';
 
 const POLL_MS = 5;
@@ -59,28 +61,15 @@ function hasCredential(known: ScramUsers, name: string): boolean {
   return Object.values(SCRAM_HASHES).some(({ id }) => known.scramCredential(name, id) !== undefined);
 }
 
-/** Returns a test for outdated users. It computes each credential only once, because it is asked in a loop. */
-function outdatedCheck(known: () => ScramUsers): (user: ScramUser) => boolean {
-  const matches = new WeakMap<object, boolean>();
-  return ({ name, password, mechanism }) =>
-    Object.entries(SCRAM_HASHES).some(([hashName, hash]) => {
-      if ((mechanism ?? hashName) !== hashName) return false;
-      const credential = known().scramCredential(name, hash.id);
-      if (credential === undefined) return true;
-      if (!matches.has(credential)) matches.set(credential, isCredentialOf(hash, password, credential));
-      return !matches.get(credential);
-    });
-}
-
 /** Resolves when this node's metadata has the changes, or when `isStopped` returns true. Throws KafkaError. */
 export async function storeUserChanges(
   changes: UserChanges,
-  { loader, clock, random, logger, config }: NodeContext,
-  { channel, raft }: Pick<NodeParts, 'channel' | 'raft'>,
+  { loader, clock, random, logger, config }: FromNode<'loader' | 'clock' | 'random' | 'logger' | 'config'>,
+  { channel, raft }: { readonly channel: ActiveControllerChannel; readonly raft: RaftNode },
   isStopped: () => boolean,
 ): Promise<void> {
   const known = (): ScramUsers => loader.image.security;
-  const isOutdated = outdatedCheck(known);
+  const isOutdated = outdatedPasswordCheck(known);
   // The last password for a credential counts.
   const users = [
     ...new Map(changes.users.flatMap(byMechanism).map((user) => [`${user.mechanism} ${user.name}`, user])).values(),
@@ -102,7 +91,7 @@ export async function storeUserChanges(
     for (let sendAtMs = 0; !isStopped(); await new Promise<void>((done) => void clock.schedule(POLL_MS, done))) {
       // A node that is only a controller has not waited for the metadata yet.
       if (raft.highWatermark === undefined || loader.lastAppliedOffset + 1 < raft.highWatermark) continue;
-      const outdated = users.filter(isOutdated);
+      const outdated = users.filter(({ name, password, mechanism }) => isOutdated(name, password, mechanism));
       const dropped = changes.droppedNames.filter((name) => hasCredential(known(), name));
       const tokens = [...known().delegationTokens.values()].filter(
         ({ owner, expirationTimestamp, maxTimestamp }) =>

@@ -1,24 +1,20 @@
-import type { Callback } from '../../base/callback.ts';
-import type { Clock, Timer } from '../../base/clock.ts';
+import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
-import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
+import { RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { ErrorCode, errorInfo, errorNameOf } from '../../protocol/error-codes.ts';
-import type { ProduceRequestInput, ProduceResponse } from '../../protocol/messages/00-produce.ts';
+import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
 import { DeadLetters, type DeadRecords } from '../../share/partition/dead-letters.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
+import type { BrokerChannel } from '../peers/broker-channel.ts';
 import type { ControllerChannel } from '../peers/controller-channel.ts';
 import { createInitialTopics } from '../peers/topic-creation.ts';
 
-export interface DeadLetterOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
+export interface DeadLetterOptions extends FromNode<'clock' | 'logger' | 'config' | 'image'> {
   readonly channel: Pick<ControllerChannel, 'createTopics'>;
-  produce(brokerId: number, request: ProduceRequestInput, done: Callback<ProduceResponse>): void;
+  /** The channel to the leaders of the dead letter topics. */
+  readonly leaders: BrokerChannel;
 }
 
 /** All letters that were waiting when the last shipment ended. */
@@ -157,7 +153,8 @@ export class DeadLetterSender {
       return;
     }
     const topicData = [{ name, topicId: topic.id, partitionData: [{ index, records }] }];
-    this.#options.produce(leader, { acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS, topicData }, (response) => {
+    const request = { acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS, topicData };
+    this.#options.leaders.send(leader, produceRequest, produceResponse, request, (response) => {
       if (response instanceof KafkaError) done(ErrorCode.NETWORK_EXCEPTION);
       else done(response.responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
     });

@@ -1,13 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { SHARE_STATE_TOPIC } from '../../base/internal-topics.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import type { Persister, SharePartitionKey } from '../../share/persister.ts';
 import { RoutingPersister } from '../../share/state/routing-persister.ts';
 import { ShareCoordinator } from '../../share/state/share-coordinator.ts';
+import type { NodeContext } from '../config/node-context.ts';
 import type { AutoTopics } from '../partitions/auto-topics.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
@@ -15,12 +13,7 @@ import { remoteShareCoordinator } from './remote-share-coordinator.ts';
 
 const CREATION_INTERVAL_MS = 1000;
 
-export interface ShareStateOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
+export interface ShareStateParts {
   readonly coordinators: CoordinatorHost;
   readonly autoTopics: AutoTopics;
   readonly channel: BrokerChannel;
@@ -30,19 +23,21 @@ export interface ShareStateOptions {
 export class ShareState {
   readonly coordinator: ShareCoordinator;
   readonly persister: RoutingPersister;
-  readonly #options: ShareStateOptions;
+  readonly #clock: Clock;
+  readonly #parts: ShareStateParts;
   /** The coordinators by broker id. The one of this broker is called directly, without a request. */
   readonly #coordinators = new Map<number, Persister>();
   #nextCreationMs = 0;
 
-  constructor(options: ShareStateOptions) {
-    const { nodeId, clock, logger, config, image, coordinators } = options;
+  constructor({ nodeId, clock, loggers, config, image }: NodeContext, parts: ShareStateParts) {
+    const { coordinators } = parts;
     const exists = ({ topicId, partition }: SharePartitionKey): boolean =>
       image.topicById(topicId)?.partitions[partition] !== undefined;
-    this.#options = options;
+    this.#clock = clock;
+    this.#parts = parts;
     this.coordinator = new ShareCoordinator({
       clock,
-      logger,
+      logger: loggers.of('shareState'),
       exists,
       commitTimeoutMs: config.number('share.coordinator.write.timeout.ms'),
       updatesPerSnapshot: config.number('share.coordinator.snapshot.update.records.per.snapshot'),
@@ -71,12 +66,12 @@ export class ShareState {
   }
 
   #coordinatorOf(name: string): Persister | undefined {
-    const { channel, clock, autoTopics } = this.#options;
+    const { channel, autoTopics } = this.#parts;
     const leader = channel.leaderOf(SHARE_STATE_TOPIC, this.coordinator.runtime.partitionFor(name));
     if (leader !== undefined)
       return getOrInsert(this.#coordinators, leader, () => remoteShareCoordinator(channel, leader));
-    if (clock.monotonicMs() >= this.#nextCreationMs) {
-      this.#nextCreationMs = clock.monotonicMs() + CREATION_INTERVAL_MS;
+    if (this.#clock.monotonicMs() >= this.#nextCreationMs) {
+      this.#nextCreationMs = this.#clock.monotonicMs() + CREATION_INTERVAL_MS;
       autoTopics.createMissing([SHARE_STATE_TOPIC]);
     }
     return undefined;

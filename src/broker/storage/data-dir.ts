@@ -1,9 +1,8 @@
 import { join } from 'node:path';
-import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type Random, randomUuid } from '../../base/random.ts';
+import { randomUuid } from '../../base/random.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { isTextError } from '../../base/text/decode.ts';
@@ -13,6 +12,7 @@ import { decodeProperties, type Properties } from '../../configs/properties.ts';
 import { encodeMetadataRecord, metadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftEndpoint } from '../../raft/raft-types.ts';
 import { type BootstrapVoter, writeBootstrapCheckpoint } from '../../raft/storage/bootstrap-checkpoint.ts';
+import type { FromNode } from '../config/node-context.ts';
 
 export const METADATA_DIRECTORY = '__cluster_metadata-0';
 const META_PROPERTIES = 'meta.properties';
@@ -89,14 +89,9 @@ export function writeMetaProperties(
   fileSystem.writeFileAtomically(join(directory, META_PROPERTIES), `${lines.join('\n')}\n`);
 }
 
-export interface OpenDataDirsOptions {
-  readonly fileSystem: FileSystem;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
+export interface OpenDataDirsOptions extends FromNode<'nodeId' | 'clock' | 'random' | 'logger' | 'fileSystem'> {
   /** All data dirs; the first holds the metadata log. */
   readonly directories: readonly string[];
-  readonly nodeId: number;
   /** The cluster id. A new folder gets it (undefined = a random one), and an existing folder must have it. */
   readonly clusterId?: string | undefined;
   /** The directory id of the first folder. A new folder gets it, and an existing one must have it. Default: random. */

@@ -2,13 +2,13 @@ import { resolve } from 'node:path';
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import { LogManager } from '../../log/log-manager.ts';
-import type { FailedDirectory } from '../../log/log-manager-options.ts';
+import type { FailedDirectory, LogManagerOptions } from '../../log/log-manager-options.ts';
 import { FilePool } from '../../log/segments/file-pool.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { effectiveTopicConfig } from '../../metadata/configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { allDataDirs } from '../config/node-config.ts';
-import type { NodeContext } from '../node-parts.ts';
+import type { NodeContext } from '../config/node-context.ts';
 import { storageError } from './data-dir.ts';
 
 /**
@@ -20,20 +20,8 @@ export function openLogs(
   offlineDirectories: ReadonlySet<string>,
   onDirectoryFailed: (directory: FailedDirectory) => void,
 ): LogManager {
-  try {
-    return open(context, offlineDirectories, onDirectoryFailed);
-  } catch (error) {
-    throw storageError(context.node.logDirs.join(', '), error);
-  }
-}
-
-function open(
-  context: NodeContext,
-  offlineDirectories: ReadonlySet<string>,
-  onDirectoryFailed: (directory: FailedDirectory) => void,
-): LogManager {
-  const { fileSystem, clock, random, logger, config, image, node, reserves } = context;
-  return LogManager.open({
+  const { fileSystem, clock, random, loggers, config, image, node, reserves } = context;
+  const options: LogManagerOptions = {
     directories: allDataDirs(node),
     isFirstForMetadataOnly: !node.logDirs.includes(node.metadataLogDir),
     isCordoned: (path) => config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(entry) === path),
@@ -44,7 +32,7 @@ function open(
       fileSystem,
       clock,
       random,
-      logger,
+      logger: loggers.of('logs'),
       filePool: new FilePool(fileSystem),
       scheduleRemoval: reserves.scheduleRemoval,
     },
@@ -63,7 +51,12 @@ function open(
     cleanerBytesPerSecond: () => config.number('log.cleaner.io.max.bytes.per.second'),
     cleanerBackoffMs: config.number('log.cleaner.backoff.ms'),
     cleanerDedupeBufferBytes: config.number('log.cleaner.dedupe.buffer.size'),
-  });
+  };
+  try {
+    return LogManager.open(options);
+  } catch (error) {
+    throw storageError(node.logDirs.join(', '), error);
+  }
 }
 
 /** The log configuration of a topic. An option comes from the topic, then from the broker, then from Kafka's default. */

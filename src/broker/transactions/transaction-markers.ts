@@ -1,22 +1,18 @@
-import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Logger } from '../../base/logger.ts';
 import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
 import { buildEndTransactionMarker } from '../../records/control-record.ts';
 import type { Marker, MarkerReport } from '../../transactions/types.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
 import { BatchErrors, BatchQueue } from './batch-queue.ts';
 
-export interface TransactionMarkersOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface TransactionMarkersOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
   readonly replicaManager: ReplicaManager;
   readonly coordinators: CoordinatorHost;

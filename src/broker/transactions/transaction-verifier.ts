@@ -1,9 +1,7 @@
-import type { Clock } from '../../base/clock.ts';
 import { TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { PartitionSet } from '../../base/partition-set.ts';
 import type { VerificationGuard } from '../../log/partition-log-types.ts';
-import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import {
   addPartitionsToTxnRequest,
@@ -17,6 +15,7 @@ import {
   type TransactionCoordinator,
 } from '../../transactions/transaction-coordinator.ts';
 import type { PartitionErrors } from '../../transactions/types.ts';
+import type { FromNode } from '../config/node-context.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import type { BrokerChannel } from '../peers/broker-channel.ts';
@@ -27,10 +26,7 @@ const MAX_WAITING_BYTES = 128 * 1024 * 1024;
 /** The memory of a waiting request beside its own bytes, roughly. */
 const OVERHEAD_BYTES = 4096;
 
-export interface TransactionVerifierOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly config: BrokerConfig;
+export interface TransactionVerifierOptions extends FromNode<'nodeId' | 'clock' | 'config'> {
   readonly coordinator: TransactionCoordinator;
   readonly purgatory: Purgatory;
   readonly channel: BrokerChannel;

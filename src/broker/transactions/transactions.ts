@@ -1,46 +1,46 @@
-import type { Clock } from '../../base/clock.ts';
 import { TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
-import type { Logger } from '../../base/logger.ts';
 import { TRANSACTION_VERSION } from '../../configs/features.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
-import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
 import type { TransactionConfig } from '../../transactions/types.ts';
+import type { NodeContext } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
-import type { BrokerChannel } from '../peers/broker-channel.ts';
+import type { BrokerChannels } from '../peers/broker-channel.ts';
 import type { ProducerIds } from '../peers/producer-ids.ts';
 import { TransactionMarkers } from './transaction-markers.ts';
 import { TransactionVerifier } from './transaction-verifier.ts';
-
-export interface TransactionsContext {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
-}
 
 /** The parts of the node that transactions use. */
 export interface TransactionsParts {
   readonly coordinators: CoordinatorHost;
   readonly replicaManager: ReplicaManager;
   readonly producerIds: ProducerIds;
-  readonly openBrokerChannel: (purpose: string) => BrokerChannel;
+  readonly brokers: BrokerChannels;
 }
 
-/** The transaction coordinator of this broker, and the two ways between coordinators and partitions. */
+/** The transaction coordinator of this broker, with the markers that it sends to partitions and the verifications that they ask of it. */
 export class Transactions {
   readonly coordinator: TransactionCoordinator;
   readonly markers: TransactionMarkers;
   readonly verifier: TransactionVerifier;
+  readonly producerIds: ProducerIds;
 
-  constructor(context: TransactionsContext, parts: TransactionsParts) {
-    const { clock, logger, config, image } = context;
-    const { coordinators, replicaManager, producerIds, openBrokerChannel } = parts;
+  constructor({ nodeId, clock, loggers, config, image }: NodeContext, parts: TransactionsParts) {
+    const logger = loggers.of('transactions');
+    const { coordinators, replicaManager, producerIds, brokers } = parts;
+    this.producerIds = producerIds;
     const requestTimeoutMs = config.number('request.timeout.ms');
-    const channel = openBrokerChannel('txn-markers');
-    this.markers = new TransactionMarkers({ ...context, requestTimeoutMs, replicaManager, coordinators, channel });
+    const channel = brokers.open('txn-markers');
+    this.markers = new TransactionMarkers({
+      nodeId,
+      clock,
+      logger,
+      requestTimeoutMs,
+      replicaManager,
+      coordinators,
+      channel,
+    });
     this.coordinator = new TransactionCoordinator({
       clock,
       logger,
@@ -57,10 +57,12 @@ export class Transactions {
       sendMarkers: (marker, topics, report) => this.markers.send(marker, topics, report),
     });
     this.verifier = new TransactionVerifier({
-      ...context,
+      nodeId,
+      clock,
+      config,
       coordinator: this.coordinator,
       purgatory: replicaManager.purgatory,
-      channel: openBrokerChannel('txn-verifier'),
+      channel: brokers.open('txn-verifier'),
     });
     coordinators.add(TRANSACTIONS_TOPIC, this.coordinator.runtime, {
       readBytes: config.number('transaction.state.log.load.buffer.size'),

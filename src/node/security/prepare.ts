@@ -1,8 +1,8 @@
 /** The protection of a broker that `ottla serve` or `startBroker` starts. An open broker in an open folder loads no more than this. */
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import type { BrokerEnvironment } from '../../broker/broker-options.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { BrokerEnvironment } from '../../broker/config/environment.ts';
 import { isSecured, type SecurityChoice } from '../../security/setup/choice.ts';
 import type { Waiver } from './folder-protection.ts';
 import type { SecuredBroker } from './secure-broker.ts';

@@ -4,7 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerServerOptions } from '../../broker/broker-options.ts';
 import type { BrokerServer } from '../../broker/broker-server.ts';
-import { firstListener } from '../../broker/node-identity.ts';
+import { firstListener } from '../../broker/listeners/listener-config.ts';
 import { storageError } from '../../broker/storage/data-dir.ts';
 import { propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';

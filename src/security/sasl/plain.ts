@@ -8,8 +8,7 @@ import {
   Refusal,
   userNamed,
 } from './mechanism.ts';
-import type { ScramUsers } from './scram.ts';
-import { isCredentialOf, SCRAM_HASHES } from './scram-keys.ts';
+import { outdatedPasswordCheck, type ScramUsers } from './scram.ts';
 
 const USER_PREFIX = 'user_';
 const INVALID_LOGIN = 'Authentication failed: Invalid username or password';
@@ -30,17 +29,8 @@ type PasswordCheck = (user: string, password: string) => boolean;
 /** Tells whether the password that the modules have for a user is outdated; see {@link FOLLOWS_SCRAM_OPTION}. */
 export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () => ScramUsers): PasswordCheck {
   const options = modules.find((module) => module.options.get(FOLLOWS_SCRAM_OPTION) === 'true')?.options;
-  // A user has one password here, so each credential is computed only once.
-  const matches = new WeakMap<object, boolean>();
-  return (user, password) =>
-    options !== undefined &&
-    user !== options.get('username') &&
-    Object.values(SCRAM_HASHES).some((hash) => {
-      const credential = scramUsers().scramCredential(user, hash.id);
-      if (credential === undefined) return true;
-      if (!matches.has(credential)) matches.set(credential, isCredentialOf(hash, password, credential));
-      return !matches.get(credential);
-    });
+  const isOutdated = outdatedPasswordCheck(scramUsers);
+  return (user, password) => options !== undefined && user !== options.get('username') && isOutdated(user, password);
 }
 
 /**

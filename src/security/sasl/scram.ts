@@ -14,6 +14,7 @@ import {
   userNamed,
 } from './mechanism.ts';
 import {
+  isCredentialOf,
   MIN_ITERATIONS,
   masked,
   SCRAM_HASHES,
@@ -43,6 +44,22 @@ interface DelegationToken {
 export interface ScramUsers {
   scramCredential(user: string, mechanism: number): ScramCredential | undefined;
   readonly delegationTokens: ReadonlyMap<string, DelegationToken>;
+}
+
+/**
+ * Returns a test that is true when a user's SCRAM credential is missing or was made from another password. Without a
+ * mechanism, it tests all. It computes each credential only once, so a user must always come with the same password.
+ */
+export function outdatedPasswordCheck(users: () => ScramUsers) {
+  const matches = new WeakMap<object, boolean>();
+  return (user: string, password: string, mechanism?: string): boolean =>
+    Object.entries(SCRAM_HASHES).some(([name, hash]) => {
+      if ((mechanism ?? name) !== name) return false;
+      const credential = users().scramCredential(user, hash.id);
+      if (credential === undefined) return true;
+      if (!matches.has(credential)) matches.set(credential, isCredentialOf(hash, password, credential));
+      return !matches.get(credential);
+    });
 }
 
 export interface ScramOptions {

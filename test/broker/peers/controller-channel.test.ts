@@ -67,7 +67,7 @@ beforeEach(() => {
     nodeId: NODE_ID,
     clock: systemClock,
     network,
-    controller: () => controller,
+    controller,
     leader: () => leader,
   });
 });

@@ -1,10 +1,9 @@
-import type { Clock } from '../../../base/clock.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Logger } from '../../../base/logger.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { ErrorCode, type ErrorName, errorNameOf } from '../../../protocol/error-codes.ts';
 import type { AlterPartitionResponseInput } from '../../../protocol/messages/56-alter-partition.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 
 /** The ISR that a leader requests for a partition (KIP-497, KIP-903). */
@@ -26,10 +25,7 @@ export type AlterPartitionOutcome =
     }
   | { readonly error: ErrorName };
 
-export interface AlterPartitionSenderOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface AlterPartitionSenderOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
   readonly channel: Pick<ControllerChannel, 'alterPartition'>;
   brokerEpoch(): number;
 }

@@ -1,17 +1,14 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
-import type { Clock, Timer } from '../../../base/clock.ts';
-import type { Logger } from '../../../base/logger.ts';
+import type { Timer } from '../../../base/clock.ts';
 import type { LogDamage } from '../../../log/recovery/log-damage.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../protocol/messages/01-fetch.ts';
 import * as recordBatch from '../../../records/record-batch.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 
-export interface DamageRepairOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface DamageRepairOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
   link(clientId: string, brokerId: number): Pick<NodeLink, 'send' | 'close'>;
 }

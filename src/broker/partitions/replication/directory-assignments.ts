@@ -1,16 +1,13 @@
-import type { Clock, Timer } from '../../../base/clock.ts';
+import type { Timer } from '../../../base/clock.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Logger } from '../../../base/logger.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
 import type { AssignReplicasToDirsResponseInput } from '../../../protocol/messages/73-assign-replicas-to-dirs.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 
-export interface DirectoryAssignmentsOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface DirectoryAssignmentsOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
   readonly channel: Pick<ControllerChannel, 'assignReplicasToDirs'>;
   brokerEpoch(): number;
 }

@@ -1,23 +1,16 @@
-import type { Clock, Timer } from '../../../base/clock.ts';
+import type { Timer } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Logger } from '../../../base/logger.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
 import type { FutureLog } from '../../../log/moves/future-logs.ts';
-import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
-import type { MetadataImage } from '../../../metadata/metadata-image.ts';
 import { supportsDirectoryAssignment } from '../../../metadata/record-versions.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import type { DirectoryAssignments } from './directory-assignments.ts';
 import { ReplicationQuota } from './replication-quota.ts';
 
-export interface DirectoryMovesOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
+export interface DirectoryMovesOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
   readonly logManager: LogManager;
   readonly assignments: Pick<DirectoryAssignments, 'assign' | 'forget'>;
 }

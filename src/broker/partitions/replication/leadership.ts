@@ -1,17 +1,13 @@
-import type { Clock } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Logger } from '../../../base/logger.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { Traffic } from '../topic-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './alter-partition-sender.ts';
 import { ReplicaState } from './replica-state.ts';
 
-export interface LeadershipEnvironment {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface LeadershipEnvironment extends FromNode<'nodeId' | 'clock' | 'logger'> {
   /** `replica.lag.time.max.ms`. */
   readonly replicaLagTimeMaxMs: number;
   minInsyncReplicas(topic: string): number;

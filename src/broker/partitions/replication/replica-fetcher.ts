@@ -1,12 +1,12 @@
-import type { Clock, Timer } from '../../../base/clock.ts';
+import type { Timer } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Logger } from '../../../base/logger.ts';
 import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import { type FetchPosition, FetchSession } from '../../../network/fetch-session.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import { appendFetched, beginFollowing, resetToLeader, truncateToLeader } from './follower-log.ts';
 import type { ReplicationQuota } from './replication-quota.ts';
@@ -22,10 +22,7 @@ export interface FetchSettings {
   readonly socketTimeoutMs: number;
 }
 
-export interface ReplicaFetcherOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface ReplicaFetcherOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
   /** The connection to the leader's broker; the fetcher closes it. */
   readonly link: Pick<NodeLink, 'send' | 'disconnect' | 'close'>;
   readonly leaderId: number;

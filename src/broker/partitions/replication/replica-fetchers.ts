@@ -1,15 +1,11 @@
-import type { Clock } from '../../../base/clock.ts';
 import { javaStringHash, kafkaAbs } from '../../../base/java/hash.ts';
-import type { Logger } from '../../../base/logger.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
 import { type FetchSettings, ReplicaFetcher } from './replica-fetcher.ts';
 import type { ReplicationQuota } from './replication-quota.ts';
 
-export interface ReplicaFetchersOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface ReplicaFetchersOptions extends FromNode<'nodeId' | 'clock' | 'logger'> {
   readonly settings: FetchSettings;
   readonly quota: ReplicationQuota;
   /** `num.replica.fetchers`: the connections per source broker. May change at run time. */

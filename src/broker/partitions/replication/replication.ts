@@ -1,9 +1,9 @@
-import type { Clock, Timer } from '../../../base/clock.ts';
-import type { Logger } from '../../../base/logger.ts';
+import type { Timer } from '../../../base/clock.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
-import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
-import { type MetadataImage, RESOURCE_TOPIC } from '../../../metadata/metadata-image.ts';
-import type { NodeAddress, NodeNetwork } from '../../../network/node-network.ts';
+import { RESOURCE_TOPIC } from '../../../metadata/metadata-image.ts';
+import type { NodeNetwork } from '../../../network/node-network.ts';
+import type { FromNode } from '../../config/node-context.ts';
+import { brokerAddress } from '../../peers/broker-channel.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
 import { AlterPartitionSender } from './alter-partition-sender.ts';
 import { DamageRepair } from './damage-repair.ts';
@@ -13,12 +13,7 @@ import { ReplicaFetchers } from './replica-fetchers.ts';
 import { type ReplicaSelector, replicaSelector } from './replica-selector.ts';
 import { ReplicationQuota, throttledPartitions } from './replication-quota.ts';
 
-export interface ReplicationOptions {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
+export interface ReplicationOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
   readonly logManager: LogManager;
   readonly channel: Pick<ControllerChannel, 'alterPartition' | 'assignReplicasToDirs'>;
   readonly network: Pick<NodeNetwork, 'link'>;
@@ -44,25 +39,34 @@ export class Replication {
   #shrinkTimer: Timer | undefined;
 
   constructor(options: ReplicationOptions) {
-    const { config, network } = options;
+    const { nodeId, clock, logger, config, image, logManager, channel, network, brokerEpoch } = options;
+    const addressOf = (brokerId: number) => brokerAddress(image, brokerId, options.interBrokerListenerName);
     this.#options = options;
     this.leaderQuota = this.#quota('leader.replication.throttled.rate', LEADER_THROTTLED);
     this.followerQuota = this.#quota('follower.replication.throttled.rate', FOLLOWER_THROTTLED);
     this.selector = replicaSelector(config.stringOrNull('replica.selector.class'));
-    this.alterPartitions = new AlterPartitionSender(options);
-    this.directories = new DirectoryAssignments(options);
-    this.moves = new DirectoryMoves({ ...options, assignments: this.directories });
+    this.alterPartitions = new AlterPartitionSender({ nodeId, clock, logger, channel, brokerEpoch });
+    this.directories = new DirectoryAssignments({ nodeId, clock, logger, channel, brokerEpoch });
+    this.moves = new DirectoryMoves({
+      nodeId,
+      clock,
+      logger,
+      config,
+      image,
+      logManager,
+      assignments: this.directories,
+    });
     this.repair = new DamageRepair({
-      nodeId: options.nodeId,
-      clock: options.clock,
-      logger: options.logger,
+      nodeId,
+      clock,
+      logger,
       requestTimeoutMs: config.number('replica.socket.timeout.ms'),
-      link: (clientId, brokerId) => network.link(clientId, () => this.#addressOf(brokerId)),
+      link: (clientId, brokerId) => network.link(clientId, () => addressOf(brokerId)),
     });
     this.fetchers = new ReplicaFetchers({
-      nodeId: options.nodeId,
-      clock: options.clock,
-      logger: options.logger,
+      nodeId,
+      clock,
+      logger,
       settings: {
         fetchWaitMaxMs: config.number('replica.fetch.wait.max.ms'),
         fetchMinBytes: config.number('replica.fetch.min.bytes'),
@@ -73,16 +77,10 @@ export class Replication {
       },
       quota: this.followerQuota,
       fetcherCount: () => config.number('num.replica.fetchers'),
-      brokerEpoch: () => options.brokerEpoch(),
+      brokerEpoch,
       // The buffer of a response can be reused, because the fetched records are written to the log at once.
-      link: (clientId, brokerId) => network.link(clientId, () => this.#addressOf(brokerId), true),
+      link: (clientId, brokerId) => network.link(clientId, () => addressOf(brokerId), true),
     });
-  }
-
-  #addressOf(id: number): NodeAddress | undefined {
-    const { image, interBrokerListenerName } = this.#options;
-    const endpoint = image.brokers.get(id)?.listeners.find(({ name }) => name === interBrokerListenerName);
-    return endpoint === undefined ? undefined : { id, host: endpoint.host, port: endpoint.port };
   }
 
   #quota(rate: string, replicas: string): ReplicationQuota {

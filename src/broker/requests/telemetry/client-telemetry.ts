@@ -1,13 +1,10 @@
-import type { Clock } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { Logger } from '../../../base/logger.ts';
-import { type Random, randomUuid } from '../../../base/random.ts';
+import { randomUuid } from '../../../base/random.ts';
 import { METADATA_TOPIC_ID, type Uuid, ZERO_UUID } from '../../../base/uuid.ts';
-import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
-import type { MetadataImage } from '../../../metadata/metadata-image.ts';
 import type { GetTelemetrySubscriptionsResponseInput } from '../../../protocol/messages/71-get-telemetry-subscriptions.ts';
 import type { PushTelemetryRequest } from '../../../protocol/messages/72-push-telemetry.ts';
 import { codecId, codecName, decompress } from '../../../records/compression.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import type { ConnectionInfo } from '../../listeners/connection-info.ts';
 import { type DataPoint, readDataPoints } from './otlp.ts';
 import {
@@ -18,13 +15,7 @@ import {
   subscriptionFor,
 } from './subscriptions.ts';
 
-export interface ClientTelemetryOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly config: BrokerConfig;
-  readonly image: MetadataImage;
-}
+export type ClientTelemetryOptions = FromNode<'clock' | 'random' | 'logger' | 'config' | 'image'>;
 
 /** The sender of a request. */
 export interface TelemetrySender {

@@ -12,13 +12,6 @@ export interface DiskLimits {
   folderProblem(topic: string, partition: number): string | undefined;
 }
 
-const CANNOT_BE_STORED = 'cannot be stored:';
-
-/** True when the message of a refused topic comes from {@link TopicFolders}. */
-export function isRefusalOfDisk(message: string): boolean {
-  return message.includes(`' ${CANNOT_BE_STORED} `);
-}
-
 /** Checks that the topics of one request can get folders of their own. */
 export class TopicFolders {
   readonly #disks: DiskLimits | undefined;
@@ -35,7 +28,7 @@ export class TopicFolders {
   checkNewTopic(topic: string, partitionCount: number): void {
     const problem = this.#disks?.folderProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
     if (problem === undefined) return;
-    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${topic}' ${CANNOT_BE_STORED} ${problem}.`);
+    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${topic}' cannot be stored: ${problem}.`);
   }
 
   /** Notes a topic that the request creates. */
@@ -47,7 +40,7 @@ export class TopicFolders {
   checkMorePartitions(topic: string, partitionCount: number): void {
     const problem = this.#disks?.folderProblem(topic, partitionCount - 1) ?? this.#caseProblem(topic);
     if (problem === undefined) return;
-    throw new KafkaError('INVALID_PARTITIONS', `More partitions of '${topic}' ${CANNOT_BE_STORED} ${problem}.`);
+    throw new KafkaError('INVALID_PARTITIONS', `More partitions of '${topic}' cannot be stored: ${problem}.`);
   }
 
   #caseProblem(topic: string): string | undefined {

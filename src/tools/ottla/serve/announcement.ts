@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { BrokerServer } from '../../../broker/broker-server.ts';
-import { clientAddress, firstListener } from '../../../broker/node-identity.ts';
+import { clientAddress, firstListener } from '../../../broker/listeners/listener-config.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { type Access, clientFilesIn } from '../../../security/setup/client-settings.ts';

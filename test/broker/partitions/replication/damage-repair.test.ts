@@ -163,7 +163,7 @@ test.each([
   const host = new CoordinatorHost({
     clock: leader.clock,
     logger: silentLogger,
-    replicaManager: () => leader.replicaManager,
+    replicaManager: leader.replicaManager,
   });
   host.add('t', { onElection: () => loader, onResignation: vi.fn(), shutdown: vi.fn(), onTransactionMarker: vi.fn() });
   host.leadershipChanged(leader.partition(), true);

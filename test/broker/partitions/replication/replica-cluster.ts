@@ -10,8 +10,8 @@ import { ReplicaManager } from '../../../../src/broker/partitions/replica-manage
 import { Replication } from '../../../../src/broker/partitions/replication/replication.ts';
 import { ClusterView } from '../../../../src/broker/requests/cluster-view.ts';
 import { FetchSessionCache } from '../../../../src/broker/requests/fetch-session.ts';
-import type { RequestContext } from '../../../../src/broker/requests/handler.ts';
 import { Access } from '../../../../src/broker/requests/needs.ts';
+import type { RequestContext } from '../../../../src/broker/requests/request-context.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../../src/configs/topic-configs.ts';
 import { LogManager } from '../../../../src/log/log-manager.ts';
 import { FilePool } from '../../../../src/log/segments/file-pool.ts';
@@ -115,7 +115,6 @@ export class SimulatedBroker {
       }),
       replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
       minInsyncReplicas: () => cluster.minInsyncReplicas,
-      onLeadership: () => {},
     });
     this.services = {
       nodeId: id,
@@ -123,12 +122,10 @@ export class SimulatedBroker {
       logger,
       config,
       image,
-      cluster: new ClusterView(image, id, []),
+      cluster: new ClusterView(image, id, [], random),
       replicaManager: this.replicaManager,
-      networkMemory: new NetworkMemory(Number.POSITIVE_INFINITY, clock),
-      turns: new Turns(clock),
-      fetchSessions: new FetchSessionCache(1000, clock, random),
-      maxFetchWaitMs: Number.POSITIVE_INFINITY,
+      listeners: { memory: new NetworkMemory(Number.POSITIVE_INFINITY, clock), turns: new Turns(clock) },
+      fetch: { sessions: new FetchSessionCache(1000, clock, random), maxFetchWaitMs: Number.POSITIVE_INFINITY },
     };
     this.loader.addPublisher((_image, changes) => {
       if (this.isTakenUp) this.replicaManager.applyChanges(changes);

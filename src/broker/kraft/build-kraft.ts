@@ -1,0 +1,90 @@
+import { randomUuid } from '../../base/random.ts';
+import type { NodeContext } from '../config/node-context.ts';
+import { ActiveControllerChannel } from '../peers/controller-channel.ts';
+import { BrokerLifecycle } from './broker-lifecycle.ts';
+import { ControllerHost } from './controller-host.ts';
+import { ControllerRegistrar } from './controller-registrar.ts';
+import { MetadataListener } from './metadata-listener.ts';
+import { type MetadataLogOptions, openMetadataLog } from './open-metadata-log.ts';
+import { brokerRegistration, controllerRegistration } from './registrations.ts';
+
+export interface KraftOptions extends MetadataLogOptions {
+  /** Called after each commit, once the node has all metadata that it knows of. */
+  onMetadataCurrent(): void;
+  /** Called once when the broker knows all metadata up to its registration. It must start the partitions. */
+  onCaughtUp(): void;
+  /** Called once when the broker is unfenced and may serve clients. */
+  onUnfenced(): void;
+}
+
+/** Builds the parts that make a node a member of its cluster: the quorum, the controller, registrations and heartbeats. */
+export function buildKraft(context: NodeContext, options: KraftOptions) {
+  const { nodeId, clusterId, incarnationId, node, config, loader, clock, random, logger, reserves } = context;
+  const { network, logManager, portOf, onFatal } = options;
+  const raft = openMetadataLog(context, options);
+  const controllerHost = new ControllerHost({
+    nodeId,
+    clusterId,
+    incarnationId,
+    clock,
+    random,
+    logger: context.loggers.of('controller'),
+    config,
+    loader,
+    reserves,
+    raft,
+    logManager,
+    onFatal,
+  });
+  const { controller } = controllerHost;
+  const channel = new ActiveControllerChannel({
+    nodeId,
+    clock,
+    network,
+    controller,
+    leader: () => raft.leaderEndpoint,
+  });
+  const registrar = node.roles.has('controller') ? buildRegistrar(context, channel, portOf) : undefined;
+  const lifecycle = new BrokerLifecycle({
+    clock,
+    logger,
+    config,
+    channel,
+    registration: () => brokerRegistration(context, logManager, portOf),
+    cordonedDirectories: () =>
+      [...logManager.directoryIds].flatMap(([path, id]) => (logManager.isCordoned(path) ? [id] : [])),
+    metadataOffset: () => loader.lastAppliedOffset,
+    onCaughtUp: options.onCaughtUp,
+    onUnfenced: options.onUnfenced,
+    onFatal,
+  });
+  const metadataListener = new MetadataListener({
+    clock,
+    logger,
+    config,
+    loader,
+    raft,
+    onBootstrap: (values) => controllerHost.bootstrap(values),
+    onLeaderChange: (leader) => {
+      controllerHost.leaderChanged(leader);
+      channel.leaderChanged();
+    },
+    onAdvanced: () => {
+      if (raft.hasCaughtUp) options.onMetadataCurrent();
+      controllerHost.committed();
+      registrar?.metadataAdvanced();
+      lifecycle.metadataAdvanced();
+    },
+    onFatal,
+  });
+  return { raft, controllerHost, channel, registrar, lifecycle, metadataListener };
+}
+
+export type KraftParts = ReturnType<typeof buildKraft>;
+
+function buildRegistrar(context: NodeContext, channel: ActiveControllerChannel, portOf: KraftOptions['portOf']) {
+  const { node, image, clock, random, logger } = context;
+  const incarnationId = randomUuid(random);
+  const registration = () => controllerRegistration(node, incarnationId, portOf);
+  return new ControllerRegistrar({ clock, logger, image, channel, registration });
+}

@@ -1,0 +1,37 @@
+import type { RequestHeader } from '../../protocol/header.ts';
+import type { KafkaPrincipal } from '../../security/principal.ts';
+import type { RequestMeter } from '../../security/quotas/request-meter.ts';
+import type { ConnectionInfo, ListenerInfo, PeerLink } from '../listeners/connection-info.ts';
+import type { Access } from './needs.ts';
+
+/** The client that sent a forwarded request. */
+export interface ForwardedClient {
+  readonly principal: KafkaPrincipal;
+  /** The client's IP address. */
+  readonly clientAddress: string;
+}
+
+/** The context of a request: everything except its body. */
+export interface RequestContext {
+  readonly header: RequestHeader;
+  /** The version of the request and its response, the same as header.apiVersion. */
+  readonly apiVersion: number;
+  /** The client id; empty when the client sent none. */
+  readonly clientId: string;
+  /** The client's address in the form that group members show: `/127.0.0.1`. */
+  readonly clientHost: string;
+  readonly connection: ConnectionInfo;
+  readonly listener: ListenerInfo;
+  readonly principal: KafkaPrincipal;
+  /** The permissions of the principal. */
+  readonly access: Access;
+  /** Charges the request to the quotas of its client; undefined while there are none. */
+  readonly meter?: RequestMeter | undefined;
+  /** True when a broker forwarded the request in an Envelope; `connection` is then the broker's connection. */
+  readonly isForwarded: boolean;
+  readonly requestSizeBytes: number;
+  /** The monotonic time at which the request was read. */
+  readonly receivedAtMs: number;
+  /** Tells whether the connection is still open. */
+  readonly link: PeerLink;
+}

@@ -1,0 +1,40 @@
+import type { NodeRoutes } from '../../network/node-network.ts';
+import type { NodeConfig } from '../config/node-config.ts';
+import type { FromNode } from '../config/node-context.ts';
+import { powerlessNodeWarning } from './authorizer.ts';
+import { type LoginContext, type NodeLogins, openLogins } from './logins.ts';
+import type { NodeTls } from './tls.ts';
+
+/** The protection of a node's connections, in both directions. */
+export interface NodeSecurity {
+  /** Undefined when the node does not use TLS. */
+  readonly tls: NodeTls | undefined;
+  /** The rules of each SASL listener, by its name. */
+  readonly logins: NodeLogins['ofListeners'];
+  /** The TLS and the logins of this node's connections to brokers and to controllers. */
+  readonly routes: NodeRoutes;
+}
+
+/** Reads the key stores and the SASL configs. Rejects with KafkaError INVALID_CONFIG. */
+export async function openSecurity(options: LoginContext & FromNode<'loggers'>): Promise<NodeSecurity> {
+  const { node, config, clock, logger, loggers } = options;
+  const names = tlsListenersOf(node);
+  const tlsOptions = { node, config, clock, logger: loggers.of('listeners') };
+  const tls = names.size === 0 ? undefined : new (await import('./tls.ts')).NodeTls(names, tlsOptions);
+  const { ofListeners, atBrokers, atControllers } = await openLogins(options);
+  const warning = node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, atControllers);
+  if (warning !== undefined) logger.warn(warning);
+  const routes = {
+    broker: { ...tls?.routeTo(node.interBrokerListenerName), login: atBrokers },
+    controller: { ...tls?.routeTo(node.controllerListenerName), login: atControllers },
+  };
+  return { tls, logins: ofListeners, routes };
+}
+
+/** The names of the listeners with TLS that this node has or connects to. */
+function tlsListenersOf(node: NodeConfig): Set<string> {
+  // A node that is only a broker has no controller listener of its own.
+  const controllers = { name: node.controllerListenerName, securityProtocol: node.controllerProtocol };
+  const withTls = [...node.listeners, controllers].filter(({ securityProtocol }) => securityProtocol.endsWith('SSL'));
+  return new Set(withTls.map(({ name }) => name));
+}
