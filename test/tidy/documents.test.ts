@@ -1,16 +1,20 @@
 /** Goal: tables in the documents that repeat data of the code are up to date, and their commands can be run. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { BROKER_TABLE, LOCAL_BROKER_PROPERTIES } from '../../src/configs/config-tables.ts';
+import { loadTool } from '../../src/tools/tools.ts';
+import { runCaptured } from '../support/tool-io.ts';
 
 const docs = join(dirname(fileURLToPath(import.meta.url)), '../../docs');
 
-/** Returns the rows of a table as lists of cells. */
-function tableOf(document: string, head: string): string[][] {
-  const lines = readFileSync(join(docs, document), 'utf8').split('\n');
+/** Returns the rows of the first table with this head after `heading`, as lists of cells. */
+function tableOf(document: string, head: string, heading = ''): string[][] {
+  const text = readFileSync(join(docs, document), 'utf8');
+  const lines = text.slice(text.indexOf(heading)).split('\n');
   const at = lines.indexOf(head);
   if (at < 0) throw new Error(`${document} has no table with the head "${head}"`);
   const end = lines.findIndex((line, i) => i > at && !line.startsWith('|'));
@@ -44,6 +48,23 @@ test("serve.md lists every default that differs from Kafka's, with both values",
     const kafka = BROKER_TABLE.get(name)?.defaultValue ?? 'none';
     expect([name, ...(shown.get(name) ?? [])]).toEqual([name, here, kafka]);
   }
+});
+
+test.each([
+  ['serve', 'serve.md', '## Options'],
+  ['ui', 'page.md', '## Any other Kafka'],
+  ['ready', 'scripts.md', '## ottla ready'],
+  ['exec', 'scripts.md', '## ottla exec'],
+  ['cluster start', 'cluster.md', '### Options of start'],
+])('the options of ottla %s are those in %s', async (command, document, heading) => {
+  const [name = '', ...verbs] = command.split(' ');
+  const module = await loadTool(name);
+  if (module === undefined) throw new Error(`there is no tool ${name}`);
+  const { stdout } = await runCaptured(module.tool, [...verbs, '--help']);
+  const names = tableOf(document, '| option | meaning | default |', heading).flatMap(
+    ([cell = '']) => cell.match(/(?<=`)--[\w-]+/g) ?? [],
+  );
+  expect(names.sort()).toEqual(stdout.match(/(?<=^ {2})--[\w-]+/gm)?.sort());
 });
 
 /** A package manager, its verb and options, and then the bare name. A tarball, a path or a URL does not match. */

@@ -32,11 +32,9 @@ test('no page has more than 300 lines, and no heading is a date', () => {
   expect(PAGES.flatMap(headingsOf).filter((heading) => /\d{4}-\d\d-\d\d/.test(heading))).toEqual([]);
 });
 
-test('each page is in the table of the README, or of the architecture', () => {
-  const tables = ['README.md', join('docs', 'ARCHITECTURE.md')].flatMap((page) =>
-    linksOf(page, read(page).replaceAll(/^[^|\n].*$/gm, '')).map(({ path }) => path),
-  );
-  expect(PAGES.slice(1).filter((page) => !tables.includes(page))).toEqual([]);
+test('each page is in the table of the README', () => {
+  const listed = linksOf('README.md', read('README.md').split('## The pages')[1] ?? '').map(({ path }) => path);
+  expect(PAGES.slice(1).filter((page) => !listed.includes(page))).toEqual([]);
 });
 
 test('each link leads to a file and a heading', () => {
