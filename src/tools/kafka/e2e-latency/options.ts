@@ -1,38 +1,16 @@
-import { HELP_AND_VERSION, type OptionDeclarations } from '../../shared/options/option-types.ts';
+import { HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 /** The options of kafka-e2e-latency, as Kafka 4.4 declares and describes them. */
 export const E2E_LATENCY_OPTIONS = {
   ...HELP_AND_VERSION,
-  'bootstrap-server': {
-    takes: 'argument',
-    type: 'String',
-    argument: 'bootstrap-server',
-    description: 'REQUIRED: The Kafka broker list string in the form HOST1:PORT1,HOST2:PORT2.',
-  },
-  topic: {
-    takes: 'argument',
-    type: 'String',
-    argument: 'topic-name',
-    description: 'REQUIRED: The topic to use for the test.',
-  },
-  'num-records': {
-    takes: 'argument',
-    type: 'Integer',
-    argument: 'count',
-    description: 'REQUIRED: The number of messages to send.',
-  },
-  'producer-acks': {
-    takes: 'argument',
-    type: 'String',
-    argument: 'producer-acks',
-    description: "REQUIRED: Producer acknowledgements. Must be '1' or 'all'.",
-  },
-  'record-size': {
-    takes: 'argument',
-    type: 'Integer',
-    argument: 'bytes',
-    description: 'REQUIRED: The size of each message payload in bytes.',
-  },
+  'bootstrap-server': text(
+    'bootstrap-server',
+    'REQUIRED: The Kafka broker list string in the form HOST1:PORT1,HOST2:PORT2.',
+  ),
+  topic: text('topic-name', 'REQUIRED: The topic to use for the test.'),
+  'num-records': integer('count', 'REQUIRED: The number of messages to send.'),
+  'producer-acks': text('producer-acks', "REQUIRED: Producer acknowledgements. Must be '1' or 'all'."),
+  'record-size': integer('bytes', 'REQUIRED: The size of each message payload in bytes.'),
   'record-key-size': {
     takes: 'optional argument',
     type: 'Integer',
@@ -67,4 +45,4 @@ export const E2E_LATENCY_OPTIONS = {
     argument: 'config-file',
     description: 'Optional: A property file for Kafka producer/consumer/admin client configuration.',
   },
-} as const satisfies OptionDeclarations;
+} satisfies OptionDeclarations;

@@ -1,4 +1,25 @@
-import { type ArgumentParser, HELP_ARGUMENT } from '../../shared/options/argparse/types.ts';
+import { type ArgumentDeclaration, type ArgumentParser, HELP_ARGUMENT } from '../../shared/options/argparse/types.ts';
+
+function levelArguments(change: 'upgrade' | 'downgrade', example: string): ArgumentDeclaration[] {
+  return [
+    {
+      flags: ['--metadata'],
+      metavar: 'METADATA',
+      help: `DEPRECATED -- The level to which we should ${change} the metadata. For example, ${example}.`,
+    },
+    {
+      flags: ['--release-version'],
+      metavar: 'RELEASE_VERSION',
+      help: `The release version to ${change === 'upgrade' ? 'update' : change} all features to. For example, 3.9-IV0 will set metadata.version=21 and kraft.version=1. Use the version-mapping command to learn which features will be set for any given version.`,
+    },
+    {
+      flags: ['--feature'],
+      metavar: 'FEATURE',
+      repeatable: true,
+      help: `A feature ${change} we should perform, in feature=level format. For example: \`metadata.version=5\`.`,
+    },
+  ];
+}
 
 export const FEATURES_PARSER: ArgumentParser = {
   prog: 'kafka-features',
@@ -41,22 +62,7 @@ export const FEATURES_PARSER: ArgumentParser = {
       help: 'Upgrade one or more feature flags.',
       arguments: [
         HELP_ARGUMENT,
-        {
-          flags: ['--metadata'],
-          metavar: 'METADATA',
-          help: 'DEPRECATED -- The level to which we should upgrade the metadata. For example, 3.3-IV3.',
-        },
-        {
-          flags: ['--release-version'],
-          metavar: 'RELEASE_VERSION',
-          help: 'The release version to update all features to. For example, 3.9-IV0 will set metadata.version=21 and kraft.version=1. Use the version-mapping command to learn which features will be set for any given version.',
-        },
-        {
-          flags: ['--feature'],
-          metavar: 'FEATURE',
-          repeatable: true,
-          help: 'A feature upgrade we should perform, in feature=level format. For example: `metadata.version=5`.',
-        },
+        ...levelArguments('upgrade', '3.3-IV3'),
         { flags: ['--dry-run'], help: 'Validate this upgrade, but do not perform it.' },
       ],
     },
@@ -65,22 +71,7 @@ export const FEATURES_PARSER: ArgumentParser = {
       help: 'Downgrade one or more feature flags.',
       arguments: [
         HELP_ARGUMENT,
-        {
-          flags: ['--metadata'],
-          metavar: 'METADATA',
-          help: 'DEPRECATED -- The level to which we should downgrade the metadata. For example, 3.3-IV0.',
-        },
-        {
-          flags: ['--release-version'],
-          metavar: 'RELEASE_VERSION',
-          help: 'The release version to downgrade all features to. For example, 3.9-IV0 will set metadata.version=21 and kraft.version=1. Use the version-mapping command to learn which features will be set for any given version.',
-        },
-        {
-          flags: ['--feature'],
-          metavar: 'FEATURE',
-          repeatable: true,
-          help: 'A feature downgrade we should perform, in feature=level format. For example: `metadata.version=5`.',
-        },
+        ...levelArguments('downgrade', '3.3-IV0'),
         { flags: ['--unsafe'], help: 'Perform this downgrade even if it may irreversibly destroy metadata.' },
         { flags: ['--dry-run'], help: 'Validate this downgrade, but do not perform it.' },
       ],

@@ -1,11 +1,5 @@
-import {
-  flag,
-  HELP_AND_VERSION,
-  integer,
-  long,
-  type OptionDeclarations,
-  text,
-} from '../../shared/options/option-types.ts';
+import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
+import { PERF_TEST_OPTIONS } from '../../shared/perf-test/options.ts';
 
 export const SHARE_CONSUMER_PERF_TEST_OPTIONS = {
   ...HELP_AND_VERSION,
@@ -22,32 +16,7 @@ export const SHARE_CONSUMER_PERF_TEST_OPTIONS = {
     'config file',
     '(DEPRECATED) Share consumer config properties file. This option will be removed in a future version. Use --command-config instead.',
   ),
-  'command-config': text('config file', 'Config properties file.'),
-  'print-metrics': flag('Print out the metrics.'),
-  'show-detailed-stats': flag(
-    'If set, stats are reported for each reporting interval as configured by reporting-interval.',
-  ),
-  timeout: {
-    takes: 'optional argument',
-    type: 'Long',
-    argument: 'milliseconds',
-    description: 'The maximum allowed time in milliseconds between returned records.',
-    defaults: ['10000'],
-  },
-  messages: long(
-    'count',
-    '(DEPRECATED) The number of records to consume. This option will be removed in a future version. Use --num-records instead.',
-  ),
-  'num-records': long('count', 'REQUIRED: The number of records to consume.'),
-  'reporting-interval': long('interval_ms', 'Interval in milliseconds at which to print progress info.', {
-    defaults: ['5000'],
-  }),
-  'date-format': text(
-    'date format',
-    'The date format to use for formatting the time field. See java.text.SimpleDateFormat for options.',
-    { defaults: ['yyyy-MM-dd HH:mm:ss:SSS'] },
-  ),
-  'hide-header': flag('If set, skips printing the header for the stats.'),
+  ...PERF_TEST_OPTIONS,
   threads: integer('count', 'The number of share consumers to use for sharing the load.', { defaults: ['1'] }),
   'show-consumer-stats': flag('If set, stats are reported for each share consumer depending on the no. of threads.'),
 } satisfies OptionDeclarations;

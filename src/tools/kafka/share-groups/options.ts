@@ -1,4 +1,5 @@
-import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
+import { ADMIN_OPTIONS, RESET_OPTIONS } from '../../shared/groups/options.ts';
+import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const SHARE_GROUPS_OPTIONS = {
   ...HELP_AND_VERSION,
@@ -13,29 +14,12 @@ export const SHARE_GROUPS_OPTIONS = {
   describe: flag('Describe share group, members and offset information.'),
   'all-groups': flag('Apply to all share groups.'),
   delete: flag('Delete share group.'),
-  timeout: long(
-    'timeout (ms)',
-    'The timeout that can be set for some use cases. For example, it can be used when describing the group to specify the maximum amount of time in milliseconds to wait before the group stabilizes.',
-    { defaults: ['30000'] },
-  ),
-  'command-config': text(
-    'command config property file',
-    'Property file containing configs to be passed to Admin Client.',
-  ),
+  ...ADMIN_OPTIONS,
   'reset-offsets': flag(
     'Reset offsets of share group. Supports one share group at a time, and instances must be inactive.\nHas 2 execution options: --dry-run to plan which offsets to reset, and --execute to reset the offsets. \nAdditionally, the --export option can be used to generate the offsets in CSV format for export to a file.\nYou must choose one of the following reset specifications: --to-datetime, --to-earliest, --to-latest, --from-file, --to-current, --to-offset.\nTo define the scope, use --all-topics or --topic. The scope must be specified unless you use --from-file.\nFails if neither --dry-run nor --execute is specified.',
   ),
   'delete-offsets': flag('Delete offsets of share group. Supports one share group at a time, and multiple topics.'),
-  'dry-run': flag(
-    'Output offset reset information without executing the operation. Supported operation: reset-offsets.',
-  ),
-  execute: flag('Execute the offset reset operation. Supported operation: reset-offsets.'),
-  export: flag(
-    'Generate offset reset information in CSV format for export to a file. Supported operation: reset-offsets.',
-  ),
-  'to-offset': long('offset', 'Reset offsets to a specific offset.'),
-  'from-file': text('path to CSV file', 'Reset offsets to values defined in CSV file.'),
-  'to-datetime': text('datetime', "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
+  ...RESET_OPTIONS,
   'to-earliest': flag('Reset offsets to earliest offset.'),
   'to-latest': flag('Reset offsets to latest offset.'),
   'to-current': flag('Reset offsets to current offset.'),

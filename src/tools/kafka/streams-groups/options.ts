@@ -1,3 +1,4 @@
+import { ADMIN_OPTIONS } from '../../shared/groups/options.ts';
 import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const STREAMS_GROUPS_OPTIONS = {
@@ -16,15 +17,7 @@ export const STREAMS_GROUPS_OPTIONS = {
   'all-groups': flag('Apply to all streams groups.'),
   delete: flag('Delete topic partition offsets and ownership information for one or more streams groups.'),
   'delete-offsets': flag('Delete offsets of streams group. Supports one streams group at a time, and multiple topics.'),
-  timeout: long(
-    'timeout (ms)',
-    'The timeout that can be set for some use cases. For example, it can be used when describing the group to specify the maximum amount of time in milliseconds to wait before the group stabilizes.',
-    { defaults: ['30000'] },
-  ),
-  'command-config': text(
-    'command config property file',
-    'Property file containing configs to be passed to Admin Client.',
-  ),
+  ...ADMIN_OPTIONS,
   state: {
     takes: 'optional argument',
     type: 'String',

@@ -6,10 +6,11 @@ import { EndRequest } from '../../shared/end-request.ts';
 import { javaTrace } from '../../shared/java/errors.ts';
 import { logLine } from '../../shared/java/log-line.ts';
 import { printEvent } from '../../shared/json-output.ts';
-import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../../shared/options/argparse/command.ts';
-import { ArgumentError, type ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
+import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { configFileOf } from '../../shared/verifiable/command-line.ts';
 import { VERIFIABLE_CONSUMER_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
@@ -27,20 +28,7 @@ const LOGGER = 'org.apache.kafka.tools.VerifiableConsumer';
 const POLL_MS = 1000;
 
 function propertiesOf(args: ParsedArguments, io: ToolIo): Map<string, string> {
-  if (args.has('consumer.config') && args.has('command-config')) {
-    const error = new ArgumentError(
-      'Options --consumer.config and --command-config are mutually exclusive.',
-      undefined,
-    );
-    throw argumentRefusal(VERIFIABLE_CONSUMER_PARSER, error);
-  }
-  if (args.has('consumer.config')) {
-    io.stdout.write(
-      'Option --consumer.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
-    );
-  }
-  const path = args.valueOf(args.has('consumer.config') ? 'consumer.config' : 'command-config');
-  const properties = readCommandConfig(path, io);
+  const properties = readCommandConfig(configFileOf(VERIFIABLE_CONSUMER_PARSER, args, 'consumer.config', io), io);
   const set = (name: string, value: string | undefined) => {
     if (value !== undefined) properties.set(name, value);
   };
@@ -140,8 +128,7 @@ class VerifiableRun {
       await consumer.commit(offsets);
       printEvent(this.#io, 'offsets_committed', { offsets, success: true });
     } catch (error) {
-      const text = messageOf(error);
-      printEvent(this.#io, 'offsets_committed', { offsets, error: text, success: false });
+      printEvent(this.#io, 'offsets_committed', { offsets, error: messageOf(error), success: false });
     }
   }
 }

@@ -1,4 +1,5 @@
 import { type ArgumentParser, HELP_ARGUMENT } from '../../shared/options/argparse/types.ts';
+import { CONNECTION_GROUP, connectionArguments } from '../../shared/verifiable/command-line.ts';
 
 export const VERIFIABLE_CONSUMER_PARSER: ArgumentParser = {
   prog: 'verifiable-consumer',
@@ -61,23 +62,7 @@ export const VERIFIABLE_CONSUMER_PARSER: ArgumentParser = {
       metavar: 'CONFIG-FILE',
       help: '(DEPRECATED) Consumer config properties file. This option will be removed in a future version. Use --command-config instead',
     },
-    {
-      flags: ['--command-config'],
-      metavar: 'CONFIG-FILE',
-      help: 'Config properties file (config options shared with command line parameters will be overridden).',
-    },
-    {
-      flags: ['--bootstrap-server'],
-      metavar: 'HOST1:PORT1[,HOST2:PORT2[...]]',
-      required: true,
-      help: 'The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...',
-    },
+    ...connectionArguments(),
   ],
-  groups: [
-    {
-      title: 'Connection Group',
-      description: 'Group of arguments for connection to brokers',
-      members: ['--bootstrap-server'],
-    },
-  ],
+  groups: [CONNECTION_GROUP],
 };

@@ -3,11 +3,13 @@ import { type BatchResult, Producer } from '../../../client/producer/producer.ts
 import { exceptionName } from '../../../network/errors.ts';
 import { clientLogger } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
-import { type ArgparseSpec, argumentRefusal, parseArgparse } from '../../shared/options/argparse/command.ts';
-import { ArgumentError, type ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import { printEvent } from '../../shared/json-output.ts';
+import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
+import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { Throttle } from '../../shared/records/throttle.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { configFileOf } from '../../shared/verifiable/command-line.ts';
 import { VERIFIABLE_PRODUCER_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
@@ -26,24 +28,12 @@ const SPEC: ArgparseSpec = {
 const TURN_RECORDS = 1000;
 
 function propertiesOf(args: ParsedArguments, io: ToolIo): Map<string, string> {
-  if (args.has('producer.config') && args.has('command-config')) {
-    const error = new ArgumentError(
-      'Options --producer.config and --command-config are mutually exclusive.',
-      undefined,
-    );
-    throw argumentRefusal(VERIFIABLE_PRODUCER_PARSER, error);
-  }
   const properties = new Map([
     ['bootstrap.servers', args.valueOf('bootstrap-server') ?? ''],
     ['acks', args.valueOf('acks') ?? '-1'],
     ['retries', '0'],
   ]);
-  if (args.has('producer.config')) {
-    io.stdout.write(
-      'Option --producer.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
-    );
-  }
-  const path = args.valueOf(args.has('producer.config') ? 'producer.config' : 'command-config');
+  const path = configFileOf(VERIFIABLE_PRODUCER_PARSER, args, 'producer.config', io);
   for (const [name, value] of readCommandConfig(path, io)) {
     // A file on the command line wins over the address, as in Kafka. That of OTTLA_COMMAND_CONFIG does not.
     if (path !== undefined || name !== 'bootstrap.servers') properties.set(name, value);
@@ -82,10 +72,6 @@ class VerifiableRun {
     this.#wake();
   }
 
-  #print(name: string, fields: Readonly<Record<string, unknown>> = {}): void {
-    this.#io.stdout.write(`${JSON.stringify({ timestamp: this.#io.clock.nowMs(), name, ...fields })}\n`);
-  }
-
   batchDone(result: BatchResult): void {
     const { topic, partition, error } = result;
     result.forEachRecord((cursor) => {
@@ -97,18 +83,18 @@ class VerifiableRun {
       }
       this.#acked++;
       const offset = result.baseOffset < 0 ? -1 : result.baseOffset + cursor.offsetDelta;
-      this.#print('producer_send_success', { key, value, partition, offset, topic });
+      printEvent(this.#io, 'producer_send_success', { key, value, partition, offset, topic });
     });
   }
 
   #failed(key: string | null, value: string | null, error: KafkaError): void {
     const exception = `class ${exceptionName(error)}`;
-    this.#print('producer_send_error', { exception, message: error.message, topic: this.#topic, key, value });
+    printEvent(this.#io, 'producer_send_error', { exception, message: error.message, topic: this.#topic, key, value });
   }
 
   async run(producer: Producer): Promise<void> {
     this.#startedMs = this.#io.clock.nowMs();
-    this.#print('startup_complete');
+    printEvent(this.#io, 'startup_complete');
     const throttle = new Throttle(this.#io.clock, this.#throughput);
     const limit = this.#maxMessages < 0 ? Number.POSITIVE_INFINITY : this.#maxMessages;
     const repeatingKeys = this.#args.numberOf('repeating-keys');
@@ -145,10 +131,10 @@ class VerifiableRun {
   }
 
   printSummary(): void {
-    this.#print('shutdown_complete');
+    printEvent(this.#io, 'shutdown_complete');
     const elapsedMs = this.#io.clock.nowMs() - this.#startedMs;
     const averages = { target_throughput: this.#throughput, avg_throughput: (1000 * this.#acked) / elapsedMs };
-    this.#print('tool_data', { sent: this.#sent, acked: this.#acked, ...averages });
+    printEvent(this.#io, 'tool_data', { sent: this.#sent, acked: this.#acked, ...averages });
   }
 }
 

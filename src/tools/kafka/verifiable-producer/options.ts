@@ -1,4 +1,5 @@
 import { type ArgumentParser, HELP_ARGUMENT } from '../../shared/options/argparse/types.ts';
+import { CONNECTION_GROUP, connectionArguments } from '../../shared/verifiable/command-line.ts';
 
 export const VERIFIABLE_PRODUCER_PARSER: ArgumentParser = {
   prog: 'verifiable-producer',
@@ -47,23 +48,7 @@ export const VERIFIABLE_PRODUCER_PARSER: ArgumentParser = {
       metavar: 'REPEATING-KEYS',
       help: 'If specified, each produced record will have a key starting at 0 increment by 1 up to the number specified (exclusive), then the key is set to 0 again',
     },
-    {
-      flags: ['--command-config'],
-      metavar: 'CONFIG-FILE',
-      help: 'Config properties file (config options shared with command line parameters will be overridden).',
-    },
-    {
-      flags: ['--bootstrap-server'],
-      metavar: 'HOST1:PORT1[,HOST2:PORT2[...]]',
-      required: true,
-      help: 'REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...',
-    },
+    ...connectionArguments('REQUIRED: '),
   ],
-  groups: [
-    {
-      title: 'Connection Group',
-      description: 'Group of arguments for connection to brokers',
-      members: ['--bootstrap-server'],
-    },
-  ],
+  groups: [CONNECTION_GROUP],
 };

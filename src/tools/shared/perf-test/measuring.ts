@@ -1,7 +1,6 @@
 /** The parts that kafka-consumer-perf-test and kafka-share-consumer-perf-test have in common. */
 
 import { type Properties, parseKeyValues } from '../../../configs/properties.ts';
-import type { CONSUMER_PERF_OPTIONS } from '../../kafka/consumer-perf-test/options.ts';
 import { illegalArgument } from '../java/errors.ts';
 import { metricsTable } from '../java/padded-table.ts';
 import { readCommandConfig } from '../options/command-config.ts';
@@ -9,9 +8,18 @@ import type { CommandLine } from '../options/command-line.ts';
 import type { OptionDeclaration } from '../options/option-types.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../terminal/progress.ts';
 import type { ToolIo } from '../tool.ts';
+import type { PERF_TEST_OPTIONS } from './options.ts';
 
 type Line = CommandLine<
-  Record<Exclude<keyof typeof CONSUMER_PERF_OPTIONS, 'include' | 'from-latest'>, OptionDeclaration>
+  Record<
+    | keyof typeof PERF_TEST_OPTIONS
+    | 'bootstrap-server'
+    | 'group'
+    | 'command-property'
+    | 'consumer.config'
+    | 'socket-buffer-size',
+    OptionDeclaration
+  >
 >;
 
 export const POLL_MS = 100;

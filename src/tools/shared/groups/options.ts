@@ -1,0 +1,28 @@
+import { flag, long, text } from '../options/option-types.ts';
+
+/** The options of `--reset-offsets` in which kafka-consumer-groups and kafka-share-groups agree. */
+export const RESET_OPTIONS = {
+  'dry-run': flag(
+    'Output offset reset information without executing the operation. Supported operation: reset-offsets.',
+  ),
+  execute: flag('Execute the offset reset operation. Supported operation: reset-offsets.'),
+  export: flag(
+    'Generate offset reset information in CSV format for export to a file. Supported operation: reset-offsets.',
+  ),
+  'to-offset': long('offset', 'Reset offsets to a specific offset.'),
+  'from-file': text('path to CSV file', 'Reset offsets to values defined in CSV file.'),
+  'to-datetime': text('datetime', "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
+};
+
+/** The options of the admin client in kafka-share-groups and kafka-streams-groups. */
+export const ADMIN_OPTIONS = {
+  timeout: long(
+    'timeout (ms)',
+    'The timeout that can be set for some use cases. For example, it can be used when describing the group to specify the maximum amount of time in milliseconds to wait before the group stabilizes.',
+    { defaults: ['30000'] },
+  ),
+  'command-config': text(
+    'command config property file',
+    'Property file containing configs to be passed to Admin Client.',
+  ),
+};

@@ -1,0 +1,45 @@
+/** The parts of the command line that the three kafka-verifiable-* tools have in common. */
+
+import { argumentRefusal } from '../options/argparse/command.ts';
+import { ArgumentError, type ParsedArguments } from '../options/argparse/parser.ts';
+import type { ArgumentDeclaration, ArgumentGroup, ArgumentParser } from '../options/argparse/types.ts';
+import type { ToolIo } from '../tool.ts';
+
+export const CONNECTION_GROUP: ArgumentGroup = {
+  title: 'Connection Group',
+  description: 'Group of arguments for connection to brokers',
+  members: ['--bootstrap-server'],
+};
+
+export function connectionArguments(addressLead = ''): ArgumentDeclaration[] {
+  return [
+    {
+      flags: ['--command-config'],
+      metavar: 'CONFIG-FILE',
+      help: 'Config properties file (config options shared with command line parameters will be overridden).',
+    },
+    {
+      flags: ['--bootstrap-server'],
+      metavar: 'HOST1:PORT1[,HOST2:PORT2[...]]',
+      required: true,
+      help: `${addressLead}The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...`,
+    },
+  ];
+}
+
+/** The file of `--command-config`, or of its deprecated name `oldName`. Refuses a command line with both. */
+export function configFileOf(
+  parser: ArgumentParser,
+  args: ParsedArguments,
+  oldName: string,
+  io: ToolIo,
+): string | undefined {
+  if (!args.has(oldName)) return args.valueOf('command-config');
+  if (args.has('command-config')) {
+    const message = `Options --${oldName} and --command-config are mutually exclusive.`;
+    throw argumentRefusal(parser, new ArgumentError(message, undefined));
+  }
+  const advice = 'will be removed in a future version. Use --command-config instead.';
+  io.stdout.write(`Option --${oldName} has been deprecated and ${advice}\n`);
+  return args.valueOf(oldName);
+}
