@@ -2,11 +2,13 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster, describeLogDirs } from '../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
-import type { KafkaClient, Results } from '../client/index.ts';
+import type { KafkaClient } from '../client/index.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
+import { ifAnswered } from '../client/results.ts';
+import { readAllTopics, type TopicFacts } from '../inspect/topics.ts';
 import { PeerError } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
-import type { ClusterFacts, InsideFacts, LogDirFacts, NodeFacts, QuorumFacts, TopicFacts } from './facts.ts';
+import type { ClusterFacts, InsideFacts, LogDirFacts, NodeFacts, QuorumFacts } from './facts.ts';
 
 /** The time limit of each question. A broker that does not answer must not hold up the diagnosis. */
 export const QUESTION_MS = 5000;
@@ -18,51 +20,6 @@ const SECOND_LOOK_MS = 2000;
 const MAX_ASKED_FOR_LEADER = 10;
 /** The topics whose min.insync.replicas is asked for. */
 const MAX_TOPICS_WITH_CONFIGS = 200;
-
-/** The result of a question that not every Kafka answers, or not to every user. */
-export async function ifAnswered<T>(question: Promise<T>): Promise<T | undefined> {
-  try {
-    return await question;
-  } catch (error) {
-    if (error instanceof KafkaError) return undefined;
-    throw error;
-  }
-}
-
-/** The results without errors. */
-export function succeeded<K, V>(results: Results<K, V> | undefined): Map<K, V> {
-  const found = new Map<K, V>();
-  for (const [key, result] of results ?? []) if (!(result instanceof KafkaError)) found.set(key, result);
-  return found;
-}
-
-/** The topics with these names that exist; by default all topics. */
-export async function collectTopics(client: KafkaClient, names?: readonly string[]): Promise<Map<string, TopicFacts>> {
-  const topics = new Map<string, TopicFacts>();
-  if (names?.length === 0) return topics;
-  const response = await client.request({
-    name: 'describeTopics',
-    node: 'any',
-    timeoutMs: QUESTION_MS,
-    request: metadataRequest,
-    response: metadataResponse,
-    minVersion: 4,
-    body: () => ({ topics: names?.map((name) => ({ name })) ?? null, allowAutoTopicCreation: false }),
-  });
-  for (const { name, partitions } of response.topics) {
-    if (name === null || partitions.length === 0) continue;
-    const sorted = partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex);
-    topics.set(name, {
-      name,
-      partitions: sorted.map(({ leaderId, replicaNodes, isrNodes }) => ({
-        leader: leaderId,
-        replicas: replicaNodes,
-        isr: isrNodes,
-      })),
-    });
-  }
-  return topics;
-}
 
 async function collectNodes(client: KafkaClient): Promise<Map<number, NodeFacts>> {
   const options = { timeoutMs: QUESTION_MS };
@@ -180,7 +137,7 @@ async function collectMinInsync(
  */
 export async function collectCluster(client: KafkaClient, inside?: InsideFacts): Promise<ClusterFacts> {
   const nodes = inside?.nodes() ?? (await collectNodes(client));
-  const topics = inside?.topics() ?? (await collectTopics(client));
+  const topics = inside?.topics() ?? (await readAllTopics(client, { timeoutMs: QUESTION_MS }));
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
   const allowed = inside === undefined ? await allowedTo(client, { timeoutMs: QUESTION_MS }) : ALL_ALLOWED;
   const isHidden = !allowed.onCluster('DESCRIBE');

@@ -2,14 +2,15 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { coordinatorPartition } from '../base/java/hash.ts';
 import { partitionsByTopic } from '../client/admin/by-topic.ts';
 import { groupCall } from '../client/admin/groups/group-call.ts';
-import { describeProducers } from '../client/admin/topics/offsets.ts';
-import { describeTransactions, listTransactions } from '../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { ifAnswered } from '../client/results.ts';
+import type { GroupFacts } from '../inspect/groups.ts';
+import { type OpenTransaction, openTransactions, transactionalProducers, withOwners } from '../inspect/transactions.ts';
 import { errorOf } from '../network/errors.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../protocol/messages/09-offset-fetch.ts';
-import { ifAnswered, QUESTION_MS, succeeded } from './collect-cluster.ts';
-import type { ClusterFacts, GroupFacts, OpenTransactionFacts } from './facts.ts';
+import { QUESTION_MS } from './collect-cluster.ts';
+import type { ClusterFacts, ExaminedGroup } from './facts.ts';
 
 /** The diagnosis looks at the open transactions of this many partitions, and at the pending offsets of this many groups. */
 const MAX_HELD_PARTITIONS = 50;
@@ -21,15 +22,10 @@ const OPTIONS = { timeoutMs: QUESTION_MS };
 /** The open transactions that hold back readers of the groups' partitions: the first one of each partition. */
 export async function collectTransactions(
   client: KafkaClient,
-  groups: readonly GroupFacts[],
-): Promise<OpenTransactionFacts[]> {
-  const held = new Map<string, TopicPartition>();
-  for (const { topic, partition, log } of groups.flatMap(({ partitions }) => partitions)) {
-    if (log !== undefined && log.stableOffset < log.endOffset && held.size < MAX_HELD_PARTITIONS) {
-      held.set(partitionName(topic, partition), { topic, partition });
-    }
-  }
-  const open = await openTransactions(client, [...held.values()]);
+  groups: readonly ExaminedGroup[],
+): Promise<OpenTransaction[]> {
+  const held = new Map(groups.flatMap((group) => group.held).map((at) => [partitionName(at.topic, at.partition), at]));
+  const open = await readOpen(client, [...held.values()].slice(0, MAX_HELD_PARTITIONS));
   return open.filter((transaction) => transaction === open.find((other) => isSamePartition(transaction, other)));
 }
 
@@ -45,7 +41,7 @@ export async function collectPendingOffsets(
   client: KafkaClient,
   groups: readonly GroupFacts[],
   { topics, silent }: ClusterFacts,
-): Promise<Map<string, OpenTransactionFacts[]>> {
+): Promise<Map<string, OpenTransaction[]>> {
   const partitions = topics.get(OFFSETS_TOPIC)?.partitions ?? [];
   const placed = groups.flatMap((group) => {
     if (partitions.length === 0 || group.groupType === 'share' || group.partitions.length === 0) return [];
@@ -53,11 +49,11 @@ export async function collectPendingOffsets(
     const leader = partitions[partition]?.leader ?? -1;
     return leader < 0 || silent.has(leader) ? [] : [{ group, topic: OFFSETS_TOPIC, partition }];
   });
-  const open = await openTransactions(client, placed);
+  const open = await readOpen(client, placed);
   const suspects = placed
     .map((place) => ({ group: place.group, transactions: open.filter((other) => isSamePartition(place, other)) }))
     .filter(({ transactions }) => transactions.length > 0);
-  const pending = new Map<string, OpenTransactionFacts[]>();
+  const pending = new Map<string, OpenTransaction[]>();
   await Promise.all(
     suspects.slice(0, MAX_HELD_GROUPS).map(async ({ group, transactions }) => {
       const answer = await ifAnswered(askForStableOffsets(client, group));
@@ -86,40 +82,6 @@ function askForStableOffsets(client: KafkaClient, { groupId, partitions }: Group
   );
 }
 
-/** The open transactions in these partitions, by their first offset. */
-async function openTransactions(
-  client: KafkaClient,
-  partitions: readonly TopicPartition[],
-): Promise<OpenTransactionFacts[]> {
-  const byName = new Map(
-    partitions.map(({ topic, partition }) => [partitionName(topic, partition), { topic, partition }]),
-  );
-  if (byName.size === 0) return [];
-  const producers = succeeded(await ifAnswered(describeProducers(client, [...byName.values()], OPTIONS)));
-  const open = [...byName].flatMap(([name, place]) =>
-    (producers.get(name) ?? []).flatMap(({ producerId, lastTimestamp, currentTransactionStartOffset: startOffset }) =>
-      startOffset < 0 ? [] : [{ ...place, producerId, startOffset, transactionalId: null, startedMs: lastTimestamp }],
-    ),
-  );
-  const owners = await transactionOwners(client, [...new Set(open.map(({ producerId }) => producerId))]);
-  return open
-    .map((transaction) => ({ ...transaction, ...owners.get(transaction.producerId) }))
-    .sort((a, b) => a.startOffset - b.startOffset);
-}
-
-/** The transactional ids of producers, with the start of their transactions. */
-async function transactionOwners(client: KafkaClient, producerIds: readonly number[]) {
-  const owners = new Map<number, { readonly transactionalId: string; readonly startedMs: number }>();
-  if (producerIds.length === 0) return owners;
-  const listings = succeeded(await ifAnswered(listTransactions(client, { ...OPTIONS, producerIds })));
-  const ids = [...listings.values()].flat().map(({ transactionalId }) => transactionalId);
-  if (ids.length === 0) return owners;
-  for (const [transactionalId, description] of succeeded(
-    await ifAnswered(describeTransactions(client, ids, OPTIONS)),
-  )) {
-    const { producerId, transactionStartTimeMs: startedMs } = description;
-    // Without a start, the coordinator knows of no open transaction.
-    if (startedMs > 0) owners.set(producerId, { transactionalId, startedMs });
-  }
-  return owners;
+async function readOpen(client: KafkaClient, partitions: readonly TopicPartition[]): Promise<OpenTransaction[]> {
+  return withOwners(client, openTransactions(await transactionalProducers(client, partitions, OPTIONS)), OPTIONS);
 }

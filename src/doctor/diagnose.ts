@@ -3,10 +3,11 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { collectCluster, collectTopics, QUESTION_MS } from './collect-cluster.ts';
+import { readAllTopics, readTopics } from '../inspect/topics.ts';
+import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
 import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';
 import { collectPendingOffsets, collectTransactions } from './collect-transactions.ts';
-import type { ClusterFacts, Facts, GroupFacts, InsideFacts } from './facts.ts';
+import type { ClusterFacts, ExaminedGroup, Facts, InsideFacts } from './facts.ts';
 import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from './hidden.ts';
 import { GroupProgress } from './progress.ts';
 import { CLIENT_RULES, clientTroubles } from './rules/clients.ts';
@@ -32,7 +33,7 @@ const CLUSTER_RULES: readonly (readonly [string, ClusterRule])[] = [
   ['all controllers follow', clusterRules.missingControllers],
 ];
 
-type GroupRule = (group: GroupFacts, facts: Facts) => Iterable<Finding>;
+type GroupRule = (group: ExaminedGroup, facts: Facts) => Iterable<Finding>;
 
 /** Rules about single groups, by their healthy state. The first finding is the most likely reason when a group stands still. */
 const GROUP_RULES: readonly (readonly [string, GroupRule])[] = [
@@ -60,7 +61,7 @@ const GROUP_RULES: readonly (readonly [string, GroupRule])[] = [
 const APPLICATION_RULES: ReadonlySet<GroupRule> = new Set([crashingMembers, membersThatDoNotFetch, slowGroups]);
 
 /** The rules that are not true for a type of group. Members of a share group share partitions and commit no offsets. */
-const RULES_LEFT_OUT: Partial<Record<GroupFacts['groupType'], ReadonlySet<GroupRule>>> = {
+const RULES_LEFT_OUT: Partial<Record<string, ReadonlySet<GroupRule>>> = {
   share: new Set([groupRules.offsetsOutOfRange, groupRules.idleMembers, membersThatDoNotFetch, slowGroups]),
   streams: new Set([groupRules.idleMembers]),
 };
@@ -187,8 +188,9 @@ export class Doctor {
     const client = this.#client;
     let topics = this.#options.inside?.topics();
     const known = topics;
+    const options = { timeoutMs: QUESTION_MS };
     const [found] = await collectGroups(client, [groupId], async (names) => {
-      topics = known ?? (await collectTopics(client, [...new Set([...names, OFFSETS_TOPIC])]));
+      topics = known ?? (await readTopics(client, [...names, OFFSETS_TOPIC], options));
       return topics;
     });
     if (found === undefined) return [];
@@ -196,7 +198,7 @@ export class Doctor {
     // Other topics matter only when one of these may have a misspelled name, or when a streams group lacks a topic.
     const isDoubtful =
       found.state === 'NotReady' || subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
-    if (topics === undefined || (known === undefined && isDoubtful)) topics = await collectTopics(client);
+    if (topics === undefined || (known === undefined && isDoubtful)) topics = await readAllTopics(client, options);
     const group = { ...found, newestRecordMs: await newestRecordMs(client, found) };
     const cluster = { ...UNKNOWN_CLUSTER, topics };
     const findings = findingsOf(group, await this.#facts(cluster, [group]));
@@ -222,7 +224,7 @@ export class Doctor {
       .map(({ groupId }) => groupId);
   }
 
-  async #facts(cluster: ClusterFacts, groups: readonly GroupFacts[]): Promise<Facts> {
+  async #facts(cluster: ClusterFacts, groups: readonly ExaminedGroup[]): Promise<Facts> {
     const { terminal, inside } = this.#options;
     const [transactions, pendingOffsets] = await Promise.all([
       collectTransactions(this.#client, groups),
@@ -268,12 +270,12 @@ function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>, 
   return states.filter((state) => !untrue.has(state) && (inside !== undefined || !INSIDE_STATES.has(state)));
 }
 
-function isEmpty({ partitions }: GroupFacts, topic: string): boolean {
+function isEmpty({ partitions }: ExaminedGroup, topic: string): boolean {
   return partitions.every((entry) => entry.topic !== topic || entry.log?.endOffset === 0);
 }
 
 /** The findings of all rules about a group. Adds the healthy states that are not true to `untrue`. */
-function findingsOf(group: GroupFacts, facts: Facts, untrue = new Set<string>()): Finding[] {
+function findingsOf(group: ExaminedGroup, facts: Facts, untrue = new Set<string>()): Finding[] {
   const unheld = withoutHeldRecords(group, facts);
   return GROUP_RULES.flatMap(([healthy, find]) => {
     if (RULES_LEFT_OUT[group.groupType]?.has(find) === true) return [];

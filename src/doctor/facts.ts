@@ -1,6 +1,8 @@
-import type { GroupDescription, GroupMember } from '../client/admin/groups/list-groups.ts';
-import type { Subtopology } from '../client/admin/groups/streams-groups.ts';
+import type { GroupMember } from '../client/admin/groups/list-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
+import type { GroupFacts, GroupPartitionFacts } from '../inspect/groups.ts';
+import type { TopicFacts } from '../inspect/topics.ts';
+import type { OpenTransaction } from '../inspect/transactions.ts';
 import type { Terminal } from './words.ts';
 
 /** Consumers commit every five seconds by default, so a shorter pause means nothing. */
@@ -9,18 +11,6 @@ export const MIN_PAUSE_MS = 5500;
 export const DEAD_LETTERS_ENABLE = 'errors.deadletterqueue.group.enable';
 /** The config that lets brokers create dead-letter topics. */
 export const DEAD_LETTERS_AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable';
-
-export interface PartitionFacts {
-  /** -1 = none. */
-  readonly leader: number;
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
-}
-
-export interface TopicFacts {
-  readonly name: string;
-  readonly partitions: readonly PartitionFacts[];
-}
 
 export interface NodeFacts {
   readonly id: number;
@@ -66,24 +56,6 @@ export interface ClusterFacts {
   readonly quorum: QuorumFacts | undefined;
 }
 
-/** The offsets of a partition. */
-export interface LogFacts {
-  readonly startOffset: number;
-  readonly endOffset: number;
-  /** The end for consumers with isolation.level=read_committed; lower than `endOffset` while a transaction is open. */
-  readonly stableOffset: number;
-}
-
-export interface GroupPartitionFacts extends TopicPartition {
-  /** The committed offset, or the start offset of a share group; null when there is none. */
-  readonly committed: number | null;
-  /** The waiting records, if the offsets do not tell: a share group finishes records in any order, and a marker is no record. */
-  readonly unfinishedCount?: number | undefined;
-  /** Undefined when the partition does not exist or has no leader. */
-  readonly log: LogFacts | undefined;
-  readonly member: GroupMember | undefined;
-}
-
 /** The configs of a share group. */
 export interface ShareFacts {
   readonly readsCommitted: boolean;
@@ -96,28 +68,14 @@ export interface ShareFacts {
   readonly startsAtEarliest: boolean;
 }
 
-/** A group of any type, without its offsets. */
-export interface DescribedGroup extends Pick<GroupDescription, 'groupId' | 'state' | 'partitionAssignor' | 'members'> {
-  readonly groupType: GroupDescription['groupType'] | 'streams';
-  /** Only a streams group has them. */
-  readonly subtopologies?: readonly Subtopology[];
+/** A group with the facts that only the doctor asks for. */
+export interface ExaminedGroup extends GroupFacts {
   /** Only a share group has them. */
   readonly share?: ShareFacts;
-}
-
-export interface GroupFacts extends DescribedGroup {
-  readonly partitions: readonly GroupPartitionFacts[];
+  /** The partitions of the group in which a transaction is open. */
+  readonly held: readonly TopicPartition[];
   /** The time of the newest record in the group's topics, in ms since 1970; undefined when it was not asked for. */
   readonly newestRecordMs?: number | undefined;
-}
-
-/** An open transaction that holds back consumers with isolation.level=read_committed. */
-export interface OpenTransactionFacts extends TopicPartition {
-  readonly startOffset: number;
-  readonly producerId: number;
-  /** null when no coordinator knows the transaction: it hangs. */
-  readonly transactionalId: string | null;
-  readonly startedMs: number;
 }
 
 /** The way of a group since an earlier look. */
@@ -216,20 +174,15 @@ export interface Facts {
   readonly nowMs: number;
   readonly terminal: Terminal;
   readonly cluster: ClusterFacts;
-  readonly groups: readonly GroupFacts[];
-  readonly transactions: readonly OpenTransactionFacts[];
+  readonly groups: readonly ExaminedGroup[];
+  readonly transactions: readonly OpenTransaction[];
   /** The open transactions that may hold offsets of a group, by group id. */
-  readonly pendingOffsets: ReadonlyMap<string, readonly OpenTransactionFacts[]>;
+  readonly pendingOffsets: ReadonlyMap<string, readonly OpenTransaction[]>;
   /** The topic that was probably meant with a misspelled name. */
   readonly similarTopic: (name: string) => string | undefined;
   readonly progressOf: (group: GroupFacts) => ProgressFacts | undefined;
   /** Undefined when the doctor does not work inside a broker. */
   readonly inside: InsideFacts | undefined;
-}
-
-/** The number of records that a group has not committed in a partition. A group without a commit may begin anywhere. */
-export function lagOf({ committed, unfinishedCount, log }: GroupPartitionFacts): number {
-  return committed === null || log === undefined ? 0 : (unfinishedCount ?? Math.max(0, log.endOffset - committed));
 }
 
 /** The records in the partitions of members that have not committed there. */
@@ -243,8 +196,8 @@ export function recordsWithoutCommit({ partitions }: GroupFacts): number {
 
 /** The offset of the record that a group reads next in a partition; undefined when no record waits. */
 export function nextOffsetOf(entry: GroupPartitionFacts): number | undefined {
-  const { committed, log, member } = entry;
-  if (lagOf(entry) > 0) return Math.max(committed ?? 0, log?.startOffset ?? 0);
+  const { committed, log, member, lag = 0 } = entry;
+  if (lag > 0) return Math.max(committed ?? 0, log?.startOffset ?? 0);
   // Without a commit, most applications begin with the oldest record.
   const isUnread = committed === null && member !== undefined && log !== undefined && log.endOffset > log.startOffset;
   return isUnread ? log.startOffset : undefined;
@@ -258,8 +211,4 @@ export function nextRecords({
     const offset = nextOffsetOf(entry);
     return offset === undefined ? [] : [{ topic: entry.topic, partition: entry.partition, offset }];
   });
-}
-
-export function totalLag({ partitions }: GroupFacts): number {
-  return partitions.reduce((sum, partition) => sum + lagOf(partition), 0);
 }

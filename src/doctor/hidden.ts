@@ -3,11 +3,11 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { describeLogDirs } from '../client/admin/cluster/cluster.ts';
 import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
 import { describeAcls } from '../client/admin/security/acls.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { ifAnswered, succeeded } from '../client/results.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../protocol/acls.ts';
-import { ErrorCode } from '../protocol/error-codes.ts';
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
-import { ifAnswered, QUESTION_MS, succeeded } from './collect-cluster.ts';
+import { QUESTION_MS } from './collect-cluster.ts';
 import type { ClusterFacts } from './facts.ts';
 import type { Finding } from './types.ts';
 import { commandLine, counted, type Terminal } from './words.ts';
@@ -35,31 +35,19 @@ export interface Hidden {
 
 /** The names that the user may not describe. Kafka does not tell such a user whether the topics exist. */
 export async function refusedTopics(client: KafkaClient, names: readonly string[]): Promise<Set<string>> {
-  if (names.length === 0) return new Set();
-  const response = await ifAnswered(
-    client.request({
-      ...OPTIONS,
-      name: 'describeTopics',
-      node: 'any',
-      request: metadataRequest,
-      response: metadataResponse,
-      minVersion: 4,
-      body: () => ({ topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }),
-    }),
-  );
-  const refused = response?.topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-  return new Set(refused?.flatMap(({ name }) => name ?? []));
+  const described = (await ifAnswered(describeTopics(client, names, OPTIONS))) ?? [];
+  return new Set([...described].flatMap(([name, result]) => (isRefusal(result) ? name : [])));
 }
 
 /** The groups that the user may not describe. */
 export async function refusedGroups(client: KafkaClient, groupIds: readonly string[]): Promise<string[]> {
-  if (groupIds.length === 0) return [];
-  const described = await ifAnswered(describeConsumerGroups(client, groupIds, OPTIONS));
+  const described = await describeConsumerGroups(client, groupIds, OPTIONS);
   // A group is also refused when its members read a hidden topic.
-  return groupIds.filter((groupId) => {
-    const result = described?.get(groupId);
-    return result instanceof KafkaError && result.errorName.endsWith('_AUTHORIZATION_FAILED');
-  });
+  return groupIds.filter((groupId) => isRefusal(described.get(groupId)));
+}
+
+function isRefusal(result: unknown): boolean {
+  return result instanceof KafkaError && result.errorName.endsWith('_AUTHORIZATION_FAILED');
 }
 
 /**

@@ -1,4 +1,6 @@
-import { type GroupFacts, MIN_PAUSE_MS, type ProgressFacts, recordsWithoutCommit, totalLag } from './facts.ts';
+import type { GroupFacts } from '../inspect/groups.ts';
+import { totalLag } from '../inspect/lag.ts';
+import { MIN_PAUSE_MS, type ProgressFacts, recordsWithoutCommit } from './facts.ts';
 
 /** The offsets of a group at some moment. */
 interface Look {

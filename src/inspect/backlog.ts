@@ -4,9 +4,9 @@
  * call a group behind that has read everything.
  */
 import { getOrInsert } from '../base/get-or-insert.ts';
-import { KafkaError } from '../base/kafka-error.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
+import { ifAnswered } from '../client/results.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
 import * as batch from '../records/record-batch.ts';
@@ -47,7 +47,11 @@ const known = new WeakMap<KafkaClient, Map<string, RecordCount>>();
 
 const keyOf = ({ topic, partition, offset, endOffset }: Backlog): string =>
   `${topic} ${partition} ${offset} ${endOffset}`;
-const sizeOf = ({ offset, endOffset }: Backlog): number => Math.max(0, endOffset - offset);
+
+/** The offsets in a backlog. A commit can lie beyond the end of a partition. */
+export function offsetCount({ offset, endOffset }: Backlog): number {
+  return Math.max(0, endOffset - offset);
+}
 
 /**
  * Returns a function that gives the count of each of the backlogs. Only partitions with transactions are read. All offsets from the
@@ -67,7 +71,7 @@ export async function countRecords(
   }
   known.set(client, counts);
   return (backlog) =>
-    counts.get(keyOf(backlog)) ?? { count: sizeOf(backlog), isExact: sizeOf(backlog) <= limits.maxOffsets };
+    counts.get(keyOf(backlog)) ?? { count: offsetCount(backlog), isExact: offsetCount(backlog) <= limits.maxOffsets };
 }
 
 async function withTransactions(
@@ -75,24 +79,16 @@ async function withTransactions(
   backlogs: readonly Backlog[],
   limits: CountLimits,
 ): Promise<Backlog[]> {
-  const short = backlogs.filter((backlog) => sizeOf(backlog) > 0 && sizeOf(backlog) <= limits.maxOffsets);
+  const short = backlogs.filter((backlog) => offsetCount(backlog) > 0 && offsetCount(backlog) <= limits.maxOffsets);
   if (short.length === 0) return [];
-  try {
-    const allowed = await allowedTo(client, limits);
-    const readable = short.filter(({ topic }) => allowed.onTopic('READ', topic));
-    const partitions = new Map(
-      readable.map(({ topic, partition }) => [partitionName(topic, partition), { topic, partition }]),
-    );
-    const producers = await transactionalProducers(client, [...partitions.values()]);
-    const names = new Set(producers.map(({ topic, partition }) => partitionName(topic, partition)));
-    // Brokers forget a producer after a day, and its last marker stays.
-    return readable.filter(
-      (backlog) => names.has(partitionName(backlog.topic, backlog.partition)) || sizeOf(backlog) === 1,
-    );
-  } catch (error) {
-    if (error instanceof KafkaError) return [];
-    throw error;
-  }
+  const allowed = await ifAnswered(allowedTo(client, limits));
+  const readable = short.filter(({ topic }) => allowed?.onTopic('READ', topic));
+  const producers = await transactionalProducers(client, readable);
+  const names = new Set(producers.map(({ topic, partition }) => partitionName(topic, partition)));
+  // Brokers forget a producer after a day, and its last marker stays.
+  return readable.filter(
+    (backlog) => names.has(partitionName(backlog.topic, backlog.partition)) || offsetCount(backlog) === 1,
+  );
 }
 
 async function readCount(
@@ -117,7 +113,7 @@ async function readCount(
     bytesLeft -= fetched.records?.length ?? 0;
     budget.bytes -= fetched.records?.length ?? 0;
   }
-  return { count: count + sizeOf({ ...backlog, offset }), isExact: offset >= backlog.endOffset };
+  return { count: count + offsetCount({ ...backlog, offset }), isExact: offset >= backlog.endOffset };
 }
 
 async function fetchCommitted(
@@ -128,8 +124,8 @@ async function fetchCommitted(
 ): Promise<Fetched | undefined> {
   const leader = client.metadata.leader(topic, partition);
   if (leader === undefined) return undefined;
-  try {
-    const { responses } = await client.request({
+  const response = await ifAnswered(
+    client.request({
       name: 'fetch',
       node: leader.id,
       timeoutMs,
@@ -141,12 +137,9 @@ async function fetchCommitted(
         isolationLevel: READ_COMMITTED,
         topics: [{ topic, partitions: [{ partition, fetchOffset: offset, partitionMaxBytes }] }],
       }),
-    });
-    return responses[0]?.partitions.find(({ errorCode }) => errorCode === ErrorCode.NONE);
-  } catch (error) {
-    if (error instanceof KafkaError) return undefined;
-    throw error;
-  }
+    }),
+  );
+  return response?.responses[0]?.partitions.find(({ errorCode }) => errorCode === ErrorCode.NONE);
 }
 
 /** Counts by the headers of the batches; no record is opened. */

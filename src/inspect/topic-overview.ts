@@ -1,19 +1,16 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
-import { describeCluster } from '../client/admin/cluster/cluster.ts';
-import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
-import { listConsumerGroupOffsets } from '../client/admin/groups/group-offsets.ts';
-import { describeConsumerGroups, listGroups } from '../client/admin/groups/list-groups.ts';
-import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
-import { describeTopics, listTopics, type TopicDescription } from '../client/admin/topics/list-topics.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
-import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../client/index.ts';
+import { listGroups } from '../client/admin/groups/list-groups.ts';
+import { type KafkaClient, partitionName } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
-import { kindOf } from '../tools/shared/groups/sibling-tools.ts';
-import { type Backlog, countRecords } from './backlog.ts';
-import { isOpen, transactionalProducers } from './transactions.ts';
+import { succeeded } from '../client/results.ts';
+import { countRecords } from './backlog.ts';
+import { readListedGroups } from './groups.ts';
+import { type Logs, totalLag, withLags } from './lag.ts';
+import { readAllTopics, readLogOffsets, readReplicaSizes } from './topics.ts';
+import { openTransactions, transactionalProducers } from './transactions.ts';
 
 /** A group that reads a topic. */
 export interface TopicReader {
@@ -32,7 +29,7 @@ export interface TopicOverview {
   readonly openTransactions?: number;
   /** Set when `records` includes markers or aborted records, because the topic is too large to count or has an open transaction. */
   readonly isEstimate?: true;
-  /** The size of the partitions, with one replica of each; null when no broker reported it. */
+  /** The size of the partitions, with the largest replica of each; null when no broker reported it. */
   readonly sizeBytes: number | null;
   readonly cleanupPolicy: string;
   /** -1 means no limit. */
@@ -41,48 +38,11 @@ export interface TopicOverview {
   readonly readBy: readonly TopicReader[];
 }
 
-type Offsets = ReadonlyMap<string, number>;
-
 /** For requests to every broker: one that has just died is still in the metadata, and must not hold up the others. */
 const EACH_BROKER = { timeoutMs: 2000 };
 
 /** The records of topics with transactions are counted by reading, as far as that takes only a moment. */
 const TOPIC_LIMITS = { maxOffsets: 2_000_000, maxBytes: 64_000_000, maxTotalBytes: 64_000_000, timeoutMs: 3000 };
-
-function valuesOf<K, T>(results: Results<K, T>): [K, T][] {
-  return [...results].flatMap(([key, result]) => (result instanceof KafkaError ? [] : [[key, result] as [K, T]]));
-}
-
-async function offsetsAt(admin: KafkaClient, partitions: readonly TopicPartition[], time: number): Promise<Offsets> {
-  if (partitions.length === 0) return new Map();
-  const results = await listOffsets(
-    admin,
-    partitions.map((partition) => ({ ...partition, timestamp: time })),
-  );
-  return new Map(valuesOf(results).map(([name, { offset }]) => [name, offset]));
-}
-
-/** Returns the size of the largest replica of each partition. */
-async function sizesOf(admin: KafkaClient): Promise<Map<string, number>> {
-  const { nodes } = await describeCluster(admin);
-  const sizes = new Map<string, number>();
-  const described = valuesOf(
-    await describeLogDirs(
-      admin,
-      nodes.map(({ id }) => id),
-      EACH_BROKER,
-    ),
-  );
-  for (const { replicas } of described.flatMap(([, directories]) => directories)) {
-    for (const [topic, partitions] of replicas) {
-      for (const [partition, { sizeBytes, isFuture }] of partitions) {
-        const name = partitionName(topic, partition);
-        if (!isFuture) sizes.set(name, Math.max(sizeBytes, sizes.get(name) ?? 0));
-      }
-    }
-  }
-  return sizes;
-}
 
 async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise<Map<string, Map<string, string>>> {
   const described = await describeConfigs(
@@ -98,49 +58,21 @@ async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise
   );
 }
 
-async function shareReadersOf(admin: KafkaClient, groupIds: readonly string[]): Promise<Map<string, TopicReader[]>> {
-  const offsets = await Promise.all(
-    groupIds.map((group) => listShareGroupOffsets(admin, group, EACH_BROKER).catch(() => [])),
-  );
-  const readers = new Map<string, TopicReader[]>();
-  groupIds.forEach((group, i) => {
-    for (const [topic, partitions] of byTopic(offsets[i] ?? [])) {
-      const lags = partitions.flatMap(({ lag }) => lag ?? []);
-      getOrInsert(readers, topic, () => []).push({
-        group,
-        lag: lags.length === 0 ? null : lags.reduce((a, b) => a + b),
-      });
-    }
-  });
-  return readers;
-}
-
 /** Returns the groups of each topic that have members or committed offsets. */
-async function readersOf(admin: KafkaClient, ends: Offsets): Promise<Map<string, TopicReader[]>> {
-  const { groups } = await listGroups(admin, EACH_BROKER);
-  const groupIds = groups
-    .filter(({ groupType }) => /^(?:|classic|consumer|streams)$/i.test(groupType))
-    .map((group) => group.groupId);
-  const shareGroupIds = groups.filter((group) => kindOf(group) === 'share').map((group) => group.groupId);
-  const readers = await shareReadersOf(admin, shareGroupIds.sort());
-  if (groupIds.length === 0) return readers;
-  const [committed, described] = await Promise.all([
-    listConsumerGroupOffsets(admin, new Map(groupIds.map((groupId) => [groupId, undefined]))),
-    describeConsumerGroups(admin, groupIds),
+async function readersOf(admin: KafkaClient, logs: Logs): Promise<Map<string, TopicReader[]>> {
+  const listings = (await listGroups(admin, EACH_BROKER)).groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  const ofType = (type: RegExp) => listings.filter(({ groupType }) => type.test(groupType));
+  const groups = await Promise.all([
+    // The offsets of a share group come from several brokers.
+    readListedGroups(admin, ofType(/^share$/i), EACH_BROKER),
+    readListedGroups(admin, ofType(/^(?!share$)/i)),
   ]);
-  const members = new Map(valuesOf(described).map(([groupId, group]) => [groupId, group.members]));
-  const offsets = new Map(valuesOf(committed));
-  const backlogsOf = (group: string): Backlog[] =>
-    [...(offsets.get(group) ?? [])].flatMap(([name, { topic, partition, committed: at }]) =>
-      at === null ? [] : { topic, partition, offset: at.offset, endOffset: ends.get(name) ?? at.offset },
-    );
-  const countOf = await countRecords(admin, groupIds.flatMap(backlogsOf));
-  for (const group of groupIds.toSorted()) {
-    const lags = new Map<string, number | null>();
-    for (const { topic } of (members.get(group) ?? []).flatMap(({ assignment }) => assignment)) lags.set(topic, null);
-    for (const backlog of backlogsOf(group))
-      lags.set(backlog.topic, (lags.get(backlog.topic) ?? 0) + countOf(backlog).count);
-    for (const [topic, lag] of lags) readers.set(topic, [...(readers.get(topic) ?? []), { group, lag }]);
+  const readers = new Map<string, TopicReader[]>();
+  for (const group of await withLags(admin, groups.flat(), logs)) {
+    for (const [topic, partitions] of byTopic(group.partitions)) {
+      const lag = partitions.some(({ committed }) => committed !== null) ? totalLag({ partitions }) : null;
+      getOrInsert(readers, topic, () => []).push({ group: group.groupId, lag });
+    }
   }
   return readers;
 }
@@ -161,55 +93,53 @@ export async function topicOverviews(
   names: readonly string[],
   listInternal: boolean,
 ): Promise<TopicOverview[]> {
-  const listed = (await listTopics(admin, { listInternal: listInternal || names.length > 0 })).map(({ name }) => name);
-  const missing = names.filter((name) => !listed.includes(name));
+  const all = await readAllTopics(admin);
+  const missing = names.filter((name) => !all.has(name));
   if (missing.length > 0) {
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.join(', ')}`);
   }
-  const topics = names.length === 0 ? listed : [...new Set(names)];
+  const topics = [...new Set(names.length === 0 ? [...all.keys()].sort() : names)]
+    .flatMap((name) => all.get(name) ?? [])
+    .filter(({ isInternal }) => !isInternal || listInternal || names.length > 0);
   if (topics.length === 0) return [];
-  const described: TopicDescription[] = valuesOf(await describeTopics(admin, topics)).map(([, topic]) => topic);
-  const partitions = described.flatMap(({ name, partitions: infos }) =>
-    infos.filter(({ leader }) => leader !== null).map(({ partition }) => ({ topic: name, partition })),
+  const partitions = topics.flatMap(({ name: topic, partitions: facts }) =>
+    facts.flatMap(({ leader }, partition) => (leader < 0 ? [] : { topic, partition })),
   );
   const allowed = await allowedTo(admin);
-  const withConfigs = topics.filter((topic) => allowed.onTopic('DESCRIBE_CONFIGS', topic));
+  const withConfigs = topics.flatMap(({ name }) => (allowed.onTopic('DESCRIBE_CONFIGS', name) ? name : []));
   const readable = partitions.filter(({ topic }) => allowed.onTopic('READ', topic));
-  const [starts, ends, sizes, configs, producers] = await Promise.all([
-    offsetsAt(admin, partitions, OffsetSpec.EARLIEST),
-    offsetsAt(admin, partitions, OffsetSpec.LATEST),
-    allowed.onCluster('DESCRIBE') ? sizesOf(admin) : undefined,
+  const [logs, sizes, configs, producers] = await Promise.all([
+    readLogOffsets(admin, partitions).then(succeeded),
+    readReplicaSizes(admin, allowed.onCluster('DESCRIBE') ? [...admin.metadata.brokers.keys()] : [], EACH_BROKER),
     configsOf(admin, withConfigs),
     transactionalProducers(admin, readable).then(byTopic),
   ]);
-  const readers = await readersOf(admin, ends);
-  const wholeLogs = new Map(
-    readable.flatMap(({ topic, partition }) => {
-      const name = partitionName(topic, partition);
-      const [offset, endOffset] = [starts.get(name), ends.get(name)];
-      return !producers.has(topic) || offset === undefined || endOffset === undefined
-        ? []
-        : [[name, { topic, partition, offset, endOffset }] as const];
-    }),
-  );
-  const countOf = await countRecords(admin, [...wholeLogs.values()], TOPIC_LIMITS);
-  const counts = new Map([...wholeLogs].map(([name, backlog]) => [name, countOf(backlog)]));
-  return described.map(({ name, partitions: infos }) => {
-    const partitionNames = infos.map(({ partition }) => partitionName(name, partition));
+  const readers = await readersOf(admin, logs);
+  const wholeLogs = readable.flatMap(({ topic, partition }) => {
+    const log = producers.has(topic) ? logs.get(partitionName(topic, partition)) : undefined;
+    return log === undefined ? [] : { topic, partition, offset: log.startOffset, endOffset: log.endOffset };
+  });
+  const countOf = await countRecords(admin, wholeLogs, TOPIC_LIMITS);
+  const counts = new Map(wholeLogs.map((log) => [partitionName(log.topic, log.partition), countOf(log)]));
+  return topics.map(({ name, partitions: facts }) => {
+    const partitionNames = facts.map((_, partition) => partitionName(name, partition));
     const config = configs.get(name);
-    const open = producers.get(name)?.filter(isOpen);
+    const open = producers.has(name) ? openTransactions(producers.get(name) ?? []) : undefined;
     return {
       topic: name,
-      partitions: infos.length,
+      partitions: facts.length,
       records: sumOf(partitionNames, (partition) => {
-        const [start, end] = [starts.get(partition), ends.get(partition)];
-        return start === undefined || end === undefined ? undefined : (counts.get(partition)?.count ?? end - start);
+        const log = logs.get(partition);
+        return log && (counts.get(partition)?.count ?? log.endOffset - log.startOffset);
       }),
       ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
       ...(partitionNames.some((partition) => counts.get(partition)?.isExact === false)
         ? { isEstimate: true as const }
         : {}),
-      sizeBytes: sumOf(partitionNames, (partition) => sizes?.get(partition)),
+      sizeBytes: sumOf(partitionNames, (partition) => {
+        const replicas = sizes.get(partition);
+        return replicas && Math.max(...replicas.values());
+      }),
       cleanupPolicy: config?.get('cleanup.policy') ?? '',
       retentionMs: Number(config?.get('retention.ms') ?? Number.NaN),
       retentionBytes: Number(config?.get('retention.bytes') ?? Number.NaN),

@@ -1,28 +1,73 @@
-import { KafkaError } from '../base/kafka-error.ts';
+/** Reads the producers that use transactions, and their open transactions. Brokers that give no answer are left out. */
 import { describeProducers, type ProducerState } from '../client/admin/producers.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { describeTransactions, listTransactions } from '../client/admin/transactions.ts';
+import { type CallOptions, type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { ifAnswered, succeeded } from '../client/results.ts';
 
-/** The answer only refines a view, so it is not worth a longer wait. */
-const QUICKLY = { timeoutMs: 2000 };
+/** The answers only refine a view, so they are not worth a longer wait. */
+const QUICKLY: CallOptions = { timeoutMs: 2000 };
 
 export type PartitionProducer = TopicPartition & ProducerState;
 
-/** The producers that have used transactions in some partitions. Partitions that give no answer are left out. */
+/** An open transaction in one partition. It holds back consumers with isolation.level=read_committed. */
+export interface OpenTransaction extends TopicPartition {
+  readonly producerId: number;
+  readonly startOffset: number;
+  /** The time of the producer's last record, until {@link withOwners} finds the start of the transaction. */
+  readonly startedMs: number;
+  /** Set by {@link withOwners}; stays null when no coordinator knows the transaction: it hangs. */
+  readonly transactionalId: string | null;
+}
+
+/** The producers that have used transactions in some partitions. */
 export async function transactionalProducers(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
+  options = QUICKLY,
 ): Promise<PartitionProducer[]> {
-  const results = await describeProducers(client, partitions, QUICKLY);
-  return partitions.flatMap(({ topic, partition }) => {
-    const producers = results.get(partitionName(topic, partition)) ?? [];
-    if (producers instanceof KafkaError) return [];
-    // Only a marker gives a producer the epoch of a coordinator.
-    return producers
-      .filter((producer) => isOpen(producer) || producer.coordinatorEpoch >= 0)
-      .map((producer) => ({ topic, partition, ...producer }));
-  });
+  const unique = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  const producers = succeeded(await describeProducers(client, partitions, options));
+  return [...unique].flatMap(([name, { topic, partition }]) =>
+    (producers.get(name) ?? [])
+      // Only a marker gives a producer the epoch of a coordinator.
+      .filter((producer) => producer.currentTransactionStartOffset >= 0 || producer.coordinatorEpoch >= 0)
+      .map((producer) => ({ topic, partition, ...producer })),
+  );
 }
 
-export function isOpen({ currentTransactionStartOffset }: ProducerState): boolean {
-  return currentTransactionStartOffset >= 0;
+/** The open transactions of producers, the one with the lowest offset first. */
+export function openTransactions(producers: readonly PartitionProducer[]): OpenTransaction[] {
+  return producers
+    .map(({ topic, partition, producerId, currentTransactionStartOffset: startOffset, lastTimestamp: startedMs }) => {
+      return { topic, partition, producerId, startOffset, startedMs, transactionalId: null };
+    })
+    .filter(({ startOffset }) => startOffset >= 0)
+    .sort((a, b) => a.startOffset - b.startOffset);
+}
+
+/** The transactional ids that the coordinators know, with the filters of `listTransactions`. */
+export async function transactionalIds(
+  client: KafkaClient,
+  options: Parameters<typeof listTransactions>[1],
+): Promise<string[]> {
+  const listings = [...succeeded(await listTransactions(client, options)).values()].flat();
+  return listings.map(({ transactionalId }) => transactionalId);
+}
+
+/** Asks the coordinators for the transactional ids and the starts of open transactions. */
+export async function withOwners(
+  client: KafkaClient,
+  open: readonly OpenTransaction[],
+  options = QUICKLY,
+): Promise<OpenTransaction[]> {
+  if (open.length === 0) return [];
+  const producerIds = [...new Set(open.map(({ producerId }) => producerId))];
+  const ids = (await ifAnswered(transactionalIds(client, { ...options, producerIds }))) ?? [];
+  const owners = new Map<number, Pick<OpenTransaction, 'transactionalId' | 'startedMs'>>();
+  for (const [transactionalId, description] of succeeded(await describeTransactions(client, ids, options))) {
+    const { producerId, transactionStartTimeMs: startedMs } = description;
+    // Without a start, the coordinator knows of no open transaction.
+    if (startedMs > 0) owners.set(producerId, { transactionalId, startedMs });
+  }
+  return open.map((transaction) => ({ ...transaction, ...owners.get(transaction.producerId) }));
 }

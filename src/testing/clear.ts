@@ -4,9 +4,10 @@ import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '
 import { deleteGroups, listGroups } from '../client/admin/groups/list-groups.ts';
 import { deleteTopics, describeTopics, listTopics } from '../client/admin/topics/list-topics.ts';
 import { deleteRecords } from '../client/admin/topics/offsets.ts';
-import { fenceProducers, listTransactions } from '../client/admin/transactions.ts';
+import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';
+import { transactionalIds } from '../inspect/transactions.ts';
 import type { ClearOptions } from './options.ts';
 
 const UP_TO_THE_END = -1;
@@ -24,7 +25,7 @@ export async function clearRecords(client: KafkaClient, { schemas = false }: Cle
 
 // A transaction that a test has left open would hide all records of the next test from read_committed consumers.
 async function abortTransactions(client: KafkaClient): Promise<void> {
-  const openIds = await transactionalIds(client, ['Ongoing']);
+  const openIds = await transactionalIds(client, { states: ['Ongoing'] });
   if (openIds.length > 0) throwFirst([...(await fenceProducers(client, openIds)).values()]);
 }
 
@@ -88,12 +89,4 @@ async function clearGroups(client: KafkaClient): Promise<void> {
 
 function throwFirst(results: readonly unknown[]): void {
   for (const result of results) if (result instanceof KafkaError && !GONE.has(result.errorName)) throw result;
-}
-
-/** The transactional ids of all brokers that answer; with `states`, only those in one of the states. */
-async function transactionalIds(client: KafkaClient, states: readonly string[] = []): Promise<string[]> {
-  const results = [...(await listTransactions(client, { states })).values()];
-  return results.flatMap((listed) =>
-    listed instanceof KafkaError ? [] : listed.map(({ transactionalId }) => transactionalId),
-  );
 }

@@ -1,13 +1,11 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { listConsumerGroupOffsets } from '../client/admin/groups/group-offsets.ts';
-import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
-import { describeShareGroups, listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { partitionName, type TopicPartition } from '../client/types.ts';
-import { type Backlog, countRecords } from '../inspect/backlog.ts';
+import { succeeded } from '../client/results.ts';
+import { type DescribedGroup, describeGroups, isOtherType, withOffsets } from '../inspect/groups.ts';
+import { totalLag, withLag, withLags } from '../inspect/lag.ts';
+import { readLogOffsets } from '../inspect/topics.ts';
 
-/** The expected state of a consumer group or share group. */
+/** The expected state of a group. */
 export interface GroupExpectation {
   /** The expected number of members. */
   readonly members?: number;
@@ -16,7 +14,7 @@ export interface GroupExpectation {
 }
 
 /** The present state of a group. */
-export interface GroupStanding {
+export interface GroupStatus {
   /** The state by Kafka's name, e.g. `Stable`. */
   readonly state: string;
   readonly members: number;
@@ -26,93 +24,42 @@ export interface GroupStanding {
 
 /** A test waits for an exact number, so more is read than for a view. */
 const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000, maxTotalBytes: 256_000_000, timeoutMs: 10_000 };
-const NO_SHARE_GROUP = new Set(['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION']);
-const NO_GROUP: GroupStanding = { state: 'Dead', members: 0, lag: undefined };
 
 /** Reads the state of a group. A missing group has no members. */
-export async function groupStanding(
+export async function readGroupStatus(
   client: KafkaClient,
   groupId: string,
   expected: GroupExpectation,
-): Promise<GroupStanding> {
-  const group = (await describeConsumerGroups(client, [groupId])).get(groupId);
-  if (group === undefined) return NO_GROUP;
-  if (group instanceof KafkaError) {
-    if (group.errorName === 'GROUP_ID_NOT_FOUND')
-      return shareGroupStanding(client, groupId, expected.lag !== undefined);
-    throw group;
-  }
-  const { state, members } = group;
-  const assigned = members.flatMap(({ assignment }) => assignment);
-  const standing = { state, members: members.length, lag: undefined };
-  if (expected.lag === undefined) return standing;
-  const backlogs = await uncommittedBacklogs(client, groupId, assigned);
-  if (backlogs === undefined) return standing;
-  const lag = totalLag(backlogs);
-  if (lag <= expected.lag) return { ...standing, lag };
-  const countOf = await countRecords(client, backlogs, COUNT_LIMITS);
-  return { ...standing, lag: backlogs.reduce((sum, backlog) => sum + countOf(backlog).count, 0) };
-}
-
-async function uncommittedBacklogs(
-  client: KafkaClient,
-  groupId: string,
-  assigned: readonly TopicPartition[],
-): Promise<Backlog[] | undefined> {
-  const committed = (await listConsumerGroupOffsets(client, new Map([[groupId, undefined]]))).get(groupId);
-  if (committed === undefined || committed instanceof KafkaError)
-    throw committed ?? new KafkaError('GROUP_ID_NOT_FOUND');
-  return backlogsOf(
-    client,
-    [...assigned, ...committed.values()],
-    (name) => committed.get(name)?.committed?.offset ?? 0,
-  );
-}
-
-async function shareGroupStanding(client: KafkaClient, groupId: string, withLag: boolean): Promise<GroupStanding> {
-  const group = (await describeShareGroups(client, [groupId])).get(groupId);
-  if (group instanceof KafkaError && !NO_SHARE_GROUP.has(group.errorName)) throw group;
-  if (group === undefined || group instanceof KafkaError) return NO_GROUP;
-  const { members } = group;
+): Promise<GroupStatus> {
+  const group = (await describeGroups(client, [groupId])).get(groupId);
+  if (group === undefined || isOtherType(group)) return { state: 'Dead', members: 0, lag: undefined };
+  if (group instanceof KafkaError) throw group;
+  const { groupType, members } = group;
   // A share group is Stable from its first member on. Every member gets partitions, but a little later.
-  const state = members.every(({ assignment }) => assignment.length > 0) ? group.state : 'Assigning';
-  const offsets = withLag ? await listShareGroupOffsets(client, groupId) : [];
-  const lags = new Map(offsets.map(({ topic, partition, lag }) => [partitionName(topic, partition), lag]));
-  const backlogs = await backlogsOf(client, offsets, (name, endOffset) => endOffset - (lags.get(name) ?? endOffset));
-  return { state, members: members.length, lag: backlogs && totalLag(backlogs) };
+  const isAssigning = groupType === 'share' && members.some(({ assignment }) => assignment.length === 0);
+  const lag = expected.lag === undefined ? undefined : await readLag(client, group, expected.lag);
+  return { state: isAssigning ? 'Assigning' : group.state, members: members.length, lag };
 }
 
-function totalLag(backlogs: readonly Backlog[]): number {
-  return backlogs.reduce((sum, { offset, endOffset }) => sum + endOffset - offset, 0);
-}
-
-/** The records after the group's position in each partition, without deleted ones. */
-async function backlogsOf(
+async function readLag(
   client: KafkaClient,
-  ofGroup: readonly TopicPartition[],
-  positionIn: (name: string, endOffset: number) => number,
-): Promise<Backlog[] | undefined> {
-  const partitions = new Map(ofGroup.map((found) => [partitionName(found.topic, found.partition), found]));
-  if (partitions.size === 0) return undefined;
-  const offsetsAt = (timestamp: number) =>
-    listOffsets(
-      client,
-      [...partitions.values()].map(({ topic, partition }) => ({ topic, partition, timestamp })),
-    );
-  const [starts, ends] = await Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
-  const backlogs: Backlog[] = [];
-  for (const [name, { topic, partition }] of partitions) {
-    const [start, end] = [starts.get(name), ends.get(name)];
-    // The topic was deleted.
-    if (start === undefined || end === undefined || start instanceof KafkaError || end instanceof KafkaError) continue;
-    const offset = Math.max(start.offset, positionIn(name, end.offset));
-    backlogs.push({ topic, partition, offset, endOffset: end.offset });
-  }
-  return backlogs;
+  described: DescribedGroup,
+  acceptedLag: number,
+): Promise<number | undefined> {
+  const [found] = await withOffsets(client, [described]);
+  if (found?.offsetsError !== undefined) throw found.offsetsError;
+  if (found === undefined || found.partitions.length === 0) return undefined;
+  // A test must not go on before the group has read a partition in which it has no commit yet.
+  const group = { ...found, partitions: found.partitions.map((at) => ({ ...at, committed: at.committed ?? 0 })) };
+  const logs = succeeded(await readLogOffsets(client, group.partitions));
+  const highestLag = totalLag(withLag(group, logs));
+  return highestLag <= acceptedLag
+    ? highestLag
+    : (await withLags(client, [group], logs, COUNT_LIMITS)).map(totalLag)[0];
 }
 
 /** True when a group is in the expected state. */
-export function isExpected({ state, members, lag }: GroupStanding, expected: GroupExpectation): boolean {
+export function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpectation): boolean {
   const hasMembers =
     expected.members === undefined ? members > 0 || expected.lag !== undefined : members === expected.members;
   const isSettled = state === 'Stable' || members === 0;
@@ -121,8 +68,8 @@ export function isExpected({ state, members, lag }: GroupStanding, expected: Gro
 }
 
 /** Describes a group that is not in the expected state. */
-export function standingText(groupId: string, standing: GroupStanding, expected: GroupExpectation): string {
-  const { state, members, lag } = standing;
+export function statusText(groupId: string, status: GroupStatus, expected: GroupExpectation): string {
+  const { state, members, lag } = status;
   const lagText = expected.lag === undefined ? '' : ` and lag ${lag ?? 'unknown'}`;
   const wanted = [
     ...(expected.members === undefined ? [] : [`${expected.members} members`]),

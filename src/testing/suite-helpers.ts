@@ -4,7 +4,7 @@ import { KafkaClient } from '../client/index.ts';
 import { Producer } from '../client/producer/producer.ts';
 import { type Access, clientProperties } from '../security/setup/client-settings.ts';
 import { clearRecords } from './clear.ts';
-import { type GroupExpectation, groupStanding, isExpected, standingText } from './group-expectation.ts';
+import { type GroupExpectation, isExpected, readGroupStatus, statusText } from './group-expectation.ts';
 import { type ClearOptions, checkClear, checkOptions } from './options.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from './records.ts';
 import { encodeRecords } from './schemas.ts';
@@ -255,9 +255,9 @@ class NetworkHelpers implements SuiteHelpers {
     const describeResult = () => `${found ?? `no broker answered about the group ${groupId}`} after ${timeoutMs} ms`;
     await this.#withClient((client) => {
       const attempt = async (): Promise<true | undefined> => {
-        const standing = await groupStanding(client, groupId, expected);
-        if (isExpected(standing, expected)) return true;
-        found = standingText(groupId, standing, expected);
+        const status = await readGroupStatus(client, groupId, expected);
+        if (isExpected(status, expected)) return true;
+        found = statusText(groupId, status, expected);
         await client.sleep(POLL_MS);
         return undefined;
       };

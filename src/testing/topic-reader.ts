@@ -1,8 +1,10 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeTopics } from '../client/admin/topics/list-topics.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { Fetcher } from '../client/consumer/fetcher.ts';
-import type { TopicPartition } from '../client/types.ts';
+import { allSucceeded } from '../client/results.ts';
+import { partitionName, type TopicPartition } from '../client/types.ts';
+import { offsetsAt } from '../inspect/topics.ts';
 import type { TopicDecoder } from '../registry/index.ts';
 import { ReadRecord, type StoredRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
@@ -57,7 +59,9 @@ export class TopicReader {
     const ends = await this.#offsets(OffsetSpec.LATEST);
     for (;;) {
       const isBehind = this.#partitions.some(({ topic, partition }) => {
-        return (this.#fetcher.position(topic, partition) ?? 0) < (ends.get(partition) ?? 0);
+        return (
+          (this.#fetcher.position(topic, partition) ?? 0) < (ends.get(partitionName(topic, partition))?.offset ?? 0)
+        );
       });
       if (!isBehind) break;
       await this.#poll(POLL_MS);
@@ -104,20 +108,12 @@ export class TopicReader {
     }
     this.#partitions = description.partitions.map(({ partition }) => ({ topic, partition }));
     const starts = await this.#offsets(OffsetSpec.EARLIEST);
-    this.#fetcher.assign(this.#partitions.map((found) => ({ ...found, offset: starts.get(found.partition) ?? 0 })));
+    const startOf = ({ partition }: TopicPartition) => starts.get(partitionName(topic, partition))?.offset ?? 0;
+    this.#fetcher.assign(this.#partitions.map((found) => ({ ...found, offset: startOf(found) })));
   }
 
-  async #offsets(timestamp: number): Promise<Map<number, number>> {
-    const queries = this.#partitions.map((found) => ({ ...found, timestamp }));
-    const results = await listOffsets(this.#fetcher.client, queries, { readCommitted: true });
-    return new Map(
-      this.#partitions.map(({ topic, partition }) => {
-        const result = results.get(`${topic}-${partition}`);
-        if (result === undefined || result instanceof KafkaError)
-          throw result ?? new KafkaError('UNKNOWN_SERVER_ERROR');
-        return [partition, result.offset];
-      }),
-    );
+  async #offsets(timestamp: number) {
+    return allSucceeded(await offsetsAt(this.#fetcher.client, this.#partitions, timestamp, { readCommitted: true }));
   }
 }
 

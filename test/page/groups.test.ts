@@ -2,6 +2,7 @@
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { afterEach, expect, test } from 'vitest';
 import type { Broker } from '../../src/index.ts';
+import { withLag } from '../../src/inspect/lag.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
 import { CommitRates, partitionsOf, summaryOf } from '../../src/page/groups/group-summary.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
@@ -118,17 +119,17 @@ test.each([
 });
 
 test('a partition in which nothing was committed counts as unread, also when no member has it', () => {
-  const listing = { groupId: 'invoices', protocolType: 'consumer', groupState: 'Empty', groupType: 'classic' };
-  const committed = { offset: 2, leaderEpoch: -1, metadata: '' };
-  const offsets = new Map([['orders-0', { topic: 'orders', partition: 0, committed }]]);
-  const facts = { listing, description: undefined, offsets };
-  const ends = new Map([
-    ['orders-0', 3],
-    ['orders-1', 5],
-    ['payments-0', 7],
+  const logs = new Map([
+    ['orders-0', { startOffset: 0, endOffset: 3 }],
+    ['orders-1', { startOffset: 0, endOffset: 5 }],
+    ['payments-0', { startOffset: 0, endOffset: 7 }],
   ]);
-  expect([...partitionsOf(facts, ends).keys()]).toEqual(['orders-0', 'orders-1']);
-  expect(summaryOf(facts, ends, new CommitRates(() => 0))).toMatchObject({ lag: 1, isLagPartial: true });
+  const listing = { groupId: 'invoices', protocolType: 'consumer', state: 'Empty', groupType: 'classic' };
+  const partitions = [{ topic: 'orders', partition: 0, committed: 2 }];
+  const group = withLag({ ...listing, partitionAssignor: '', members: [], partitions }, logs);
+  const names = partitionsOf(group, logs).map(({ topic, partition }) => `${topic}-${partition}`);
+  expect(names).toEqual(['orders-0', 'orders-1']);
+  expect(summaryOf(group, logs, new CommitRates(() => 0))).toMatchObject({ lag: 1, isLagPartial: true });
 });
 
 test('the offsets of a group without commits can be set in a topic that is named', async () => {

@@ -1,5 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { ClusterFacts, Facts, PartitionFacts, TopicFacts } from '../facts.ts';
+import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
+import type { ClusterFacts, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { bytesText, commandLine, counted, durationText, listed, nameText } from '../words.ts';
 

@@ -1,7 +1,9 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
-import { type Facts, type GroupFacts, type GroupPartitionFacts, lagOf, totalLag } from '../facts.ts';
+import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import { totalLag } from '../../inspect/lag.ts';
+import type { ExaminedGroup, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, counted, durationText, listed, nameText } from '../words.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
@@ -193,7 +195,7 @@ export function* unreadablePartitions({ groupId, partitions }: GroupFacts, { clu
 export function* withoutMembers(group: GroupFacts, { inside }: Facts): Generator<Finding> {
   const lag = totalLag(group);
   if (group.members.length > 0 || lag === 0) return;
-  const waiting = group.partitions.filter((entry) => lagOf(entry) > 0);
+  const waiting = group.partitions.filter(({ lag = 0 }) => lag > 0);
   const finding = {
     about: { group: group.groupId },
     evidence: [`in ${listed(waiting, partitionText)}`],
@@ -228,7 +230,7 @@ export function* rebalancing({ groupId, state, members }: GroupFacts): Generator
 }
 
 /** A group that has read everything. */
-export function* atTheEnd(group: GroupFacts, { nowMs }: Facts): Generator<Finding> {
+export function* atTheEnd(group: ExaminedGroup, { nowMs }: Facts): Generator<Finding> {
   const { groupId, members, partitions, newestRecordMs } = group;
   const known = partitions.filter(({ committed, log }) => committed !== null && log !== undefined);
   // A broker that does not answer may have more records.

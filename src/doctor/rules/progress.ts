@@ -1,13 +1,7 @@
 import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
-import {
-  type Facts,
-  type GroupFacts,
-  lagOf,
-  MIN_PAUSE_MS,
-  nextRecords,
-  recordsWithoutCommit,
-  totalLag,
-} from '../facts.ts';
+import type { GroupFacts } from '../../inspect/groups.ts';
+import { totalLag } from '../../inspect/lag.ts';
+import { type Facts, MIN_PAUSE_MS, nextRecords, recordsWithoutCommit } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { consumeLine, count, counted, durationText, listed, nameText, type Terminal } from '../words.ts';
 
@@ -41,7 +35,7 @@ export function* membersThatDoNotFetch(group: GroupFacts, { inside, cluster }: F
   if (inside === undefined) return;
   const waiting = new Map<GroupMember, number>();
   for (const entry of group.partitions) {
-    const lag = lagOf(entry);
+    const { lag = 0 } = entry;
     const isLedHere = cluster.topics.get(entry.topic)?.partitions[entry.partition]?.leader === inside.nodeId;
     if (entry.member !== undefined && lag > 0 && isLedHere)
       waiting.set(entry.member, (waiting.get(entry.member) ?? 0) + lag);

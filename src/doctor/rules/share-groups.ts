@@ -1,4 +1,5 @@
-import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE, type Facts, type GroupFacts } from '../facts.ts';
+import type { GroupFacts } from '../../inspect/groups.ts';
+import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE, type ExaminedGroup, type Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, consumeLine, count, counted, listed, nameText } from '../words.ts';
 
@@ -8,7 +9,10 @@ const SUSPICIOUS_DELIVERY_COUNT = 3;
 const CONFIG_PROBLEM = /does not exist|does not have the config|no longer has/;
 
 /** A dead-letter topic that brokers do not write to. The configs show it, also while the group has no members. */
-export function* droppedDeadLetters({ groupId, share }: GroupFacts, { cluster, terminal }: Facts): Generator<Finding> {
+export function* droppedDeadLetters(
+  { groupId, share }: ExaminedGroup,
+  { cluster, terminal }: Facts,
+): Generator<Finding> {
   const topic = share?.deadLetterTopic;
   if (share === undefined || topic === undefined) return;
   const isMissing = share.isDeadLetterTopicEnabled === undefined && !cluster.topics.has(topic);
@@ -44,7 +48,7 @@ export function* refusedDeadLetters({ groupId }: GroupFacts, { inside }: Facts):
 }
 
 /** Records that members get again and again. Only the leader of a partition can see that. */
-export function* returningRecords({ groupId, share }: GroupFacts, { inside, terminal }: Facts): Generator<Finding> {
+export function* returningRecords({ groupId, share }: ExaminedGroup, { inside, terminal }: Facts): Generator<Finding> {
   const end =
     share?.deadLetterTopic === undefined
       ? 'the group skips it, because it has no dead-letter topic'

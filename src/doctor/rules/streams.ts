@@ -1,7 +1,8 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
-import { type Facts, type GroupFacts, MIN_PAUSE_MS } from '../facts.ts';
+import type { GroupFacts } from '../../inspect/groups.ts';
+import { type Facts, MIN_PAUSE_MS } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, counted, listed, nameText } from '../words.ts';
 

@@ -1,11 +1,6 @@
-import {
-  type Facts,
-  type GroupFacts,
-  type GroupPartitionFacts,
-  MIN_PAUSE_MS,
-  nextOffsetOf,
-  type OpenTransactionFacts,
-} from '../facts.ts';
+import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import type { OpenTransaction } from '../../inspect/transactions.ts';
+import { type ExaminedGroup, type Facts, MIN_PAUSE_MS, nextOffsetOf } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, count, durationText, listed, nameText } from '../words.ts';
 
@@ -13,16 +8,16 @@ import { commandLine, count, durationText, listed, nameText } from '../words.ts'
 const DEFAULT_TIMEOUT_MS = 60_000;
 
 /** Most transactions take less than a second. One that lasts from the doctor's first look to its second is long. */
-function isLong({ startedMs }: OpenTransactionFacts, { nowMs }: Facts): boolean {
+function isLong({ startedMs }: OpenTransaction, { nowMs }: Facts): boolean {
   return nowMs - startedMs >= MIN_PAUSE_MS;
 }
 
-function ownerText({ transactionalId, producerId }: OpenTransactionFacts): string {
+function ownerText({ transactionalId, producerId }: OpenTransaction): string {
   return transactionalId === null ? `producer ${producerId}` : `transactional id ${nameText(transactionalId)}`;
 }
 
 /** The severity, the last sentences and the command of a finding about a transaction. */
-function adviceFor(open: OpenTransactionFacts, facts: Facts): Pick<Finding, 'severity' | 'sentence' | 'command'> {
+function adviceFor(open: OpenTransaction, facts: Facts): Pick<Finding, 'severity' | 'sentence' | 'command'> {
   const { topic, partition, startOffset, transactionalId, startedMs } = open;
   const openMs = facts.nowMs - startedMs;
   const sentence = `It has been open for ${durationText(openMs)}.`;
@@ -39,7 +34,7 @@ function adviceFor(open: OpenTransactionFacts, facts: Facts): Pick<Finding, 'sev
 }
 
 /** The transaction that keeps a group from reading on in a partition. */
-function holderOf(group: GroupFacts, entry: GroupPartitionFacts, facts: Facts): OpenTransactionFacts | undefined {
+function holderOf(group: ExaminedGroup, entry: GroupPartitionFacts, facts: Facts): OpenTransaction | undefined {
   const nextOffset = nextOffsetOf(entry);
   if (nextOffset === undefined || group.share?.readsCommitted === false) return undefined;
   const open = facts.transactions.find(
@@ -50,7 +45,7 @@ function holderOf(group: GroupFacts, entry: GroupPartitionFacts, facts: Facts): 
 }
 
 /** Consumers that read only committed records and wait for the end of a transaction. */
-export function* heldByTransaction(group: GroupFacts, facts: Facts): Generator<Finding> {
+export function* heldByTransaction(group: ExaminedGroup, facts: Facts): Generator<Finding> {
   const readers =
     group.share === undefined
       ? 'Consumers with isolation.level=read_committed'
@@ -85,10 +80,10 @@ export function* offsetsInTransaction({ groupId }: GroupFacts, facts: Facts): Ge
 }
 
 /** A group without the records that transactions hold back. Its application is not to blame for those. */
-export function withoutHeldRecords(group: GroupFacts, facts: Facts): GroupFacts {
+export function withoutHeldRecords(group: ExaminedGroup, facts: Facts): ExaminedGroup {
   const isAllHeld = [...offsetsInTransaction(group, facts)].length > 0;
   const partitions = group.partitions.map((entry) =>
-    isAllHeld || holderOf(group, entry, facts) !== undefined ? { ...entry, log: undefined } : entry,
+    isAllHeld || holderOf(group, entry, facts) !== undefined ? { ...entry, log: undefined, lag: undefined } : entry,
   );
   return { ...group, partitions };
 }

@@ -1,47 +1,37 @@
 import type { Clock } from '../../base/clock.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import { commandLine } from '../../doctor/words.ts';
+import type { GroupFacts } from '../../inspect/groups.ts';
+import { type Logs, withLags } from '../../inspect/lag.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';
-import {
-  byPartition,
-  type CommitRates,
-  type EndOffsets,
-  type GroupFacts,
-  lagOf,
-  ownersOf,
-  partitionsOf,
-  readGroups,
-  summaryOf,
-  withLags,
-} from './group-summary.ts';
+import { byPartition, type CommitRates, partitionsOf, readGroups, summaryOf } from './group-summary.ts';
 import { askForDeliveries, explainDeliveries } from './share-deliveries.ts';
-import { notReadyReason } from './streams-groups.ts';
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(
   context: PageContext,
   groupId: string,
-  ends: EndOffsets,
+  logs: Logs,
   rates: CommitRates,
 ): Promise<GroupDetail | null> {
   const { broker, clock } = context;
   const client = await context.admin();
-  const [facts] = await withLags(client, await readGroups(client, groupId), ends);
+  const [facts] = await withLags(client, await readGroups(client, groupId), logs);
   if (facts === undefined) return null;
-  const { description } = facts;
-  const coordinator = description?.coordinator.id ?? -1;
-  const summary = summaryOf(facts, ends, rates);
+  const coordinator = facts.coordinator?.id ?? -1;
+  const summary = summaryOf(facts, logs, rates);
   const tool = summary.type === 'Share' || summary.type === 'Streams' ? summary.type.toLowerCase() : 'consumer';
   return {
     ...summary,
     describeCommand: commandLine(context.terminal, `${tool}-groups`, '--describe', '--group', groupId),
     coordinator,
-    assignor: description?.partitionAssignor ?? '',
-    epoch: description?.groupEpoch ?? null,
-    members: (description?.members ?? []).map(
+    assignor: facts.partitionAssignor,
+    epoch: facts.groupEpoch ?? null,
+    members: facts.members.map(
       ({ memberId, clientId, groupInstanceId, host, assignment }): GroupMember => ({
         memberId,
         clientId,
@@ -50,41 +40,45 @@ export async function readGroup(
         partitionCount: assignment.length,
       }),
     ),
-    partitions: partitionDetails(facts, ends, broker && new ReadingTimes(broker, clock, groupId)),
+    partitions: partitionDetails(facts, logs, broker && new ReadingTimes(broker, clock, groupId)),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
     notReadyReason: notReadyReason(broker, facts),
     deliveries: await readDeliveries(context, facts),
   };
 }
 
+/** The reason why a streams group cannot run; null when it can. No API of Kafka tells it to anybody but the members. */
+function notReadyReason(
+  broker: BrokerView | undefined,
+  { groupId, state, missingSourceTopics: missing = [] }: GroupFacts,
+): string | null {
+  if (state !== 'NotReady') return null;
+  const problem = broker?.topologyProblem(groupId);
+  if (problem !== undefined) return problem;
+  if (missing.length > 0) return `Source topics ${missing.join(', ')} are missing.`;
+  return 'Internal topics are missing, or topics have a wrong number of partitions. The log of the application names them.';
+}
+
 async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<GroupDetail['deliveries']> {
-  if (context.broker === undefined || facts.shareLags === undefined) return null;
-  const { groupId } = facts.listing;
+  if (context.broker === undefined || facts.groupType !== 'share') return null;
+  const { groupId } = facts;
   const pages = otherPages(context).flatMap(({ nodeId }) => context.httpOf(nodeId) ?? []);
   const others = await askForDeliveries(pages, groupId);
   const own = context.broker.shareDeliveries(groupId);
-  return explainDeliveries([...own, ...others], facts.description?.members ?? []);
+  return explainDeliveries([...own, ...others], facts.members);
 }
 
-function partitionDetails(facts: GroupFacts, ends: EndOffsets, times: ReadingTimes | undefined): GroupPartition[] {
-  const { description, offsets } = facts;
-  const owners = ownersOf(description);
-  const clients = new Map((description?.members ?? []).map((member) => [member.memberId, member]));
-  return [...partitionsOf(facts, ends)]
-    .map(([name, { topic, partition }]): GroupPartition => {
-      const committedOffset = offsets.get(name)?.committed?.offset ?? null;
-      // A group can commit after the end was looked up.
-      const end = ends.get(name);
-      const endOffset = end === undefined ? null : Math.max(end, committedOffset ?? 0);
-      const memberId = owners.get(name) ?? null;
-      const member = memberId === null ? undefined : clients.get(memberId);
+function partitionDetails(facts: GroupFacts, logs: Logs, times: ReadingTimes | undefined): GroupPartition[] {
+  return partitionsOf(facts, logs)
+    .map(({ topic, partition, committed, member, log, lag }): GroupPartition => {
       return {
         topic,
         partition,
-        committedOffset,
-        endOffset,
-        lag: committedOffset === null || endOffset === null ? null : lagOf(facts, name, endOffset - committedOffset),
-        memberId,
+        committedOffset: committed,
+        // A group can commit after the end was looked up.
+        endOffset: log === undefined ? null : Math.max(log.endOffset, committed ?? 0),
+        lag: lag ?? null,
+        memberId: member?.memberId ?? null,
         lastCommitMs: times?.ofCommit(topic, partition) ?? null,
         lastFetchMs: (member && times?.ofFetch(topic, partition, member)) ?? null,
       };
@@ -105,10 +99,7 @@ class ReadingTimes {
     this.#groupId = groupId;
     for (const info of broker.connections()) {
       for (const { topicName, partition } of info.fetched) {
-        const name = partitionName(topicName ?? '', partition);
-        const readers = this.#readers.get(name);
-        if (readers === undefined) this.#readers.set(name, [info]);
-        else readers.push(info);
+        getOrInsert(this.#readers, partitionName(topicName ?? '', partition), () => []).push(info);
       }
     }
   }

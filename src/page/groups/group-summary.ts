@@ -1,178 +1,65 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { type CommittedOffset, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
-import {
-  describeConsumerGroups,
-  type GroupDescription,
-  type GroupListing,
-  listGroups,
-} from '../../client/admin/groups/list-groups.ts';
-import { describeShareGroups, listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
-import { type Backlog, countRecords } from '../../inspect/backlog.ts';
+import { listGroups } from '../../client/admin/groups/list-groups.ts';
+import { topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
+import { type KafkaClient, partitionName } from '../../client/index.ts';
+import { type GroupFacts, type GroupPartitionFacts, readListedGroups } from '../../inspect/groups.ts';
+import { type Logs, totalLag } from '../../inspect/lag.ts';
 import type { GroupSummary } from '../api.ts';
-import { readStreamsGroups } from './streams-groups.ts';
 
 /** A coordinator that does not answer must not stop the screen. */
-const TIMEOUT_MS = 5000;
-
-type Member = Pick<
-  GroupDescription['members'][number],
-  'memberId' | 'clientId' | 'groupInstanceId' | 'host' | 'assignment'
->;
-
-/** The parts of a description that groups of all types have. */
-export interface DescribedGroup
-  extends Pick<GroupDescription, 'state' | 'coordinator' | 'groupEpoch' | 'partitionAssignor'> {
-  readonly groupType: string;
-  readonly members: readonly Member[];
-}
-
-/** All that a Kafka tells about a group. */
-export interface GroupFacts {
-  readonly listing: GroupListing;
-  /** Undefined when the group cannot be described. */
-  readonly description: DescribedGroup | undefined;
-  /** The committed offsets by `topic-partition`. */
-  readonly offsets: ReadonlyMap<string, CommittedOffset>;
-  /** The unfinished records of a share group, whose `offsets` are start offsets. It finishes records in any order. */
-  readonly shareLags?: ReadonlyMap<string, number | undefined>;
-  /** The records after the committed offsets of the other types of groups, see {@link withLags}. */
-  readonly lags?: ReadonlyMap<string, number>;
-  /** The topics that a streams group reads, also while it has no tasks. */
-  readonly topology?: { readonly inputTopics: readonly string[]; readonly missingSourceTopics: readonly string[] };
-}
+const OPTIONS = { timeoutMs: 5000 };
 
 /** Asks the coordinators about all groups, or about one of them. */
 export async function readGroups(client: KafkaClient, groupId?: string): Promise<GroupFacts[]> {
-  const listed = await listGroups(client, { timeoutMs: TIMEOUT_MS });
-  const listings = listed.groups.filter((group) => groupId === undefined || group.groupId === groupId);
-  const idsOf = (type: RegExp) =>
-    listings.filter(({ groupType }) => type.test(groupType)).map((group) => group.groupId);
-  const consumerIds = idsOf(/^(?!share$|streams$)/i);
-  const streamsIds = idsOf(/^streams$/i);
-  const streams = await readStreamsGroups(client, streamsIds, { timeoutMs: TIMEOUT_MS });
-  const described =
-    consumerIds.length === 0
-      ? new Map<string, undefined>()
-      : await describeConsumerGroups(client, consumerIds, { timeoutMs: TIMEOUT_MS });
-  const asked = new Map([...consumerIds, ...streamsIds].map((id) => [id, undefined]));
-  const offsets = asked.size === 0 ? asked : await listConsumerGroupOffsets(client, asked, { timeoutMs: TIMEOUT_MS });
-  return Promise.all(
-    listings.map((listing) =>
-      /^share$/i.test(listing.groupType)
-        ? readShareGroup(client, listing)
-        : {
-            listing,
-            description: resultOf(described.get(listing.groupId)),
-            offsets: resultOf(offsets.get(listing.groupId)) ?? new Map(),
-            ...streams.get(listing.groupId),
-          },
-    ),
-  );
+  const { groups } = await listGroups(client, OPTIONS);
+  const listings = groups.filter((group) => groupId === undefined || group.groupId === groupId);
+  return readListedGroups(client, listings, OPTIONS);
 }
 
-async function readShareGroup(client: KafkaClient, listing: GroupListing): Promise<GroupFacts> {
-  const { groupId } = listing;
-  const [described, starts] = await Promise.all([
-    describeShareGroups(client, [groupId], { timeoutMs: TIMEOUT_MS }),
-    // The group is shown even when its share coordinators do not answer.
-    listShareGroupOffsets(client, groupId, { timeoutMs: TIMEOUT_MS }).catch(() => []),
-  ]);
-  const offsets = new Map<string, CommittedOffset>();
-  const shareLags = new Map<string, number | undefined>();
-  for (const { topic, partition, startOffset: offset, lag } of starts) {
-    const committed = offset === undefined ? null : { offset, leaderEpoch: -1, metadata: '' };
-    offsets.set(partitionName(topic, partition), { topic, partition, committed });
-    shareLags.set(partitionName(topic, partition), lag);
-  }
-  return { listing, description: resultOf(described.get(groupId)), offsets, shareLags };
+/** A share group also lists partitions that it has never read. */
+function isRead({ committed, member }: GroupPartitionFacts): boolean {
+  return committed !== null || member !== undefined;
 }
 
-function resultOf<T>(result: T | KafkaError | undefined): T | undefined {
-  return result instanceof KafkaError ? undefined : result;
+/** The names of the topics that a group reads. A streams group names them also while it has no tasks. */
+export function topicsOf({ partitions, subtopologies = [] }: GroupFacts): Set<string> {
+  return new Set([...partitions.filter(isRead).map(({ topic }) => topic), ...subtopologies.flatMap(topicsReadBy)]);
 }
-
-/** The end offsets of partitions by `topic-partition`. */
-export type EndOffsets = ReadonlyMap<string, number>;
 
 /**
  * The partitions that a group reads: those with a commit or a member, and the others of the same topics. A member reads its
  * partition for a while before it commits there, and it may be lost before that.
  */
-export function partitionsOf(
-  { listing, description, offsets, topology }: GroupFacts,
-  ends: EndOffsets,
-): ReadonlyMap<string, TopicPartition> {
-  const found = new Map<string, TopicPartition>();
-  const add = (topic: string, partition: number): void => {
-    found.set(partitionName(topic, partition), { topic, partition });
-  };
-  for (const { topic, partition, committed } of offsets.values()) if (committed !== null) add(topic, partition);
-  for (const { assignment } of description?.members ?? []) {
-    for (const { topic, partition } of assignment) add(topic, partition);
-  }
+export function partitionsOf(group: GroupFacts, logs: Logs): GroupPartitionFacts[] {
+  const partitions = group.partitions.filter(isRead);
   // A consumer that chooses its partitions itself reads no others.
-  if (listing.protocolType !== 'consumer' && topology === undefined) return found;
-  const topics = [...found.values()].map((entry) => entry.topic);
-  for (const topic of new Set([...topics, ...(topology?.inputTopics ?? [])])) {
-    for (let partition = 0; ends.has(partitionName(topic, partition)); partition++) add(topic, partition);
+  if (group.protocolType !== 'consumer' && group.subtopologies === undefined) return partitions;
+  const names = new Set(partitions.map(({ topic, partition }) => partitionName(topic, partition)));
+  for (const topic of topicsOf(group)) {
+    for (let partition = 0; logs.has(partitionName(topic, partition)); partition++) {
+      const name = partitionName(topic, partition);
+      if (!names.has(name)) partitions.push({ topic, partition, committed: null, log: logs.get(name) });
+    }
   }
-  return found;
+  return partitions;
 }
 
-/** The names of the topics that a group reads. */
-export function topicsOf(facts: GroupFacts): Set<string> {
-  const partitions = [...partitionsOf(facts, new Map()).values()];
-  return new Set([...partitions.map(({ topic }) => topic), ...(facts.topology?.inputTopics ?? [])]);
-}
-
-/** Counts the waiting records of groups. */
-export async function withLags(
-  client: KafkaClient,
-  groups: readonly GroupFacts[],
-  ends: EndOffsets,
-): Promise<GroupFacts[]> {
-  const backlogsOf = ({ offsets, shareLags }: GroupFacts): Backlog[] =>
-    [...(shareLags === undefined ? offsets : [])].flatMap(([name, { topic, partition, committed }]) =>
-      committed === null ? [] : { topic, partition, offset: committed.offset, endOffset: ends.get(name) ?? 0 },
-    );
-  const countOf = await countRecords(client, groups.flatMap(backlogsOf));
-  return groups.map((facts) => ({
-    ...facts,
-    lags: new Map(
-      backlogsOf(facts).map((backlog) => [partitionName(backlog.topic, backlog.partition), countOf(backlog).count]),
-    ),
-  }));
-}
-
-export function lagOf({ shareLags, lags }: GroupFacts, name: string, offsetsBehind: number): number {
-  return (shareLags ?? lags)?.get(name) ?? Math.max(0, offsetsBehind);
-}
-
-export function summaryOf(facts: GroupFacts, ends: EndOffsets, rates: CommitRates): GroupSummary {
-  const { listing, description, offsets } = facts;
-  let lag: number | null = null;
-  let committedSum = 0;
-  let isLagPartial = false;
-  for (const name of partitionsOf(facts, ends).keys()) {
-    const end = ends.get(name);
-    const committed = offsets.get(name)?.committed?.offset;
-    committedSum += committed ?? 0;
-    if (committed === undefined) isLagPartial ||= (end ?? 0) > 0;
-    else if (end !== undefined) lag = (lag ?? 0) + lagOf(facts, name, end - committed);
-  }
-  const type = listing.groupType || description?.groupType || 'classic';
+/** @param group has its lags */
+export function summaryOf(group: GroupFacts, logs: Logs, rates: CommitRates): GroupSummary {
+  const { groupId, groupType, protocolType, state } = group;
+  const partitions = partitionsOf(group, logs);
+  const committedSum = partitions.reduce((sum, { committed }) => sum + (committed ?? 0), 0);
+  const memberCount = group.coordinator === undefined ? null : group.members.length;
   return {
-    groupId: listing.groupId,
-    type: type.charAt(0).toUpperCase() + type.slice(1).toLowerCase(),
-    protocolType: listing.protocolType,
-    state: description?.state ?? listing.groupState,
-    memberCount: description?.members.length ?? null,
-    topics: [...topicsOf(facts)].sort(),
-    lag,
-    isLagPartial,
+    groupId,
+    type: groupType.charAt(0).toUpperCase() + groupType.slice(1),
+    protocolType,
+    state,
+    memberCount,
+    topics: [...topicsOf(group)].sort(),
+    lag: partitions.some(({ lag }) => lag !== undefined) ? totalLag(group) : null,
+    isLagPartial: partitions.some(({ committed, log }) => committed === null && (log?.endOffset ?? 0) > 0),
     // Offsets of a group without members change only when somebody sets them.
-    recordsPerSecond: description?.members.length === 0 ? 0 : rates.of(listing.groupId, committedSum),
+    recordsPerSecond: memberCount === 0 ? 0 : rates.of(groupId, committedSum),
   };
 }
 
@@ -214,13 +101,4 @@ export function byPartition(
   b: { readonly topic: string; readonly partition: number },
 ): number {
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1;
-}
-
-/** The reader of each partition: the id of the member that has it. */
-export function ownersOf(description: DescribedGroup | undefined): Map<string, string> {
-  const owners = new Map<string, string>();
-  for (const { memberId, assignment } of description?.members ?? []) {
-    for (const { topic, partition } of assignment) owners.set(partitionName(topic, partition), memberId);
-  }
-  return owners;
 }

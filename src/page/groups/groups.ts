@@ -1,13 +1,15 @@
 import type { BrokerView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import type { EventStream, PageRequest } from '../../http/answer.ts';
+import { type Logs, withLags } from '../../inspect/lag.ts';
+import type { LogOffsets } from '../../inspect/topics.ts';
 import type { GroupsEvent, TimelineEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { registryDecoding } from '../records/schema-decoding.ts';
 import { readGroup } from './group-detail.ts';
-import { CommitRates, type EndOffsets, readGroups, summaryOf, withLags } from './group-summary.ts';
+import { CommitRates, readGroups, summaryOf } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
 
 /** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */
@@ -58,8 +60,13 @@ export const groups: PagePart = (context) => {
   ];
 };
 
-async function endOffsets(logs: ClusterLogs): Promise<EndOffsets> {
-  return new Map((await logs.refresh()).map((log) => [partitionName(log.topic, log.partition), log.endOffset]));
+/** A copy of the present offsets, because those of a log in this process move on while the groups are read. */
+async function presentOffsets(logs: ClusterLogs): Promise<Logs> {
+  const offsets = new Map<string, LogOffsets>();
+  for (const { topic, partition, startOffset, endOffset } of await logs.refresh()) {
+    offsets.set(partitionName(topic, partition), { startOffset, endOffset });
+  }
+  return offsets;
 }
 
 function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
@@ -67,9 +74,9 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
   const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
     const found = await readGroups(await context.admin());
-    const ends = await endOffsets(logs);
-    const summaries = (await withLags(await context.admin(), found, ends)).map((facts) =>
-      summaryOf(facts, ends, rates),
+    const offsets = await presentOffsets(logs);
+    const summaries = (await withLags(await context.admin(), found, offsets)).map((facts) =>
+      summaryOf(facts, offsets, rates),
     );
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
@@ -88,7 +95,7 @@ function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, s
   let sent: string | undefined;
   const loop = new LiveLoop(context, async () => {
     timeline?.sendNews();
-    const group = await readGroup(context, groupId, await endOffsets(logs), rates);
+    const group = await readGroup(context, groupId, await presentOffsets(logs), rates);
     const text = JSON.stringify(group);
     if (text !== sent && stream.send('group', group)) sent = text;
   });

@@ -1,6 +1,7 @@
 import { Slices } from '../../base/slices.ts';
 import { connectOptions } from '../../doctor/words.ts';
 import { type Answer, HttpError, type PageRequest, type Route } from '../../http/answer.ts';
+import { transactionalIds } from '../../inspect/transactions.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
@@ -14,8 +15,10 @@ import { rangesOf } from './ranges.ts';
 import { type Decoding, registryDecoding } from './schema-decoding.ts';
 import { KeptSearches, search } from './search.ts';
 import { readNewRecord, sendRecord } from './sending.ts';
-import { presentStates, transactionalIdOf, transactionStates } from './transactions.ts';
+import { presentStates, transactionStates } from './transaction-states.ts';
 import { writerOf } from './writer.ts';
+
+const COORDINATORS_TIMEOUT_MS = 1000;
 
 /** The screen Records: new records as they arrive, search, single records, sending and export. */
 export const records: PagePart = (context) => new RecordRoutes(context).routes;
@@ -143,7 +146,9 @@ class RecordRoutes {
     if (!batch.isTransactional(bytes, batchAt)) return { json: null };
     const producerId = batch.producerId(bytes, batchAt);
     const state = (await transactionStates(log, [{ producerId, offset }])).get(offset) ?? 'unknown';
-    const transactionalId = state === 'open' ? await transactionalIdOf(await this.#context.admin(), producerId) : null;
+    const filter = { producerIds: [producerId], timeoutMs: COORDINATORS_TIMEOUT_MS };
+    const [transactionalId = null] =
+      state === 'open' ? await transactionalIds(await this.#context.admin(), filter) : [];
     const transaction: RecordTransaction = { state, transactionalId };
     return { json: transaction };
   }

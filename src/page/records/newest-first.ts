@@ -6,7 +6,7 @@ import { LogRecord } from './log-record.ts';
 import { batchesIn, type ReadableLog } from './logs.ts';
 import type { Query } from './query.ts';
 import type { Decoding } from './schema-decoding.ts';
-import { summariesOf } from './transactions.ts';
+import { summariesOf } from './transaction-states.ts';
 
 /** A part of a log, from an offset to the one before `end`. */
 export interface LogRange {

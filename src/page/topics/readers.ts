@@ -43,7 +43,7 @@ export class TopicReaders {
     try {
       const readers = new Map<string, string[]>();
       for (const facts of await readGroups(await this.#context.admin())) {
-        for (const topic of topicsOf(facts)) getOrInsert(readers, topic, () => []).push(facts.listing.groupId);
+        for (const topic of topicsOf(facts)) getOrInsert(readers, topic, () => []).push(facts.groupId);
       }
       for (const groupIds of readers.values()) groupIds.sort();
       this.#latest = readers;

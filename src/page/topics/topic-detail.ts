@@ -1,17 +1,17 @@
-import { KafkaError } from '../../base/kafka-error.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../client/admin/configs.ts';
-import { listOffsets } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
+import { succeeded } from '../../client/results.ts';
 import { inTopicUnits } from '../../configs/config-tables.ts';
 import { TOPIC_TEXTS } from '../../configs/documentation/topic-texts.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import type { EventStream } from '../../http/answer.ts';
+import { offsetsAt } from '../../inspect/topics.ts';
 import type { TopicConfig, TopicDetail } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { cleanupSentences } from './cleanup.ts';
 import type { TopicReaders } from './readers.ts';
-import { GrowthRates, readTopics, summaryOf, type TopicFacts } from './topic-facts.ts';
+import { GrowthRates, readTopicStates, summaryOf, type TopicState } from './topic-state.ts';
 import { readableValue } from './units.ts';
 
 /** Sends the state of one topic to a browser whenever it changes. */
@@ -33,7 +33,7 @@ async function describeTopic(
   rates: GrowthRates,
   name: string,
 ): Promise<TopicDetail | null> {
-  const [facts] = await readTopics(context, name);
+  const [facts] = await readTopicStates(context, name);
   if (facts === undefined) return null;
   const client = await context.admin();
   const hasConfigs = (await context.allowed()).onTopic('DESCRIBE_CONFIGS', name);
@@ -94,21 +94,19 @@ function rank({ name, isSet }: TopicConfig): number {
   return (isSet ? 0 : 1000) + (at < 0 ? 999 : at);
 }
 
-async function oldestRecordMs(client: KafkaClient, { name, partitions }: TopicFacts): Promise<number | undefined> {
+async function oldestRecordMs(client: KafkaClient, { name, partitions }: TopicState): Promise<number | undefined> {
   const filled = partitions.filter(({ leader, startOffset, endOffset }) => leader >= 0 && endOffset > startOffset);
-  if (filled.length === 0) return undefined;
-  // The first record with a time of 0 or later is the first record that has a time.
-  const queries = filled.map(({ partition }) => ({ topic: name, partition, timestamp: 0 }));
+  const places = filled.map(({ partition }) => ({ topic: name, partition }));
   let oldestMs: number | undefined;
-  for (const found of (await listOffsets(client, queries)).values()) {
-    if (found instanceof KafkaError || found.timestamp < 0) continue;
-    oldestMs = Math.min(found.timestamp, oldestMs ?? found.timestamp);
+  // The first record with a time of 0 or later is the first record that has a time.
+  for (const { timestamp } of succeeded(await offsetsAt(client, places, 0)).values()) {
+    if (timestamp >= 0) oldestMs = Math.min(timestamp, oldestMs ?? timestamp);
   }
   return oldestMs;
 }
 
 /** Only the broker itself sees the files of its replicas. */
-function hasClosedFiles({ broker }: PageContext, { name, partitions }: TopicFacts): boolean | undefined {
+function hasClosedFiles({ broker }: PageContext, { name, partitions }: TopicState): boolean | undefined {
   const logs = partitions.flatMap(({ partition }) => broker?.replica(name, partition)?.log ?? []);
   return logs.length === 0 ? undefined : logs.some((log) => log.hasSealedSegments);
 }

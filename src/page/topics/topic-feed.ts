@@ -3,7 +3,7 @@ import type { TopicSummary, TopicsEvent } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
 import type { TopicReaders } from './readers.ts';
-import { GrowthRates, readTopics, summaryOf } from './topic-facts.ts';
+import { GrowthRates, readTopicStates, summaryOf } from './topic-state.ts';
 
 const MAX_TOPICS_IN_EVENT = 1000;
 
@@ -44,7 +44,7 @@ export class TopicFeed {
   };
 
   async #read(): Promise<Map<string, TopicSummary>> {
-    const found = await readTopics(this.#context);
+    const found = await readTopicStates(this.#context);
     const readers = this.#readers.present;
     const nowMs = this.#context.clock.monotonicMs();
     const topics = new Map<string, TopicSummary>();

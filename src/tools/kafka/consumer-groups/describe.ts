@@ -2,6 +2,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/list-groups.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
+import { ifAnswered } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError } from '../../shared/groups/context.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../../shared/groups/offsets.ts';
@@ -154,10 +155,9 @@ const MAX_EXPLAINED = 10;
 
 /** Tells a person why a group does not advance. */
 async function explain({ client, io }: GroupsContext, groupId: string): Promise<void> {
-  const [{ Doctor, INSIDE_RULES, sorted }, { insideFindings }, { ifAnswered }, { findingText }] = await Promise.all([
+  const [{ Doctor, INSIDE_RULES, sorted }, { insideFindings }, { findingText }] = await Promise.all([
     import('../../../doctor/diagnose.ts'),
     import('../../ottla/doctor/inside.ts'),
-    import('../../../doctor/collect-cluster.ts'),
     import('../../ottla/doctor/print.ts'),
   ]);
   const terminal = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(',') };

@@ -5,6 +5,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { describeTransactions, listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { transactionalIds } from '../../../inspect/transactions.ts';
 import { LOOKUP, suggestion, wrongBrokerText, wrongTopicText } from '../../shared/names/wrong-names.ts';
 import { askYesNo, canAsk, isWatched } from '../../shared/terminal/terminal.ts';
 import { ToolExit } from '../../shared/tool.ts';
@@ -23,9 +24,7 @@ export async function checkNames({ admin, parsed, io }: TransactionsRun): Promis
 
 /** Ends the tool because a transactional id does not exist. */
 export async function refuseUnknownId({ admin }: TransactionsRun, id: string): Promise<never> {
-  const listed = await listTransactions(admin, LOOKUP).catch(() => undefined);
-  const listings = [...(listed?.values() ?? [])].flatMap((result) => (result instanceof KafkaError ? [] : result));
-  const ids = listings.map(({ transactionalId }) => transactionalId);
+  const ids = await transactionalIds(admin, LOOKUP).catch(() => []);
   throw new ToolExit(1, { reason: `there is no transactional id ${JSON.stringify(id)}${suggestion(id, ids)}` });
 }
 

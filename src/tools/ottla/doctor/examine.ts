@@ -4,7 +4,7 @@ import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { NodeNews } from '../../../client/environment.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { Doctor, type Examination, INSIDE_STATES, sorted, withInsideFindings } from '../../../doctor/diagnose.ts';
-import { type GroupFacts, MIN_PAUSE_MS, nextRecords } from '../../../doctor/facts.ts';
+import { type ExaminedGroup, MIN_PAUSE_MS, nextRecords } from '../../../doctor/facts.ts';
 import { DOCTOR_CLIENT_ID } from '../../../doctor/rules/clients.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { unknownGroup, unknownTopic } from '../../../doctor/unknown-names.ts';
@@ -121,12 +121,12 @@ async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string
   return second;
 }
 
-function needsSecondLook(group: GroupFacts): boolean {
-  const { members, state, share, partitions } = group;
+function needsSecondLook(group: ExaminedGroup): boolean {
+  const { members, state, share, held } = group;
   if (members.length === 0) return false;
   if (share === undefined) return state === 'NotReady' || nextRecords(group).length > 0;
   // The only finding about a share group that needs time is a long transaction.
-  return share.readsCommitted && partitions.some(({ log }) => log !== undefined && log.stableOffset < log.endOffset);
+  return share.readsCommitted && held.length > 0;
 }
 
 /** True for findings about the group and the topic of the command line, and about things that they need. */

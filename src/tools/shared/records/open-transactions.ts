@@ -1,9 +1,12 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
-import { listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { isOpen, type PartitionProducer, transactionalProducers } from '../../../inspect/transactions.ts';
+import {
+  type OpenTransaction,
+  openTransactions,
+  transactionalIds,
+  transactionalProducers,
+} from '../../../inspect/transactions.ts';
 import { siblingTool } from '../groups/sibling-tools.ts';
 import type { ToolIo } from '../tool.ts';
 
@@ -15,19 +18,18 @@ const CHECK_INTERVAL_MS = 2000;
 /** Names the open transaction with the lowest offset, and the command that shows more. */
 async function holdUpText(
   client: KafkaClient,
-  open: readonly PartitionProducer[],
+  open: readonly OpenTransaction[],
   io: ToolIo,
 ): Promise<string | undefined> {
-  const [first] = open.toSorted((a, b) => a.currentTransactionStartOffset - b.currentTransactionStartOffset);
+  const [first] = open;
   if (first === undefined) return undefined;
-  const { topic, partition, producerId, currentTransactionStartOffset } = first;
-  const listed = await listTransactions(client, { ...QUICKLY, producerIds: [producerId] });
-  const id = [...listed.values()].flatMap((result) => (result instanceof KafkaError ? [] : result))[0]?.transactionalId;
+  const { topic, partition, producerId, startOffset } = first;
+  const [id] = await transactionalIds(client, { ...QUICKLY, producerIds: [producerId] });
   const count = new Set(open.map((producer) => partitionName(producer.topic, producer.partition))).size;
   const more = count > 1 ? ` (${count} partitions wait)` : '';
   const words = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
   return (
-    `records of ${partitionName(topic, partition)} from offset ${currentTransactionStartOffset} on are held back until the ` +
+    `records of ${partitionName(topic, partition)} from offset ${startOffset} on are held back until the ` +
     `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${offeredCommand(siblingTool(io, 'transactions'), words)}`
   );
 }
@@ -38,7 +40,7 @@ export async function openTransactionsText(
   partitions: readonly TopicPartition[],
   io: ToolIo,
 ): Promise<string | undefined> {
-  return holdUpText(client, (await transactionalProducers(client, partitions)).filter(isOpen), io);
+  return holdUpText(client, openTransactions(await transactionalProducers(client, partitions)), io);
 }
 
 /** Tells a person once about each producer whose transaction holds a reader up. Ends when the client is closed. */
@@ -47,12 +49,12 @@ export async function watchOpenTransactions(
   partitions: () => readonly TopicPartition[],
   io: ToolIo,
 ): Promise<void> {
-  const placeOf = (open: PartitionProducer) => `${open.topic} ${open.partition} ${open.currentTransactionStartOffset}`;
+  const placeOf = (open: OpenTransaction) => `${open.topic} ${open.partition} ${open.startOffset}`;
   const told = new Set<number>();
   let before = new Set<string>();
   while (!client.isClosed) {
     try {
-      const open = (await transactionalProducers(client, partitions())).filter(isOpen);
+      const open = openTransactions(await transactionalProducers(client, partitions()));
       const lasting = open.filter((producer) => before.has(placeOf(producer)) && !told.has(producer.producerId));
       before = new Set(open.map(placeOf));
       const text = await holdUpText(client, lasting, io);

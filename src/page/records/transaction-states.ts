@@ -1,9 +1,7 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
 import type { Slices } from '../../base/slices.ts';
-import { listTransactions } from '../../client/admin/transactions.ts';
-import { type KafkaClient, partitionName } from '../../client/index.ts';
+import { partitionName } from '../../client/index.ts';
 import { HttpError } from '../../http/answer.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';
 import * as batch from '../../records/record-batch.ts';
@@ -17,7 +15,6 @@ const MAX_READS = 8;
 const READ_BYTES = 512 * 1024;
 /** The number of records in one question. A live list has no more. */
 const MAX_RECORDS = 2000;
-const COORDINATORS_TIMEOUT_MS = 1000;
 
 /** The states of the transactions of records in one log, by offset. A state that was not found is left out. */
 export async function transactionStates(
@@ -98,11 +95,4 @@ export async function presentStates(
 function isTransactionalRecord(value: unknown): value is TransactionalRecord {
   const { topic, partition, offset, producerId } = (value ?? {}) as Record<string, unknown>;
   return typeof topic === 'string' && [partition, offset, producerId].every(Number.isSafeInteger);
-}
-
-/** The transactional id that has this producer id now; null when no coordinator knows one. */
-export async function transactionalIdOf(client: KafkaClient, producerId: number): Promise<string | null> {
-  const results = await listTransactions(client, { producerIds: [producerId], timeoutMs: COORDINATORS_TIMEOUT_MS });
-  const [found] = [...results.values()].flatMap((result) => (result instanceof KafkaError ? [] : result));
-  return found?.transactionalId ?? null;
 }

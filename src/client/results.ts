@@ -1,0 +1,26 @@
+/** Ways to read the results of calls for many items, in which each item may have failed. */
+import { KafkaError } from '../base/kafka-error.ts';
+import type { Results } from './types.ts';
+
+/** The results without those that failed. */
+export function succeeded<K, V>(results: Results<K, V> | undefined): Map<K, V> {
+  const values = new Map<K, V>();
+  for (const [key, result] of results ?? []) if (!(result instanceof KafkaError)) values.set(key, result);
+  return values;
+}
+
+/** All results. Throws the first error among them. */
+export function allSucceeded<K, V>(results: Results<K, V>): Map<K, V> {
+  for (const result of results.values()) if (result instanceof KafkaError) throw result;
+  return succeeded(results);
+}
+
+/** The result of a call that not every Kafka answers, or not to every user; undefined after a KafkaError. */
+export async function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof KafkaError) return undefined;
+    throw error;
+  }
+}

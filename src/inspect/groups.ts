@@ -1,0 +1,148 @@
+/** Reads groups of all types in one form: their members, and their position in each partition. `lag.ts` adds the lag. */
+import { KafkaError } from '../base/kafka-error.ts';
+import {
+  describeConsumerGroups,
+  type GroupDescription,
+  type GroupMember,
+} from '../client/admin/groups/describe-groups.ts';
+import { listConsumerGroupOffsets } from '../client/admin/groups/group-offsets.ts';
+import type { GroupListing } from '../client/admin/groups/list-groups.ts';
+import { describeShareGroups, listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
+import type { Subtopology } from '../client/admin/groups/streams-groups.ts';
+import {
+  type CallOptions,
+  type KafkaClient,
+  partitionName,
+  type Result,
+  type Results,
+  type TopicPartition,
+} from '../client/index.ts';
+import { succeeded } from '../client/results.ts';
+import { describeStreamsMembers } from './streams-groups.ts';
+import type { LogOffsets } from './topics.ts';
+
+/** A group of any type, without its offsets. */
+export interface DescribedGroup
+  extends Pick<GroupDescription, 'groupId' | 'state' | 'protocolType' | 'partitionAssignor' | 'members'> {
+  /** `classic`, `consumer`, `share` or `streams`. */
+  readonly groupType: string;
+  /** Undefined when the group is listed but could not be described. Its members are then not known. */
+  readonly coordinator?: { readonly id: number };
+  readonly groupEpoch?: number | undefined;
+  /** Only a streams group has these two. */
+  readonly subtopologies?: readonly Subtopology[];
+  readonly missingSourceTopics?: readonly string[];
+}
+
+export interface GroupPartitionFacts extends TopicPartition {
+  /** The committed offset, or the start offset of a share group; null when there is none. */
+  readonly committed: number | null;
+  readonly member?: GroupMember;
+  /** The broker's count of the records that a share group has not finished (KIP-1226). It finishes them in any order. */
+  readonly unfinishedCount?: number | undefined;
+  /** Set by `withLags`; undefined when the partition does not exist or has no leader. */
+  readonly log?: LogOffsets | undefined;
+  /** The waiting records. Set by `withLags`; undefined without `committed` or `log`. */
+  readonly lag?: number | undefined;
+}
+
+export interface GroupFacts extends DescribedGroup {
+  /** The partitions that have an offset or a member. */
+  readonly partitions: readonly GroupPartitionFacts[];
+  /** The reason why the offsets could not be read. */
+  readonly offsetsError?: KafkaError | undefined;
+}
+
+/** The errors which say that a group is not of the type that was asked for. */
+export function isOtherType(result: unknown): boolean {
+  return result instanceof KafkaError && ['GROUP_ID_NOT_FOUND', 'UNSUPPORTED_VERSION'].includes(result.errorName);
+}
+
+/** Describes groups whose types are not known. Most are consumer groups, so the other types are tried only for the rest. */
+export async function describeGroups(
+  client: KafkaClient,
+  groupIds: readonly string[],
+  options: CallOptions = {},
+): Promise<Results<string, DescribedGroup>> {
+  const results: Results<string, DescribedGroup> = await describeConsumerGroups(client, groupIds, options);
+  const otherIds = groupIds.filter((groupId) => isOtherType(results.get(groupId)));
+  const [streams, shares] = await Promise.all([
+    describeStreamsMembers(client, otherIds, options),
+    describeShareGroups(client, otherIds, options),
+  ]);
+  for (const [groupId, result] of [...streams, ...shares]) {
+    if (results.get(groupId) instanceof KafkaError && !isOtherType(result)) results.set(groupId, result);
+  }
+  return results;
+}
+
+/** Reads the groups that `listGroups` has found. A group that cannot be described has the state from the list. */
+export async function readListedGroups(
+  client: KafkaClient,
+  listings: readonly GroupListing[],
+  options: CallOptions = {},
+): Promise<GroupFacts[]> {
+  const listed = listings.map(({ groupId, protocolType, groupState: state, groupType }): DescribedGroup => {
+    const type = groupType.toLowerCase() || 'classic';
+    return { groupId, protocolType, state, groupType: type, partitionAssignor: '', members: [] };
+  });
+  const idsOf = (type: RegExp) => listed.flatMap(({ groupId, groupType }) => (type.test(groupType) ? groupId : []));
+  const results = await Promise.all([
+    describeConsumerGroups(client, idsOf(/^(?!share$|streams$)/), options),
+    describeStreamsMembers(client, idsOf(/^streams$/), options),
+    describeShareGroups(client, idsOf(/^share$/), options),
+  ]);
+  const described = succeeded<string, DescribedGroup>(new Map(results.flatMap((ofType) => [...ofType])));
+  const groups = listed.map((group) => described.get(group.groupId) ?? group);
+  return withOffsets(client, groups, options);
+}
+
+/** Adds the partitions of groups, with the committed offsets or, for a share group, the start offsets. */
+export async function withOffsets(
+  client: KafkaClient,
+  groups: readonly DescribedGroup[],
+  options: CallOptions = {},
+): Promise<GroupFacts[]> {
+  const committing = groups.filter(({ groupType }) => groupType !== 'share');
+  const requested = new Map(committing.map(({ groupId }) => [groupId, undefined]));
+  const commits = await listConsumerGroupOffsets(client, requested, options);
+  const committedOffsets = (groupId: string): Result<GroupPartitionFacts[]> => {
+    const offsets = commits.get(groupId) ?? [];
+    if (offsets instanceof KafkaError) return offsets;
+    return [...offsets.values()].map((entry) => ({ ...entry, committed: entry.committed?.offset ?? null }));
+  };
+  return Promise.all(
+    groups.map(async (group) => {
+      const { groupId, groupType } = group;
+      const offsets = groupType === 'share' ? await startOffsets(client, groupId, options) : committedOffsets(groupId);
+      if (offsets instanceof KafkaError) return { ...group, partitions: withMembers(group, []), offsetsError: offsets };
+      return { ...group, partitions: withMembers(group, offsets) };
+    }),
+  );
+}
+
+async function startOffsets(
+  client: KafkaClient,
+  groupId: string,
+  options: CallOptions,
+): Promise<Result<GroupPartitionFacts[]>> {
+  try {
+    return (await listShareGroupOffsets(client, groupId, options)).map(({ topic, partition, startOffset, lag }) => {
+      return { topic, partition, committed: startOffset ?? null, unfinishedCount: lag };
+    });
+  } catch (error) {
+    if (error instanceof KafkaError) return error;
+    throw error;
+  }
+}
+
+function withMembers({ members }: DescribedGroup, offsets: readonly GroupPartitionFacts[]): GroupPartitionFacts[] {
+  const partitions = new Map(offsets.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  for (const member of members) {
+    for (const { topic, partition } of member.assignment) {
+      const name = partitionName(topic, partition);
+      partitions.set(name, { topic, partition, committed: null, ...partitions.get(name), member });
+    }
+  }
+  return [...partitions.values()];
+}

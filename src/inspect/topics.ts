@@ -1,0 +1,130 @@
+/** Reads the partitions of topics: their replicas, their offsets and their sizes. */
+import { getOrInsert } from '../base/get-or-insert.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
+import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
+import {
+  type CallOptions,
+  type KafkaClient,
+  partitionName,
+  type Results,
+  type TopicPartition,
+} from '../client/index.ts';
+import { FIRST_VERSION_WITH_NULL_TOPICS } from '../client/metadata.ts';
+import { succeeded } from '../client/results.ts';
+import { errorOf } from '../network/errors.ts';
+import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
+
+export interface PartitionFacts {
+  /** -1 = none. */
+  readonly leader: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+}
+
+/** A topic of a broker's metadata image has this form, too. */
+export interface TopicFacts {
+  readonly name: string;
+  readonly id: string;
+  readonly isInternal?: boolean;
+  /** By partition number. */
+  readonly partitions: readonly PartitionFacts[];
+}
+
+export interface LogOffsets {
+  readonly startOffset: number;
+  /** The high watermark. */
+  readonly endOffset: number;
+}
+
+/** The topics that exist and that the user may describe, by name. */
+export async function readAllTopics(
+  client: KafkaClient,
+  { timeoutMs }: CallOptions = {},
+): Promise<Map<string, TopicFacts>> {
+  const response = await client.request({
+    name: 'listTopics',
+    node: 'any',
+    timeoutMs,
+    request: metadataRequest,
+    response: metadataResponse,
+    minVersion: FIRST_VERSION_WITH_NULL_TOPICS,
+    body: () => ({ topics: null }),
+  });
+  const error = errorOf(response.errorCode);
+  if (error !== undefined) throw error;
+  client.takeMetadata(response);
+  const topics = new Map<string, TopicFacts>();
+  for (const { name, topicId: id, isInternal, ...topic } of response.topics) {
+    if (name === null || topic.partitions.length === 0) continue;
+    const partitions = topic.partitions
+      .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
+      .map(({ leaderId, replicaNodes, isrNodes }) => ({ leader: leaderId, replicas: replicaNodes, isr: isrNodes }));
+    topics.set(name, { name, id, isInternal, partitions });
+  }
+  return topics;
+}
+
+/** Those of some topics that exist. Not with Metadata: ottla's brokers report clients that ask it for missing topics. */
+export async function readTopics(
+  client: KafkaClient,
+  names: readonly string[],
+  options: CallOptions = {},
+): Promise<Map<string, TopicFacts>> {
+  const topics = new Map<string, TopicFacts>();
+  for (const [name, { topicId: id, isInternal, ...topic }] of succeeded(await describeTopics(client, names, options))) {
+    const partitions = topic.partitions.map(({ leader, replicas, isr }) => {
+      return { leader: leader?.id ?? -1, replicas: replicas.map((node) => node.id), isr: isr.map((node) => node.id) };
+    });
+    topics.set(name, { name, id, isInternal, partitions });
+  }
+  return topics;
+}
+
+/** Looks up the same time or {@link OffsetSpec} in several partitions; results by `topic-partition`. */
+export function offsetsAt(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+  options?: Parameters<typeof listOffsets>[2],
+) {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
+  return listOffsets(client, queries, options);
+}
+
+/** The start and the end of partitions, by `topic-partition`. A partition without a leader takes the whole time limit. */
+export async function readLogOffsets(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  options?: Parameters<typeof listOffsets>[2],
+): Promise<Results<string, LogOffsets>> {
+  const [starts, ends] = await Promise.all([
+    offsetsAt(client, partitions, OffsetSpec.EARLIEST, options),
+    offsetsAt(client, partitions, OffsetSpec.LATEST, options),
+  ]);
+  const logs: Results<string, LogOffsets> = new Map();
+  for (const [name, end] of ends) {
+    const start = starts.get(name) ?? end;
+    if (start instanceof KafkaError) logs.set(name, start);
+    else logs.set(name, end instanceof KafkaError ? end : { startOffset: start.offset, endOffset: end.offset });
+  }
+  return logs;
+}
+
+/** The bytes of the replicas on these brokers, by `topic-partition` and broker id. A broker that does not answer is left out. */
+export async function readReplicaSizes(
+  client: KafkaClient,
+  brokerIds: readonly number[],
+  options: CallOptions = {},
+): Promise<Map<string, Map<number, number>>> {
+  const sizes = new Map<string, Map<number, number>>();
+  for (const [brokerId, directories] of succeeded(await describeLogDirs(client, brokerIds, options))) {
+    for (const [topic, partitions] of directories.flatMap(({ replicas }) => [...replicas])) {
+      for (const [partition, { sizeBytes, isFuture }] of partitions) {
+        if (!isFuture) getOrInsert(sizes, partitionName(topic, partition), () => new Map()).set(brokerId, sizeBytes);
+      }
+    }
+  }
+  return sizes;
+}

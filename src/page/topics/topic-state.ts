@@ -1,0 +1,105 @@
+import { Slices } from '../../base/slices.ts';
+import { partitionName, type TopicPartition } from '../../client/index.ts';
+import { succeeded } from '../../client/results.ts';
+import { readAllTopics, readLogOffsets, readReplicaSizes, readTopics, type TopicFacts } from '../../inspect/topics.ts';
+import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
+import type { PageContext } from '../context.ts';
+import { isInternalTopic } from '../records/logs.ts';
+
+/** The state of a partition, which its leader completes. */
+type PartitionState = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] };
+
+/** The state of a topic, without its configs and groups. */
+export interface TopicState {
+  readonly name: string;
+  readonly topicId: string;
+  readonly isInternal: boolean;
+  readonly partitions: readonly PartitionState[];
+}
+
+/**
+ * Reads the state of all topics, or of one. The broker that serves the page knows the metadata and its own replicas; other
+ * brokers are asked for the rest.
+ */
+export async function readTopicStates(context: PageContext, name?: string): Promise<TopicState[]> {
+  const { broker, clock } = context;
+  const topics: TopicState[] = [];
+  const remote: (TopicPartition & { readonly state: PartitionState })[] = [];
+  const slices = new Slices(clock);
+  for (const { name: topic, id, isInternal = isInternalTopic(topic), ...facts } of await findTopics(context, name)) {
+    const partitions = facts.partitions.map(({ leader, replicas, isr }, partition) => {
+      const log = broker?.replica(topic, partition)?.log;
+      const { logStartOffset: startOffset = 0, highWatermark: endOffset = 0, sizeBytes = null } = log ?? {};
+      const state = { partition, leader, replicas, isr, startOffset, endOffset, sizeBytes };
+      if (log === undefined && leader >= 0) remote.push({ topic, partition, state });
+      return state;
+    });
+    topics.push({ name: topic, topicId: id, isInternal, partitions });
+    if (slices.isOver) await slices.rest();
+  }
+  if (remote.length === 0) return topics;
+  const client = await context.admin();
+  const hasSizes = broker !== undefined || (await context.allowed()).onCluster('DESCRIBE');
+  const [logs, sizes] = await Promise.all([
+    readLogOffsets(client, remote).then(succeeded),
+    readReplicaSizes(client, hasSizes ? [...new Set(remote.map(({ state }) => state.leader))] : []),
+  ]);
+  for (const { topic, partition, state } of remote) {
+    const key = partitionName(topic, partition);
+    Object.assign(state, logs.get(key), { sizeBytes: sizes.get(key)?.get(state.leader) ?? null });
+  }
+  return topics;
+}
+
+async function findTopics(context: PageContext, name: string | undefined): Promise<Iterable<TopicFacts>> {
+  const image = context.broker?.metadata;
+  if (image !== undefined) return name === undefined ? image.topics() : [image.topic(name) ?? []].flat();
+  const client = await context.admin();
+  return (await (name === undefined ? readAllTopics(client) : readTopics(client, [name]))).values();
+}
+
+/** Measures how fast topics grow, from the ends of their partitions at two times. */
+export class GrowthRates {
+  #known = new Map<string, { readonly endOffsets: number; readonly atMs: number }>();
+
+  /** The new records per second since the last call for this topic; 0 at the first call. */
+  of({ topicId, partitions }: TopicState, nowMs: number): number {
+    const endOffsets = partitions.reduce((sum, { endOffset }) => sum + endOffset, 0);
+    const before = this.#known.get(topicId);
+    const elapsedMs = nowMs - (before?.atMs ?? nowMs);
+    const rate = before === undefined || elapsedMs <= 0 ? 0 : ((endOffsets - before.endOffsets) * 1000) / elapsedMs;
+    this.#known.set(topicId, { endOffsets, atMs: nowMs });
+    return Math.max(0, rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate));
+  }
+
+  /** Forgets topics that were deleted. */
+  keepOnly(topicIds: ReadonlySet<string>): void {
+    for (const id of this.#known.keys()) if (!topicIds.has(id)) this.#known.delete(id);
+  }
+}
+
+export function summaryOf(topic: TopicState, recordsPerSecond: number, groups: readonly string[]): TopicSummary {
+  const { name, isInternal, partitions } = topic;
+  let recordCount = 0;
+  let sizeBytes: number | null = null;
+  let underReplicated = 0;
+  let offline = 0;
+  for (const { startOffset, endOffset, sizeBytes: size, leader, isr, replicas } of partitions) {
+    recordCount += endOffset - startOffset;
+    if (size !== null) sizeBytes = (sizeBytes ?? 0) + size;
+    if (leader < 0) offline++;
+    else if (isr.length < replicas.length) underReplicated++;
+  }
+  return {
+    name,
+    partitionCount: partitions.length,
+    replicationFactor: partitions[0]?.replicas.length ?? 0,
+    isInternal,
+    recordCount,
+    sizeBytes,
+    recordsPerSecond,
+    underReplicated,
+    offline,
+    groups,
+  };
+}
