@@ -6,6 +6,7 @@
 import { Reader } from '../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
 import { Writer } from '../protocol/writer.ts';
+import type { CoordinatorRecord } from './types.ts';
 
 const USUAL_BYTES = 96;
 
@@ -22,6 +23,10 @@ export function encodeKey<F extends Fields>(schema: MessageSchema<F>, key: Input
 
 export function encodeValue<F extends Fields>(schema: MessageSchema<F>, value: InputFields<F>, version = 0): Buffer {
   return encode(schema, version, version, value);
+}
+
+export function tombstone<F extends Fields>(schema: MessageSchema<F>, key: InputFields<F>): CoordinatorRecord {
+  return { key: encodeKey(schema, key), value: null };
 }
 
 /** Decodes a value; a tombstone stays null. Throws KafkaError when the bytes do not fit the schema. */

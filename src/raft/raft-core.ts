@@ -1,4 +1,3 @@
-import { dirname, join } from 'node:path';
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { LogEnvironment } from '../log/partition-log-types.ts';
@@ -24,8 +23,9 @@ import type { Instant } from './replication/leader-progress.ts';
 import { ParkedFetches } from './replication/parked-fetches.ts';
 import { RequestManager } from './request-manager.ts';
 import { LogSyncer } from './storage/log-syncer.ts';
-import { MetadataLog, type MetadataLoss } from './storage/metadata-log.ts';
+import { MetadataLog } from './storage/metadata-log.ts';
 import { encodeControl, MAX_BATCH_SIZE_BYTES, quorumControlRecords } from './storage/snapshot-format.ts';
+import { checkIdentity, checkLoss } from './storage/start-checks.ts';
 import { ControlState } from './voters/control-state.ts';
 import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voters/voter-set.ts';
 
@@ -73,8 +73,8 @@ export class RaftCore {
     this.log = new MetadataLog(options.directory, options.config, environment, options.recoveryPoint);
     this.control = new ControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
-    if (this.log.loss !== undefined) this.#handleLoss(this.log.loss);
-    this.#checkIdentity();
+    checkLoss(this.log, this.control.voters, this.localKey, options);
+    checkIdentity(this.log, this.control.voters, this.localKey, options);
     const { transport, config, random, clock } = options;
     const sources = leaderSources(options, this.control);
     this.requests = new RequestManager(transport, sources, config, random, clock, () => this.advance());
@@ -90,37 +90,6 @@ export class RaftCore {
     const stored = this.#quorumStateFile.read(hasOtherVoters);
     this.#state = initialState(this, stored);
     if (stored !== undefined && stored.epoch < this.#state.epoch) this.#persist(this.#state);
-  }
-
-  // A node with a wrong directory id would wait forever for a leader, if it is the only voter.
-  #checkIdentity(): void {
-    const { voters } = this.control;
-    const directoryId = voters.get(this.localKey.id)?.key.directoryId;
-    if (voters.size !== 1 || directoryId === undefined || voters.isVoter(this.localKey)) return;
-    this.log.close(false);
-    const path = join(dirname(this.options.directory), 'meta.properties');
-    const wrongId = `${path} is damaged or belongs to another folder: it has directory.id=${this.localKey.directoryId}`;
-    throw new KafkaError(
-      'KAFKA_STORAGE_ERROR',
-      `${wrongId}, but the only controller of this cluster has ${directoryId}. Write this id into the file and start again`,
-    );
-  }
-
-  // Lost records are fetched again from a leader, if there can be one.
-  #handleLoss({ what, offset, formerEnd }: MetadataLoss): void {
-    const { canBecomeVoter, bootstrapServers, logger } = this.options;
-    const { voters } = this.control;
-    const hasOthers = voters.size > 0 ? !voters.isOnlyVoter(this.localKey) : bootstrapServers.length > 1;
-    const lost = `${what}: the metadata of the cluster from offset ${offset} to ${formerEnd.offset} cannot be read`;
-    if (canBecomeVoter && !hasOthers) {
-      this.log.close(false);
-      throw new KafkaError(
-        'KAFKA_STORAGE_ERROR',
-        `${lost}, and no other controller has it. Restore the folder from a copy. Or remove recovery-point-offset-checkpoint from the folder to continue without the latest changes: topics that they created are set aside`,
-      );
-    }
-    logger.error(`${lost}; it is fetched again from the other controllers`);
-    this.log.giveUpLost();
   }
 
   #loadControlState(): void {

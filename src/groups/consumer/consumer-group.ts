@@ -1,16 +1,20 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import { TimerSlot } from '../../coordinator/timer-slot.ts';
-import type { CoordinatorRecord } from '../../coordinator/types.ts';
+import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { Group } from '../group.ts';
 import { partitionOrder } from '../modern/hash-order.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
+import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
-import { sortedNames, type TopicPartitions } from '../modern/partitions.ts';
+import { partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
+import type {
+  ConsumerGroupCurrentMemberAssignmentValue,
+  ConsumerGroupMemberMetadataValue,
+} from '../records/consumer.ts';
 import type { ShardContext } from '../shard-context.ts';
 import {
   type ConsumerGroupMember,
@@ -22,36 +26,26 @@ import {
 } from './consumer-member.ts';
 import {
   type ConsumerRecord,
+  ConsumerRecordType,
+  commonRecords,
   groupTombstones,
   memberStateOf,
   type ResolvedRegularExpression,
 } from './consumer-records.ts';
-import { scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
+import { removeMembers } from './membership.ts';
 
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable';
-
-interface MemberTimers {
-  readonly session: TimerSlot;
-  readonly rebalance: TimerSlot;
-  /** Only for members that use the classic protocol: the time limits for the next JoinGroup and SyncGroup. */
-  readonly join: TimerSlot;
-  readonly sync: TimerSlot;
-}
 
 const NO_PARTITIONS: TopicPartitions = new Map();
 
 /** A consumer group (KIP-848). Only {@link replay} changes its stored state. Timers are not stored. */
-export class ConsumerGroup implements Group {
+export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements Group {
   readonly type = 'consumer';
   readonly protocolType = CONSUMER_PROTOCOL_TYPE;
-  readonly knowsSubscriptions = true;
   readonly canExpire = true;
-  readonly groupId: string;
+  protected readonly records = commonRecords;
   groupEpoch = 1;
   metadataHash = NO_METADATA_HASH;
-  assignmentEpoch = 1;
-  assignmentTimestampMs = 0;
-  readonly members = new Map<string, ConsumerGroupMember>();
   /** Member ids by instance id. */
   readonly staticMembers = new Map<string, string>();
   readonly targetAssignments = new Map<string, TopicPartitions>();
@@ -65,28 +59,12 @@ export class ConsumerGroup implements Group {
   #subscribedTopics: ReadonlySet<string> | undefined;
   /** The epoch of the member that owns a partition, by topic id and partition. */
   readonly #partitionEpochs = new Map<Uuid, Map<number, number>>();
-  readonly #timers = new Map<string, MemberTimers>();
-
-  constructor(groupId: string) {
-    this.groupId = groupId;
-  }
-
-  get isEmpty(): boolean {
-    return this.members.size === 0;
-  }
 
   get state(): ConsumerGroupState {
     if (this.isEmpty) return 'Empty';
     if (this.groupEpoch > this.assignmentEpoch) return 'Assigning';
     for (const member of this.members.values()) if (!isReconciledTo(member, this.assignmentEpoch)) return 'Reconciling';
     return 'Stable';
-  }
-
-  /** Returns the member. Throws UNKNOWN_MEMBER_ID when the group does not have it. */
-  member(memberId: string): ConsumerGroupMember {
-    const member = this.members.get(memberId);
-    if (member !== undefined) return member;
-    throw new KafkaError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`);
   }
 
   staticMember(instanceId: string): ConsumerGroupMember | undefined {
@@ -153,17 +131,6 @@ export class ConsumerGroup implements Group {
     return (offset) => offset.commitTimestampMs;
   }
 
-  start(ctx: ShardContext): void {
-    for (const member of this.members.values()) {
-      scheduleSession(ctx, this, member.memberId);
-      scheduleRebalanceTimeout(ctx, this, member);
-    }
-  }
-
-  stop(): void {
-    this.cancelTimers();
-  }
-
   countMembersWithRegex(regex: string): number {
     let count = 0;
     for (const member of this.members.values()) if (member.subscribedTopicRegex === regex) count++;
@@ -197,25 +164,18 @@ export class ConsumerGroup implements Group {
     return false;
   }
 
-  timersOf(memberId: string): MemberTimers {
-    const timers = getOrInsert(this.#timers, memberId, () => ({
-      session: new TimerSlot(),
-      rebalance: new TimerSlot(),
-      join: new TimerSlot(),
-      sync: new TimerSlot(),
-    }));
-    return timers;
+  protected removeMember(ctx: ShardContext, member: ConsumerGroupMember): CoordinatorWrite {
+    return removeMembers(ctx, this, [member]);
   }
 
-  cancelTimers(): void {
+  // Members of the classic protocol have join and sync timeouts instead.
+  protected revocationTimeoutMs({ state, classicMemberMetadata, rebalanceTimeoutMs }: ConsumerGroupMember) {
+    return state === 'unrevokedPartitions' && classicMemberMetadata === null ? rebalanceTimeoutMs : undefined;
+  }
+
+  override cancelTimers(): void {
     this.regexTimer.cancel();
-    for (const memberId of [...this.#timers.keys()]) this.cancelTimersOf(memberId);
-  }
-
-  cancelTimersOf(memberId: string): void {
-    const timers = this.#timers.get(memberId);
-    for (const timer of Object.values(timers ?? {})) timer.cancel();
-    this.#timers.delete(memberId);
+    super.cancelTimers();
   }
 
   /** Tombstones for all records of the group. */
@@ -227,39 +187,35 @@ export class ConsumerGroup implements Group {
   replay(record: ConsumerRecord): void {
     this.#subscribedTopics = undefined;
     switch (record.type) {
-      case 'groupMetadata':
+      case ConsumerRecordType.GroupMetadata:
         this.groupEpoch = record.value?.epoch ?? this.groupEpoch;
         this.metadataHash = record.value?.metadataHash ?? NO_METADATA_HASH;
         break;
-      case 'partitionMetadata':
+      case ConsumerRecordType.PartitionMetadata:
         this.hasPartitionMetadataRecord = !record.isTombstone;
         break;
-      case 'memberMetadata':
+      case ConsumerRecordType.MemberMetadata:
         if (record.value === null) this.#remove(record.memberId);
         else this.#update({ ...this.#memberOrNew(record.memberId), ...metadataOf(record.value) });
         break;
-      case 'targetAssignmentMetadata':
-        this.assignmentEpoch = record.value?.assignmentEpoch ?? -1;
-        this.assignmentTimestampMs = record.value?.assignmentTimestamp ?? 0;
+      case ConsumerRecordType.TargetAssignmentMetadata:
+        this.replayAssignmentEpoch(record.value);
         break;
-      case 'targetAssignmentMember':
+      case ConsumerRecordType.TargetAssignmentMember:
         if (record.value === null) this.targetAssignments.delete(record.memberId);
-        else this.targetAssignments.set(record.memberId, record.value);
+        else this.targetAssignments.set(record.memberId, partitionsOfList(record.value.topicPartitions));
         break;
-      case 'currentMemberAssignment':
+      case ConsumerRecordType.CurrentMemberAssignment:
         this.#replayCurrentAssignment(record.memberId, record.value);
         break;
-      case 'regularExpression':
+      case ConsumerRecordType.RegularExpression:
         if (record.value === null) this.regularExpressions.delete(record.regularExpression);
         else this.regularExpressions.set(record.regularExpression, record.value);
         break;
     }
   }
 
-  #replayCurrentAssignment(
-    memberId: string,
-    value: Extract<ConsumerRecord, { type: 'currentMemberAssignment' }>['value'],
-  ): void {
+  #replayCurrentAssignment(memberId: string, value: ConsumerGroupCurrentMemberAssignmentValue | null): void {
     if (value === null) {
       const member = this.members.get(memberId);
       if (member === undefined) return;
@@ -297,8 +253,7 @@ export class ConsumerGroup implements Group {
     const member = this.members.get(memberId);
     if (member === undefined) return;
     this.#releasePartitions(member);
-    this.members.delete(memberId);
-    this.cancelTimersOf(memberId);
+    this.deleteMember(memberId);
     const { instanceId } = member;
     if (instanceId !== null && this.staticMembers.get(instanceId) === memberId) this.staticMembers.delete(instanceId);
   }
@@ -323,9 +278,7 @@ export class ConsumerGroup implements Group {
   }
 }
 
-type MemberMetadata = NonNullable<Extract<ConsumerRecord, { type: 'memberMetadata' }>['value']>;
-
-function metadataOf(value: MemberMetadata): Partial<ConsumerGroupMember> {
+function metadataOf(value: ConsumerGroupMemberMetadataValue): Partial<ConsumerGroupMember> {
   const classic = value.classicMemberMetadata;
   return {
     instanceId: value.instanceId,

@@ -1,15 +1,14 @@
 /** The records of consumer groups in `__consumer_offsets` (KIP-848). */
 
 import type { Uuid } from '../../base/uuid.ts';
-import { decodeValue, encodeKey, encodeValue } from '../../coordinator/record-codec.ts';
+import { decodeValue, encodeKey, encodeValue, tombstone } from '../../coordinator/record-codec.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import type { Reader } from '../../protocol/reader.ts';
-import { type Decoded, data, int32 } from '../../protocol/schema.ts';
+import { data, int32 } from '../../protocol/schema.ts';
+import { commonRecordsOf } from '../modern/common-records.ts';
 import { topicIdOrder } from '../modern/hash-order.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
-import type { TopicPartitions } from '../modern/partitions.ts';
 import {
-  type ConsumerGroupCurrentMemberAssignmentValue,
   consumerGroupCurrentMemberAssignmentKey,
   consumerGroupCurrentMemberAssignmentValue,
   consumerGroupMemberMetadataKey,
@@ -78,16 +77,12 @@ export function newMemberMetadataRecord(groupId: string, member: ConsumerGroupMe
   };
 }
 
-export function newTargetAssignmentEpochRecord(
-  groupId: string,
-  assignmentEpoch: number,
-  assignmentTimestamp: number,
-): CoordinatorRecord {
-  return {
-    key: encodeKey(consumerGroupTargetAssignmentMetadataKey, { groupId }),
-    value: encodeValue(consumerGroupTargetAssignmentMetadataValue, { assignmentEpoch, assignmentTimestamp }),
-  };
-}
+export const commonRecords = commonRecordsOf(
+  [consumerGroupCurrentMemberAssignmentKey, consumerGroupTargetAssignmentMemberKey, consumerGroupMemberMetadataKey],
+  consumerGroupTargetAssignmentMetadataKey,
+  consumerGroupTargetAssignmentMetadataValue,
+);
+export const { memberTombstones, newTargetAssignmentEpochRecord } = commonRecords;
 
 export function newTargetAssignmentRecord(
   groupId: string,
@@ -141,36 +136,12 @@ export function newRegularExpressionRecord(
 }
 
 export function newRegularExpressionTombstone(groupId: string, regularExpression: string): CoordinatorRecord {
-  return { key: encodeKey(consumerGroupRegularExpressionKey, { groupId, regularExpression }), value: null };
-}
-
-const currentTombstone = (groupId: string, memberId: string): CoordinatorRecord => ({
-  key: encodeKey(consumerGroupCurrentMemberAssignmentKey, { groupId, memberId }),
-  value: null,
-});
-
-const targetTombstone = (groupId: string, memberId: string): CoordinatorRecord => ({
-  key: encodeKey(consumerGroupTargetAssignmentMemberKey, { groupId, memberId }),
-  value: null,
-});
-
-const metadataTombstone = (groupId: string, memberId: string): CoordinatorRecord => ({
-  key: encodeKey(consumerGroupMemberMetadataKey, { groupId, memberId }),
-  value: null,
-});
-
-/** The tombstones of a member, in the order that Kafka's replay needs. */
-export function memberTombstones(groupId: string, memberId: string): CoordinatorRecord[] {
-  return [
-    currentTombstone(groupId, memberId),
-    targetTombstone(groupId, memberId),
-    metadataTombstone(groupId, memberId),
-  ];
+  return tombstone(consumerGroupRegularExpressionKey, { groupId, regularExpression });
 }
 
 /** The tombstone of the topic metadata that brokers before 4.1 stored. */
 export function newPartitionMetadataTombstone(groupId: string): CoordinatorRecord {
-  return { key: encodeKey(consumerGroupPartitionMetadataKey, { groupId }), value: null };
+  return tombstone(consumerGroupPartitionMetadataKey, { groupId });
 }
 
 /** The tombstones of a whole group, in the order that Kafka's replay needs. */
@@ -179,90 +150,49 @@ export function groupTombstones(
   memberIds: readonly string[],
   regularExpressions: readonly string[],
 ): CoordinatorRecord[] {
+  const ofMembers = (schema: typeof consumerGroupMemberMetadataKey) =>
+    memberIds.map((memberId) => tombstone(schema, { groupId, memberId }));
   return [
-    ...memberIds.map((memberId) => currentTombstone(groupId, memberId)),
-    ...memberIds.map((memberId) => targetTombstone(groupId, memberId)),
-    { key: encodeKey(consumerGroupTargetAssignmentMetadataKey, { groupId }), value: null },
-    ...memberIds.map((memberId) => metadataTombstone(groupId, memberId)),
+    ...ofMembers(consumerGroupCurrentMemberAssignmentKey),
+    ...ofMembers(consumerGroupTargetAssignmentMemberKey),
+    tombstone(consumerGroupTargetAssignmentMetadataKey, { groupId }),
+    ...ofMembers(consumerGroupMemberMetadataKey),
     ...regularExpressions.map((regex) => newRegularExpressionTombstone(groupId, regex)),
     newPartitionMetadataTombstone(groupId),
-    { key: encodeKey(consumerGroupMetadataKey, { groupId }), value: null },
+    tombstone(consumerGroupMetadataKey, { groupId }),
   ];
 }
 
 /** A record of a consumer group; a null value is a tombstone. */
-export type ConsumerRecord = { readonly groupId: string } & (
-  | { readonly type: 'groupMetadata'; readonly value: { epoch: number; metadataHash: string } | null }
-  /** The topic metadata that brokers before 4.1 stored. Only its existence matters. */
-  | { readonly type: 'partitionMetadata'; readonly isTombstone: boolean }
-  | {
-      readonly type: 'memberMetadata';
-      readonly memberId: string;
-      readonly value: Decoded<typeof consumerGroupMemberMetadataValue> | null;
-    }
-  | {
-      readonly type: 'targetAssignmentMetadata';
-      readonly value: Decoded<typeof consumerGroupTargetAssignmentMetadataValue> | null;
-    }
-  | { readonly type: 'targetAssignmentMember'; readonly memberId: string; readonly value: TopicPartitions | null }
-  | {
-      readonly type: 'currentMemberAssignment';
-      readonly memberId: string;
-      readonly value: ConsumerGroupCurrentMemberAssignmentValue | null;
-    }
-  | {
-      readonly type: 'regularExpression';
-      readonly regularExpression: string;
-      readonly value: ResolvedRegularExpression | null;
-    }
-);
+export type ConsumerRecord = NonNullable<ReturnType<typeof decodeConsumerRecord>>;
 
 /** Decodes a record; undefined for other types of groups. Throws INVALID_REQUEST when the bytes are not valid. */
-export function decodeConsumerRecord(
-  recordType: number,
-  keyReader: Reader,
-  bytes: Buffer | null,
-): ConsumerRecord | undefined {
-  switch (recordType) {
+export function decodeConsumerRecord(type: number, keyReader: Reader, bytes: Buffer | null) {
+  const groupKey = () => consumerGroupMetadataKey.decode(keyReader, 0);
+  const memberKey = () => consumerGroupMemberMetadataKey.decode(keyReader, 0);
+  switch (type) {
     case ConsumerRecordType.GroupMetadata: {
-      const { groupId } = consumerGroupMetadataKey.decode(keyReader, 0);
+      const key = groupKey();
       const decoded = decodeValue(groupMetadataValue, bytes);
       const hash = decoded?.unknownTaggedFields?.find(({ tag }) => tag === METADATA_HASH_TAG)?.data;
       const metadataHash = hash === undefined ? NO_METADATA_HASH : Buffer.from(hash).toString('hex');
-      return { type: 'groupMetadata', groupId, value: decoded && { epoch: decoded.epoch, metadataHash } };
+      return { type, ...key, value: decoded && { epoch: decoded.epoch, metadataHash } };
     }
+    // Brokers before 4.1 stored the metadata of topics. Only the existence of that record matters.
     case ConsumerRecordType.PartitionMetadata:
-      return {
-        type: 'partitionMetadata',
-        groupId: consumerGroupPartitionMetadataKey.decode(keyReader, 0).groupId,
-        isTombstone: bytes === null,
-      };
-    case ConsumerRecordType.MemberMetadata: {
-      const { groupId, memberId } = consumerGroupMemberMetadataKey.decode(keyReader, 0);
-      return { type: 'memberMetadata', groupId, memberId, value: decodeValue(consumerGroupMemberMetadataValue, bytes) };
-    }
-    case ConsumerRecordType.TargetAssignmentMetadata: {
-      const { groupId } = consumerGroupTargetAssignmentMetadataKey.decode(keyReader, 0);
-      const decoded = decodeValue(consumerGroupTargetAssignmentMetadataValue, bytes);
-      return { type: 'targetAssignmentMetadata', groupId, value: decoded };
-    }
-    case ConsumerRecordType.TargetAssignmentMember: {
-      const { groupId, memberId } = consumerGroupTargetAssignmentMemberKey.decode(keyReader, 0);
-      const decoded = decodeValue(consumerGroupTargetAssignmentMemberValue, bytes);
-      const target = decoded && new Map<Uuid, Set<number>>();
-      for (const { topicId, partitions } of decoded?.topicPartitions ?? []) target?.set(topicId, new Set(partitions));
-      return { type: 'targetAssignmentMember', groupId, memberId, value: target };
-    }
-    case ConsumerRecordType.CurrentMemberAssignment: {
-      const { groupId, memberId } = consumerGroupCurrentMemberAssignmentKey.decode(keyReader, 0);
-      const decoded = decodeValue(consumerGroupCurrentMemberAssignmentValue, bytes);
-      return { type: 'currentMemberAssignment', groupId, memberId, value: decoded };
-    }
+      return { type, ...groupKey(), isTombstone: bytes === null };
+    case ConsumerRecordType.MemberMetadata:
+      return { type, ...memberKey(), value: decodeValue(consumerGroupMemberMetadataValue, bytes) };
+    case ConsumerRecordType.TargetAssignmentMetadata:
+      return { type, ...groupKey(), value: decodeValue(consumerGroupTargetAssignmentMetadataValue, bytes) };
+    case ConsumerRecordType.TargetAssignmentMember:
+      return { type, ...memberKey(), value: decodeValue(consumerGroupTargetAssignmentMemberValue, bytes) };
+    case ConsumerRecordType.CurrentMemberAssignment:
+      return { type, ...memberKey(), value: decodeValue(consumerGroupCurrentMemberAssignmentValue, bytes) };
     case ConsumerRecordType.RegularExpression: {
-      const { groupId, regularExpression } = consumerGroupRegularExpressionKey.decode(keyReader, 0);
+      const key = consumerGroupRegularExpressionKey.decode(keyReader, 0);
       const decoded = decodeValue(consumerGroupRegularExpressionValue, bytes);
-      const resolved = decoded && { ...decoded, timestampMs: decoded.timestamp };
-      return { type: 'regularExpression', groupId, regularExpression, value: resolved };
+      return { type, ...key, value: decoded && { ...decoded, timestampMs: decoded.timestamp } };
     }
     default:
       return undefined;

@@ -4,6 +4,7 @@ import { inHashMapOrder } from '../../base/java/hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { ConsumerGroupDescribeResponseInput } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { namedPartitions } from '../modern/partitions.ts';
+import { notFoundText } from '../modern/refusals.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupMetadataView } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
@@ -18,8 +19,7 @@ const CONSUMER_MEMBER = 1;
 export function describeConsumerGroup(ctx: ShardContext, groupId: string): DescribedGroup {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof ConsumerGroup)) {
-    const errorMessage =
-      group === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a consumer group.`;
+    const errorMessage = notFoundText(groupId, group, 'consumer');
     return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
   }
   return {

@@ -9,8 +9,8 @@ import type {
   ConsumerGroupHeartbeatResponseInput,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
-import { fencedEpochError, refuseIfFull, requireNotEmpty } from '../modern/members.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
+import { fencedEpochError, requireNotEmpty } from '../modern/refusals.ts';
 import { settingsOf } from '../modern/settings.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
@@ -18,7 +18,7 @@ import type { GroupRequestContext } from '../types.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, hasSameAssignment, LEAVE_GROUP_MEMBER_EPOCH } from './consumer-member.ts';
 import { announce, moveMember, type Step } from './member-steps.ts';
-import { leave, scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
+import { leave } from './membership.ts';
 import type { OwnedPartitions } from './reconcile.ts';
 import { type Subscriber, subscribeDynamic, subscribeStatic } from './subscribe.ts';
 import { updateTarget } from './target-assignment.ts';
@@ -100,7 +100,7 @@ function decide(
   const { groupId, memberEpoch } = request;
   const records: CoordinatorRecord[] = [];
   const group = findGroup(ctx, groupId, memberEpoch === 0, records);
-  refuseIfFull(ctx, group, request.memberId);
+  group.refuseIfFull(ctx, request.memberId);
   const memberId = request.memberId || randomUuid(ctx.random);
   const { member, replacedId } = subscribe(group, request, memberId, records);
   const wanted = withRequestFields(member, request, context);
@@ -114,8 +114,8 @@ function decide(
     // The records may have created a new group object, so get the group again.
     onApplied: () =>
       onGroup(ctx, groupId, (applied) => {
-        scheduleSession(ctx, applied, memberId);
-        if (!hasSameAssignment(wanted, next)) scheduleRebalanceTimeout(ctx, applied, next);
+        applied.scheduleSession(ctx, memberId);
+        if (!hasSameAssignment(wanted, next)) applied.scheduleRebalanceTimeout(ctx, next);
         if (announced.toResolve !== undefined) scheduleResolution(ctx, applied, announced.toResolve, context.access);
         if (applied !== group) startSessions(ctx, applied);
       }),
@@ -137,7 +137,7 @@ function onGroup(ctx: ShardContext, groupId: string, run: (group: ConsumerGroup)
 function startSessions(ctx: ShardContext, group: ConsumerGroup): void {
   for (const { memberId, classicMemberMetadata } of group.members.values()) {
     if (classicMemberMetadata === null || group.timersOf(memberId).session.isSet) continue;
-    scheduleSession(ctx, group, memberId, classicMemberMetadata.sessionTimeoutMs);
+    group.scheduleSession(ctx, memberId, classicMemberMetadata.sessionTimeoutMs);
   }
 }
 

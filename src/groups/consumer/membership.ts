@@ -3,19 +3,11 @@
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { canDowngradeWithout, downgrade } from '../migration/downgrade.ts';
-import { expireMember } from '../modern/members.ts';
-import { settingsOf } from '../modern/settings.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerGroupMember } from './consumer-member.ts';
-import {
-  memberTombstones,
-  newCurrentAssignmentRecord,
-  newGroupEpochRecord,
-  newRegularExpressionTombstone,
-  newTargetAssignmentEpochRecord,
-} from './consumer-records.ts';
+import { newCurrentAssignmentRecord, newGroupEpochRecord, newRegularExpressionTombstone } from './consumer-records.ts';
 
 /**
  * Decides the records when a member leaves. A static member can leave temporarily. It then keeps its partitions until its
@@ -29,10 +21,7 @@ export function leave(
 ): CoordinatorWrite {
   const { instanceId, memberId, memberEpoch } = request;
   const member = instanceId === null ? group.member(memberId) : validateStaticMember(group, instanceId, memberId);
-  if (instanceId === null || memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
-    ctx.events.add(group.groupId, 'left', 'leaves', member);
-    return removeMembers(ctx, group, [member]);
-  }
+  if (instanceId === null || memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) return group.leave(ctx, member);
   ctx.events.add(group.groupId, 'left', 'is away for a while and keeps its partitions', member);
   const assignedPartitions = new Map(
     [...member.assignedPartitions].map(([topicId, epochs]) => [
@@ -59,7 +48,7 @@ export function removeMembers(
     return downgrade(ctx, group, { leaving, joining: null, rebalanceReason: reason, records: [] });
   }
   const { groupId } = group;
-  const records: CoordinatorRecord[] = leaving.flatMap((member) => memberTombstones(groupId, member.memberId));
+  const records: CoordinatorRecord[] = [];
   for (const regex of new Set(leaving.map((member) => member.subscribedTopicRegex))) {
     const count = leaving.filter((member) => member.subscribedTopicRegex === regex).length;
     if (regex === '' || group.countMembersWithRegex(regex) !== count) continue;
@@ -69,39 +58,7 @@ export function removeMembers(
   const hash = ctx.topicHashes.groupHash(group.topicsOfAll(others));
   const groupEpoch = group.groupEpoch + 1;
   records.push(newGroupEpochRecord(groupId, groupEpoch, hash));
-  const isEmpty = others.length === 0;
-  const text = `is ${isEmpty ? 'empty ' : ''}in epoch ${groupEpoch}`;
-  ctx.events.add(groupId, isEmpty ? 'empty' : 'rebalance', text, { generation: groupEpoch });
-  // An empty group gets an assignment without a timestamp, so that the next member does not wait for the interval.
-  if (isEmpty) records.push(newTargetAssignmentEpochRecord(groupId, groupEpoch, 0));
-  return { records };
-}
-
-/** Restarts a member's session timer. Members of the classic protocol have their own timeout. */
-export function scheduleSession(
-  ctx: ShardContext,
-  group: ConsumerGroup,
-  memberId: string,
-  timeoutMs = settingsOf(ctx, group).sessionTimeoutMs,
-): void {
-  group.timersOf(memberId).session.set(ctx.timers, timeoutMs, () => {
-    expire(ctx, group, memberId, 'it sent no heartbeat in time');
-  });
-}
-
-/** Starts the rebalance timer of a member that must give up partitions; stops it for any other member. */
-export function scheduleRebalanceTimeout(ctx: ShardContext, group: ConsumerGroup, member: ConsumerGroupMember): void {
-  const { memberId, memberEpoch, rebalanceTimeoutMs } = member;
-  const timer = group.timersOf(memberId).rebalance;
-  // Members of the classic protocol have join and sync timeouts instead.
-  if (member.state !== 'unrevokedPartitions' || member.classicMemberMetadata !== null) {
-    timer.cancel();
-    return;
-  }
-  timer.set(ctx.timers, rebalanceTimeoutMs, () => {
-    if (group.members.get(memberId)?.memberEpoch !== memberEpoch) return;
-    expire(ctx, group, memberId, 'it did not give up partitions in time');
-  });
+  return group.decideRemoval(ctx, leaving, groupEpoch, records);
 }
 
 /** Starts the join timer of a classic-protocol member that must rejoin. A running timer is not restarted. */
@@ -109,19 +66,12 @@ export function scheduleJoinTimeout(ctx: ShardContext, group: ConsumerGroup, mem
   const { memberId, rebalanceTimeoutMs } = member;
   const timer = group.timersOf(memberId).join;
   if (timer.isSet) return;
-  timer.set(ctx.timers, rebalanceTimeoutMs, () => expire(ctx, group, memberId, 'it did not rejoin in time'));
+  timer.set(ctx.timers, rebalanceTimeoutMs, () => group.expire(ctx, memberId, 'it did not rejoin in time'));
 }
 
 /** Starts the sync timer of a classic-protocol member that has joined. */
 export function scheduleSyncTimeout(ctx: ShardContext, group: ConsumerGroup, member: ConsumerGroupMember): void {
   const { memberId, rebalanceTimeoutMs } = member;
   const reason = 'it sent no SyncGroup in time';
-  group.timersOf(memberId).sync.set(ctx.timers, rebalanceTimeoutMs, () => expire(ctx, group, memberId, reason));
-}
-
-function expire(ctx: ShardContext, group: ConsumerGroup, memberId: string, reason: string): void {
-  expireMember(ctx, group, memberId, reason, {
-    remove: (member) => removeMembers(ctx, group, [member]),
-    restartSession: () => scheduleSession(ctx, group, memberId),
-  });
+  group.timersOf(memberId).sync.set(ctx.timers, rebalanceTimeoutMs, () => group.expire(ctx, memberId, reason));
 }

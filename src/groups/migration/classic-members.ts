@@ -17,12 +17,11 @@ import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group.ts';
 import type { ClassicMemberMetadata, ConsumerGroupMember } from '../consumer/consumer-member.ts';
 import { announce, moveMember, type Step } from '../consumer/member-steps.ts';
-import { removeMembers, scheduleJoinTimeout, scheduleSession, scheduleSyncTimeout } from '../consumer/membership.ts';
+import { removeMembers, scheduleJoinTimeout, scheduleSyncTimeout } from '../consumer/membership.ts';
 import type { OwnedPartitions } from '../consumer/reconcile.ts';
 import { subscribeDynamic, subscribeStatic } from '../consumer/subscribe.ts';
 import { currentTarget, updateTarget } from '../consumer/target-assignment.ts';
 import { scheduleResolution } from '../consumer/topics/regex-subscription.ts';
-import { refuseIfFull } from '../modern/members.ts';
 import { sortedNames } from '../modern/partitions.ts';
 import { validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
@@ -50,7 +49,7 @@ export function joinConsumerGroup(
   requireMigration(ctx, group);
   const isUnknown = request.memberId === '';
   const memberId = isUnknown ? randomUuid(ctx.random) : request.memberId;
-  refuseIfFull(ctx, group, memberId);
+  group.refuseIfFull(ctx, memberId);
   const protocols = copyProtocols(request.protocols);
   const names = protocols.map(({ name }) => name);
   if (!group.supportsClassicProtocols(request.protocolType, names)) {
@@ -131,7 +130,7 @@ function decideJoin(ctx: ShardContext, group: ConsumerGroup, join: Join): JoinDe
       const currentMember = group.members.get(memberId);
       if (error !== undefined || currentMember === undefined || ctx.groups.get(groupId) !== group) return;
       group.timersOf(memberId).join.cancel();
-      scheduleSession(ctx, group, memberId, request.sessionTimeoutMs);
+      group.scheduleSession(ctx, memberId, request.sessionTimeoutMs);
       scheduleSyncTimeout(ctx, group, currentMember);
     },
     response: respond(next),
@@ -198,7 +197,7 @@ export function syncConsumerGroup(
   const metadata = first?.metadata ?? EMPTY_BUFFER;
   const assignment = assignmentBytes(member.assignedPartitions, metadata, ctx.metadata);
   group.timersOf(member.memberId).sync.cancel();
-  scheduleSession(ctx, group, member.memberId, classic.sessionTimeoutMs);
+  group.scheduleSession(ctx, member.memberId, classic.sessionTimeoutMs);
   reply({ protocolType, protocolName, assignment });
 }
 
@@ -208,7 +207,7 @@ export function syncConsumerGroup(
  */
 export function heartbeatConsumerGroup(ctx: ShardContext, group: ConsumerGroup, request: HeartbeatRequest): number {
   const { member, classic } = classicMember(group, request);
-  scheduleSession(ctx, group, member.memberId, classic.sessionTimeoutMs);
+  group.scheduleSession(ctx, member.memberId, classic.sessionTimeoutMs);
   const mustRejoin =
     member.memberEpoch < group.assignmentEpoch ||
     member.state === 'unrevokedPartitions' ||

@@ -1,36 +1,16 @@
 /** Records of `__consumer_offsets`: consumer groups (KIP-848). */
-import {
-  array,
-  bytes,
-  type Decoded,
-  data,
-  type Input,
-  int8,
-  int32,
-  int64,
-  string,
-  struct,
-  uuid,
-} from '../../protocol/schema.ts';
 
-export const consumerGroupMetadataKey = data('ConsumerGroupMetadataKey', 3, '0', 'none', () => ({
-  groupId: string('0'),
-}));
-export type ConsumerGroupMetadataKey = Decoded<typeof consumerGroupMetadataKey>;
-export type ConsumerGroupMetadataKeyInput = Input<typeof consumerGroupMetadataKey>;
+import { array, bytes, type Decoded, data, int8, int32, int64, string, struct, uuid } from '../../protocol/schema.ts';
+import { assignmentEpochValue, groupKey, memberKey } from './common.ts';
+
+export const consumerGroupMetadataKey = groupKey('ConsumerGroupMetadataKey', 3);
 
 export const consumerGroupMetadataValue = data('ConsumerGroupMetadataValue', 3, '0', '0+', () => ({
   epoch: int32('0+'),
   metadataHash: int64('0+', { tag: 0 }),
 }));
-export type ConsumerGroupMetadataValue = Decoded<typeof consumerGroupMetadataValue>;
-export type ConsumerGroupMetadataValueInput = Input<typeof consumerGroupMetadataValue>;
 
-export const consumerGroupPartitionMetadataKey = data('ConsumerGroupPartitionMetadataKey', 4, '0', 'none', () => ({
-  groupId: string('0'),
-}));
-export type ConsumerGroupPartitionMetadataKey = Decoded<typeof consumerGroupPartitionMetadataKey>;
-export type ConsumerGroupPartitionMetadataKeyInput = Input<typeof consumerGroupPartitionMetadataKey>;
+export const consumerGroupPartitionMetadataKey = groupKey('ConsumerGroupPartitionMetadataKey', 4);
 
 export const consumerGroupPartitionMetadataValue = data('ConsumerGroupPartitionMetadataValue', 4, '0', '0+', () => ({
   topics: array('0+', {
@@ -43,15 +23,8 @@ export const consumerGroupPartitionMetadataValue = data('ConsumerGroupPartitionM
     }),
   }),
 }));
-export type ConsumerGroupPartitionMetadataValue = Decoded<typeof consumerGroupPartitionMetadataValue>;
-export type ConsumerGroupPartitionMetadataValueInput = Input<typeof consumerGroupPartitionMetadataValue>;
 
-export const consumerGroupMemberMetadataKey = data('ConsumerGroupMemberMetadataKey', 5, '0', 'none', () => ({
-  groupId: string('0'),
-  memberId: string('0'),
-}));
-export type ConsumerGroupMemberMetadataKey = Decoded<typeof consumerGroupMemberMetadataKey>;
-export type ConsumerGroupMemberMetadataKeyInput = Input<typeof consumerGroupMemberMetadataKey>;
+export const consumerGroupMemberMetadataKey = memberKey('ConsumerGroupMemberMetadataKey', 5);
 
 export const consumerGroupMemberMetadataValue = data('ConsumerGroupMemberMetadataValue', 5, '0', '0+', () => ({
   instanceId: string('0+', { nullable: '0+' }),
@@ -75,45 +48,15 @@ export const consumerGroupMemberMetadataValue = data('ConsumerGroupMemberMetadat
   ),
 }));
 export type ConsumerGroupMemberMetadataValue = Decoded<typeof consumerGroupMemberMetadataValue>;
-export type ConsumerGroupMemberMetadataValueInput = Input<typeof consumerGroupMemberMetadataValue>;
 
-export const consumerGroupTargetAssignmentMetadataKey = data(
-  'ConsumerGroupTargetAssignmentMetadataKey',
-  6,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-  }),
-);
-export type ConsumerGroupTargetAssignmentMetadataKey = Decoded<typeof consumerGroupTargetAssignmentMetadataKey>;
-export type ConsumerGroupTargetAssignmentMetadataKeyInput = Input<typeof consumerGroupTargetAssignmentMetadataKey>;
+export const consumerGroupTargetAssignmentMetadataKey = groupKey('ConsumerGroupTargetAssignmentMetadataKey', 6);
 
-export const consumerGroupTargetAssignmentMetadataValue = data(
+export const consumerGroupTargetAssignmentMetadataValue = assignmentEpochValue(
   'ConsumerGroupTargetAssignmentMetadataValue',
   6,
-  '0',
-  '0+',
-  () => ({
-    assignmentEpoch: int32('0+'),
-    assignmentTimestamp: int64('0+', { tag: 0, ignorable: true }),
-  }),
 );
-export type ConsumerGroupTargetAssignmentMetadataValue = Decoded<typeof consumerGroupTargetAssignmentMetadataValue>;
-export type ConsumerGroupTargetAssignmentMetadataValueInput = Input<typeof consumerGroupTargetAssignmentMetadataValue>;
 
-export const consumerGroupTargetAssignmentMemberKey = data(
-  'ConsumerGroupTargetAssignmentMemberKey',
-  7,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-    memberId: string('0'),
-  }),
-);
-export type ConsumerGroupTargetAssignmentMemberKey = Decoded<typeof consumerGroupTargetAssignmentMemberKey>;
-export type ConsumerGroupTargetAssignmentMemberKeyInput = Input<typeof consumerGroupTargetAssignmentMemberKey>;
+export const consumerGroupTargetAssignmentMemberKey = memberKey('ConsumerGroupTargetAssignmentMemberKey', 7);
 
 export const consumerGroupTargetAssignmentMemberValue = data(
   'ConsumerGroupTargetAssignmentMemberValue',
@@ -127,21 +70,8 @@ export const consumerGroupTargetAssignmentMemberValue = data(
     }),
   }),
 );
-export type ConsumerGroupTargetAssignmentMemberValue = Decoded<typeof consumerGroupTargetAssignmentMemberValue>;
-export type ConsumerGroupTargetAssignmentMemberValueInput = Input<typeof consumerGroupTargetAssignmentMemberValue>;
 
-export const consumerGroupCurrentMemberAssignmentKey = data(
-  'ConsumerGroupCurrentMemberAssignmentKey',
-  8,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-    memberId: string('0'),
-  }),
-);
-export type ConsumerGroupCurrentMemberAssignmentKey = Decoded<typeof consumerGroupCurrentMemberAssignmentKey>;
-export type ConsumerGroupCurrentMemberAssignmentKeyInput = Input<typeof consumerGroupCurrentMemberAssignmentKey>;
+export const consumerGroupCurrentMemberAssignmentKey = memberKey('ConsumerGroupCurrentMemberAssignmentKey', 8);
 
 const topicPartitionsFields = () => ({
   topicId: uuid('0+'),
@@ -163,19 +93,14 @@ export const consumerGroupCurrentMemberAssignmentValue = data(
   }),
 );
 export type ConsumerGroupCurrentMemberAssignmentValue = Decoded<typeof consumerGroupCurrentMemberAssignmentValue>;
-export type ConsumerGroupCurrentMemberAssignmentValueInput = Input<typeof consumerGroupCurrentMemberAssignmentValue>;
 
 export const consumerGroupRegularExpressionKey = data('ConsumerGroupRegularExpressionKey', 16, '0', 'none', () => ({
   groupId: string('0'),
   regularExpression: string('0'),
 }));
-export type ConsumerGroupRegularExpressionKey = Decoded<typeof consumerGroupRegularExpressionKey>;
-export type ConsumerGroupRegularExpressionKeyInput = Input<typeof consumerGroupRegularExpressionKey>;
 
 export const consumerGroupRegularExpressionValue = data('ConsumerGroupRegularExpressionValue', 16, '0', '0+', () => ({
   topics: array('0+', string('0+')),
   version: int64('0+'),
   timestamp: int64('0+'),
 }));
-export type ConsumerGroupRegularExpressionValue = Decoded<typeof consumerGroupRegularExpressionValue>;
-export type ConsumerGroupRegularExpressionValueInput = Input<typeof consumerGroupRegularExpressionValue>;

@@ -1,12 +1,9 @@
 /** Records of `__consumer_offsets`: share groups (KIP-932). */
-import { array, type Decoded, data, type Input, int8, int32, int64, string, uuid } from '../../protocol/schema.ts';
 
-export const shareGroupMemberMetadataKey = data('ShareGroupMemberMetadataKey', 10, '0', 'none', () => ({
-  groupId: string('0'),
-  memberId: string('0'),
-}));
-export type ShareGroupMemberMetadataKey = Decoded<typeof shareGroupMemberMetadataKey>;
-export type ShareGroupMemberMetadataKeyInput = Input<typeof shareGroupMemberMetadataKey>;
+import { array, data, int8, int32, int64, string, uuid } from '../../protocol/schema.ts';
+import { assignmentEpochValue, groupKey, memberKey } from './common.ts';
+
+export const shareGroupMemberMetadataKey = memberKey('ShareGroupMemberMetadataKey', 10);
 
 export const shareGroupMemberMetadataValue = data('ShareGroupMemberMetadataValue', 10, '0', '0+', () => ({
   rackId: string('0+', { nullable: '0+' }),
@@ -14,53 +11,22 @@ export const shareGroupMemberMetadataValue = data('ShareGroupMemberMetadataValue
   clientHost: string('0+'),
   subscribedTopicNames: array('0+', string('0+')),
 }));
-export type ShareGroupMemberMetadataValue = Decoded<typeof shareGroupMemberMetadataValue>;
-export type ShareGroupMemberMetadataValueInput = Input<typeof shareGroupMemberMetadataValue>;
 
-export const shareGroupMetadataKey = data('ShareGroupMetadataKey', 11, '0', 'none', () => ({
-  groupId: string('0'),
-}));
-export type ShareGroupMetadataKey = Decoded<typeof shareGroupMetadataKey>;
-export type ShareGroupMetadataKeyInput = Input<typeof shareGroupMetadataKey>;
+export const shareGroupMetadataKey = groupKey('ShareGroupMetadataKey', 11);
 
 export const shareGroupMetadataValue = data('ShareGroupMetadataValue', 11, '0', '0+', () => ({
   epoch: int32('0+'),
   metadataHash: int64('0+'),
 }));
-export type ShareGroupMetadataValue = Decoded<typeof shareGroupMetadataValue>;
-export type ShareGroupMetadataValueInput = Input<typeof shareGroupMetadataValue>;
 
-export const shareGroupTargetAssignmentMetadataKey = data(
-  'ShareGroupTargetAssignmentMetadataKey',
-  12,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-  }),
-);
-export type ShareGroupTargetAssignmentMetadataKey = Decoded<typeof shareGroupTargetAssignmentMetadataKey>;
-export type ShareGroupTargetAssignmentMetadataKeyInput = Input<typeof shareGroupTargetAssignmentMetadataKey>;
+export const shareGroupTargetAssignmentMetadataKey = groupKey('ShareGroupTargetAssignmentMetadataKey', 12);
 
-export const shareGroupTargetAssignmentMetadataValue = data(
+export const shareGroupTargetAssignmentMetadataValue = assignmentEpochValue(
   'ShareGroupTargetAssignmentMetadataValue',
   12,
-  '0',
-  '0+',
-  () => ({
-    assignmentEpoch: int32('0+'),
-    assignmentTimestamp: int64('0+', { tag: 0, ignorable: true }),
-  }),
 );
-export type ShareGroupTargetAssignmentMetadataValue = Decoded<typeof shareGroupTargetAssignmentMetadataValue>;
-export type ShareGroupTargetAssignmentMetadataValueInput = Input<typeof shareGroupTargetAssignmentMetadataValue>;
 
-export const shareGroupTargetAssignmentMemberKey = data('ShareGroupTargetAssignmentMemberKey', 13, '0', 'none', () => ({
-  groupId: string('0'),
-  memberId: string('0'),
-}));
-export type ShareGroupTargetAssignmentMemberKey = Decoded<typeof shareGroupTargetAssignmentMemberKey>;
-export type ShareGroupTargetAssignmentMemberKeyInput = Input<typeof shareGroupTargetAssignmentMemberKey>;
+export const shareGroupTargetAssignmentMemberKey = memberKey('ShareGroupTargetAssignmentMemberKey', 13);
 
 export const shareGroupTargetAssignmentMemberValue = data(
   'ShareGroupTargetAssignmentMemberValue',
@@ -74,21 +40,8 @@ export const shareGroupTargetAssignmentMemberValue = data(
     }),
   }),
 );
-export type ShareGroupTargetAssignmentMemberValue = Decoded<typeof shareGroupTargetAssignmentMemberValue>;
-export type ShareGroupTargetAssignmentMemberValueInput = Input<typeof shareGroupTargetAssignmentMemberValue>;
 
-export const shareGroupCurrentMemberAssignmentKey = data(
-  'ShareGroupCurrentMemberAssignmentKey',
-  14,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-    memberId: string('0'),
-  }),
-);
-export type ShareGroupCurrentMemberAssignmentKey = Decoded<typeof shareGroupCurrentMemberAssignmentKey>;
-export type ShareGroupCurrentMemberAssignmentKeyInput = Input<typeof shareGroupCurrentMemberAssignmentKey>;
+export const shareGroupCurrentMemberAssignmentKey = memberKey('ShareGroupCurrentMemberAssignmentKey', 14);
 
 const topicPartitionsFields = () => ({
   topicId: uuid('0+'),
@@ -107,14 +60,8 @@ export const shareGroupCurrentMemberAssignmentValue = data(
     assignedPartitions: array('0+', topicPartitionsFields()),
   }),
 );
-export type ShareGroupCurrentMemberAssignmentValue = Decoded<typeof shareGroupCurrentMemberAssignmentValue>;
-export type ShareGroupCurrentMemberAssignmentValueInput = Input<typeof shareGroupCurrentMemberAssignmentValue>;
 
-export const shareGroupStatePartitionMetadataKey = data('ShareGroupStatePartitionMetadataKey', 15, '0', 'none', () => ({
-  groupId: string('0'),
-}));
-export type ShareGroupStatePartitionMetadataKey = Decoded<typeof shareGroupStatePartitionMetadataKey>;
-export type ShareGroupStatePartitionMetadataKeyInput = Input<typeof shareGroupStatePartitionMetadataKey>;
+export const shareGroupStatePartitionMetadataKey = groupKey('ShareGroupStatePartitionMetadataKey', 15);
 
 const topicPartitionsInfoFields = () => ({
   topicId: uuid('0+'),
@@ -138,5 +85,3 @@ export const shareGroupStatePartitionMetadataValue = data(
     deletingTopics: array('0+', topicInfoFields()),
   }),
 );
-export type ShareGroupStatePartitionMetadataValue = Decoded<typeof shareGroupStatePartitionMetadataValue>;
-export type ShareGroupStatePartitionMetadataValueInput = Input<typeof shareGroupStatePartitionMetadataValue>;

@@ -1,25 +1,11 @@
 /** Records of `__consumer_offsets`: streams groups (KIP-1071). */
-import {
-  array,
-  type Decoded,
-  data,
-  type Input,
-  int8,
-  int16,
-  int32,
-  int64,
-  string,
-  struct,
-  uint16,
-} from '../../protocol/schema.ts';
 
-export const streamsGroupMetadataKey = data('StreamsGroupMetadataKey', 17, '0', 'none', () => ({
-  groupId: string('0'),
-}));
-export type StreamsGroupMetadataKey = Decoded<typeof streamsGroupMetadataKey>;
-export type StreamsGroupMetadataKeyInput = Input<typeof streamsGroupMetadataKey>;
+import { array, type Decoded, data, int8, int16, int32, int64, string, struct, uint16 } from '../../protocol/schema.ts';
+import { assignmentEpochValue, groupKey, memberKey } from './common.ts';
 
-const lastAssignmentConfigFields = () => ({
+export const streamsGroupMetadataKey = groupKey('StreamsGroupMetadataKey', 17);
+
+const keyValueFields = () => ({
   key: string('0+'),
   value: string('0+'),
 });
@@ -28,7 +14,7 @@ export const streamsGroupMetadataValue = data('StreamsGroupMetadataValue', 17, '
   epoch: int32('0+'),
   metadataHash: int64('0+'),
   validatedTopologyEpoch: int32('0+', { tag: 0, default: -1 }),
-  lastAssignmentConfigs: array('0+', lastAssignmentConfigFields(), {
+  lastAssignmentConfigs: array('0+', keyValueFields(), {
     nullable: '0+',
     tag: 1,
     tagged: '0+',
@@ -38,23 +24,12 @@ export const streamsGroupMetadataValue = data('StreamsGroupMetadataValue', 17, '
   failedDescriptionTopologyEpoch: int32('0+', { tag: 3, default: -1 }),
 }));
 export type StreamsGroupMetadataValue = Decoded<typeof streamsGroupMetadataValue>;
-export type StreamsGroupMetadataValueInput = Input<typeof streamsGroupMetadataValue>;
 
-export const streamsGroupMemberMetadataKey = data('StreamsGroupMemberMetadataKey', 19, '0', 'none', () => ({
-  groupId: string('0'),
-  memberId: string('0'),
-}));
-export type StreamsGroupMemberMetadataKey = Decoded<typeof streamsGroupMemberMetadataKey>;
-export type StreamsGroupMemberMetadataKeyInput = Input<typeof streamsGroupMemberMetadataKey>;
+export const streamsGroupMemberMetadataKey = memberKey('StreamsGroupMemberMetadataKey', 19);
 
 const endpointFields = () => ({
   host: string('0+'),
   port: uint16('0+'),
-});
-
-const keyValueFields = () => ({
-  key: string('0+'),
-  value: string('0+'),
 });
 
 export const streamsGroupMemberMetadataValue = data('StreamsGroupMemberMetadataValue', 19, '0', '0+', () => ({
@@ -69,45 +44,15 @@ export const streamsGroupMemberMetadataValue = data('StreamsGroupMemberMetadataV
   clientTags: array('0+', keyValueFields()),
 }));
 export type StreamsGroupMemberMetadataValue = Decoded<typeof streamsGroupMemberMetadataValue>;
-export type StreamsGroupMemberMetadataValueInput = Input<typeof streamsGroupMemberMetadataValue>;
 
-export const streamsGroupTargetAssignmentMetadataKey = data(
-  'StreamsGroupTargetAssignmentMetadataKey',
-  20,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-  }),
-);
-export type StreamsGroupTargetAssignmentMetadataKey = Decoded<typeof streamsGroupTargetAssignmentMetadataKey>;
-export type StreamsGroupTargetAssignmentMetadataKeyInput = Input<typeof streamsGroupTargetAssignmentMetadataKey>;
+export const streamsGroupTargetAssignmentMetadataKey = groupKey('StreamsGroupTargetAssignmentMetadataKey', 20);
 
-export const streamsGroupTargetAssignmentMetadataValue = data(
+export const streamsGroupTargetAssignmentMetadataValue = assignmentEpochValue(
   'StreamsGroupTargetAssignmentMetadataValue',
   20,
-  '0',
-  '0+',
-  () => ({
-    assignmentEpoch: int32('0+'),
-    assignmentTimestamp: int64('0+', { tag: 0, ignorable: true }),
-  }),
 );
-export type StreamsGroupTargetAssignmentMetadataValue = Decoded<typeof streamsGroupTargetAssignmentMetadataValue>;
-export type StreamsGroupTargetAssignmentMetadataValueInput = Input<typeof streamsGroupTargetAssignmentMetadataValue>;
 
-export const streamsGroupTargetAssignmentMemberKey = data(
-  'StreamsGroupTargetAssignmentMemberKey',
-  21,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-    memberId: string('0'),
-  }),
-);
-export type StreamsGroupTargetAssignmentMemberKey = Decoded<typeof streamsGroupTargetAssignmentMemberKey>;
-export type StreamsGroupTargetAssignmentMemberKeyInput = Input<typeof streamsGroupTargetAssignmentMemberKey>;
+export const streamsGroupTargetAssignmentMemberKey = memberKey('StreamsGroupTargetAssignmentMemberKey', 21);
 
 const taskIdsFields = () => ({
   subtopologyId: string('0+'),
@@ -125,21 +70,8 @@ export const streamsGroupTargetAssignmentMemberValue = data(
     warmupTasks: array('0+', taskIdsFields()),
   }),
 );
-export type StreamsGroupTargetAssignmentMemberValue = Decoded<typeof streamsGroupTargetAssignmentMemberValue>;
-export type StreamsGroupTargetAssignmentMemberValueInput = Input<typeof streamsGroupTargetAssignmentMemberValue>;
 
-export const streamsGroupCurrentMemberAssignmentKey = data(
-  'StreamsGroupCurrentMemberAssignmentKey',
-  22,
-  '0',
-  'none',
-  () => ({
-    groupId: string('0'),
-    memberId: string('0'),
-  }),
-);
-export type StreamsGroupCurrentMemberAssignmentKey = Decoded<typeof streamsGroupCurrentMemberAssignmentKey>;
-export type StreamsGroupCurrentMemberAssignmentKeyInput = Input<typeof streamsGroupCurrentMemberAssignmentKey>;
+export const streamsGroupCurrentMemberAssignmentKey = memberKey('StreamsGroupCurrentMemberAssignmentKey', 22);
 
 const currentTaskIdsFields = () => ({
   subtopologyId: string('0+'),
@@ -164,25 +96,14 @@ export const streamsGroupCurrentMemberAssignmentValue = data(
     warmupTasksPendingRevocation: array('0+', currentTaskIdsFields()),
   }),
 );
-export type StreamsGroupCurrentMemberAssignmentValue = Decoded<typeof streamsGroupCurrentMemberAssignmentValue>;
-export type StreamsGroupCurrentMemberAssignmentValueInput = Input<typeof streamsGroupCurrentMemberAssignmentValue>;
 
-export const streamsGroupTopologyKey = data('StreamsGroupTopologyKey', 23, '0', 'none', () => ({
-  groupId: string('0'),
-}));
-export type StreamsGroupTopologyKey = Decoded<typeof streamsGroupTopologyKey>;
-export type StreamsGroupTopologyKeyInput = Input<typeof streamsGroupTopologyKey>;
-
-const topicConfigFields = () => ({
-  key: string('0+'),
-  value: string('0+'),
-});
+export const streamsGroupTopologyKey = groupKey('StreamsGroupTopologyKey', 23);
 
 const topicInfoFields = () => ({
   name: string('0+'),
   partitions: int32('0+'),
   replicationFactor: int16('0+'),
-  topicConfigs: array('0+', topicConfigFields()),
+  topicConfigs: array('0+', keyValueFields()),
 });
 
 export const streamsGroupTopologyValue = data('StreamsGroupTopologyValue', 23, '0', '0+', () => ({
@@ -202,4 +123,3 @@ export const streamsGroupTopologyValue = data('StreamsGroupTopologyValue', 23, '
   }),
 }));
 export type StreamsGroupTopologyValue = Decoded<typeof streamsGroupTopologyValue>;
-export type StreamsGroupTopologyValueInput = Input<typeof streamsGroupTopologyValue>;

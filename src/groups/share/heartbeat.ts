@@ -8,7 +8,6 @@ import type {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponseInput,
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
-import { fencedEpochError, refuseIfFull, requireNotEmpty } from '../modern/members.ts';
 import {
   existingTopicIds,
   hasSamePartitions,
@@ -20,11 +19,11 @@ import {
   type TopicPartitions,
   toTopicPartitions,
 } from '../modern/partitions.ts';
+import { fencedEpochError, requireNotEmpty } from '../modern/refusals.ts';
 import { assignmentDelayMs, settingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
-import { removeMember, scheduleSession, subscribedTopics } from './membership.ts';
-import { findShareGroup, ShareGroup, type ShareGroupMember, shareGroup } from './share-group.ts';
+import { findShareGroup, ShareGroup, type ShareGroupMember, shareGroup, subscribedTopics } from './share-group.ts';
 import {
   newCurrentAssignmentRecord,
   newGroupEpochRecord,
@@ -80,9 +79,7 @@ function validateHeartbeat(request: ShareGroupHeartbeatRequest): void {
 
 function decideLeave(ctx: ShardContext, { groupId, memberId }: ShareGroupHeartbeatRequest): HeartbeatDecision {
   const group = shareGroup(ctx, groupId);
-  const member = group.member(memberId);
-  ctx.events.add(groupId, 'left', 'leaves', member);
-  return { ...removeMember(ctx, group, member), response: { memberId, memberEpoch: LEAVE_EPOCH } };
+  return { ...group.leave(ctx, group.member(memberId)), response: { memberId, memberEpoch: LEAVE_EPOCH } };
 }
 
 function decide(
@@ -94,7 +91,7 @@ function decide(
   const isJoining = memberEpoch === JOIN_EPOCH;
   const group = findShareGroup(ctx, groupId) ?? (isJoining ? new ShareGroup(groupId) : undefined);
   if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Share group ${groupId} not found.`);
-  refuseIfFull(ctx, group, memberId);
+  group.refuseIfFull(ctx, memberId);
   const member = isJoining ? group.memberOrNew(memberId) : group.member(memberId);
   if (!isJoining) validateEpoch(member, memberEpoch);
   const updated: ShareGroupMember = {
@@ -123,7 +120,7 @@ function decide(
     onApplied: () => {
       const applied = shareGroup(ctx, groupId);
       applied.uninitializedSinceMs = update.uninitializedSinceMs;
-      scheduleSession(ctx, applied, memberId);
+      applied.scheduleSession(ctx, memberId);
       initialization?.onApplied();
     },
     onWritten: (error) => initialization?.onWritten(error),

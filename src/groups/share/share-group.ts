@@ -1,13 +1,19 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
-import type { TimerSlot } from '../../coordinator/timer-slot.ts';
-import type { CoordinatorRecord } from '../../coordinator/types.ts';
+import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { Group } from '../group.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
+import { ModernGroup } from '../modern/modern-group.ts';
 import { NO_PARTITIONS, partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { scheduleSession } from './membership.ts';
-import { groupTombstones, memberTombstones, type ShareRecord, ShareRecordType } from './share-records.ts';
+import {
+  commonRecords,
+  groupTombstones,
+  memberTombstones,
+  newGroupEpochRecord,
+  type ShareRecord,
+  ShareRecordType,
+} from './share-records.ts';
 
 /** A member of a share group. The object is never modified; a change creates a new one. */
 export interface ShareGroupMember {
@@ -47,22 +53,17 @@ const NEW_MEMBER: Omit<ShareGroupMember, 'memberId'> = {
 };
 
 /** A share group (KIP-932). Only {@link replay} changes its stored state. */
-export class ShareGroup implements Group {
+export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   readonly type = 'share';
   readonly protocolType = 'share';
-  readonly knowsSubscriptions = true;
   readonly canExpire = false;
-  readonly groupId: string;
+  protected readonly records = commonRecords;
   groupEpoch = 1;
   metadataHash = NO_METADATA_HASH;
-  assignmentEpoch = 1;
-  assignmentTimestampMs = 0;
   statePartitions = NO_STATE_PARTITIONS;
-  readonly members = new Map<string, ShareGroupMember>();
   readonly targetAssignments = new Map<string, TopicPartitions>();
 
   // The following fields are not stored.
-  readonly sessions = new Map<string, TimerSlot>();
   /** The initialisations that are under way, by topic id and partition. */
   readonly initializations = new Map<Uuid, Map<number, { readonly startedMs: number }>>();
   /** The time since which a subscribed partition has no state. */
@@ -72,23 +73,8 @@ export class ShareGroup implements Group {
   /** The value of GroupMetadataView.topicChanges when a heartbeat found nothing to do for the group as a whole. */
   settledTopicChanges = -1;
 
-  constructor(groupId: string) {
-    this.groupId = groupId;
-  }
-
-  get isEmpty(): boolean {
-    return this.members.size === 0;
-  }
-
   get state(): 'Empty' | 'Stable' {
     return this.isEmpty ? 'Empty' : 'Stable';
-  }
-
-  /** Returns the member. Throws UNKNOWN_MEMBER_ID when the group does not have it. */
-  member(memberId: string): ShareGroupMember {
-    const member = this.members.get(memberId);
-    if (member !== undefined) return member;
-    throw new KafkaError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`);
   }
 
   memberOrNew(memberId: string): ShareGroupMember {
@@ -116,17 +102,16 @@ export class ShareGroup implements Group {
     return [...[...this.members.keys()].flatMap((id) => memberTombstones(groupId, id)), ...groupTombstones(groupId)];
   }
 
-  start(ctx: ShardContext): void {
-    for (const memberId of this.members.keys()) scheduleSession(ctx, this, memberId);
+  protected removeMember(ctx: ShardContext, leaving: ShareGroupMember): CoordinatorWrite {
+    const others = [...this.members.values()].filter((member) => member !== leaving);
+    const hash = ctx.topicHashes.groupHash(subscribedTopics(others));
+    const epoch = this.groupEpoch + 1;
+    return this.decideRemoval(ctx, [leaving], epoch, [newGroupEpochRecord(this.groupId, epoch, hash)]);
   }
 
-  stop(): void {
-    this.cancelTimers();
-  }
-
-  cancelTimers(): void {
-    for (const session of this.sessions.values()) session.cancel();
-    this.sessions.clear();
+  /** Members share partitions, so none has to give one up. */
+  protected revocationTimeoutMs(): undefined {
+    return undefined;
   }
 
   /** Applies a record of this group. */
@@ -139,13 +124,12 @@ export class ShareGroup implements Group {
         break;
       case ShareRecordType.MemberMetadata: {
         const { memberId, value } = record;
-        if (value === null) this.#remove(memberId);
+        if (value === null) this.deleteMember(memberId);
         else this.#update(memberId, { ...value, subscribedTopicNames: sortedNames(value.subscribedTopicNames) });
         break;
       }
       case ShareRecordType.TargetAssignmentMetadata:
-        this.assignmentEpoch = record.value?.assignmentEpoch ?? -1;
-        this.assignmentTimestampMs = record.value?.assignmentTimestamp ?? 0;
+        this.replayAssignmentEpoch(record.value);
         this.hasNewPartitions = false;
         break;
       case ShareRecordType.TargetAssignmentMember:
@@ -171,12 +155,12 @@ export class ShareGroup implements Group {
   #update(memberId: string, fields: Partial<ShareGroupMember>): void {
     this.members.set(memberId, { ...this.memberOrNew(memberId), ...fields });
   }
+}
 
-  #remove(memberId: string): void {
-    this.members.delete(memberId);
-    this.sessions.get(memberId)?.cancel();
-    this.sessions.delete(memberId);
-  }
+export function subscribedTopics(members: readonly ShareGroupMember[]): Set<string> {
+  const topics = new Set<string>();
+  for (const member of members) for (const topic of member.subscribedTopicNames) topics.add(topic);
+  return topics;
 }
 
 /** Returns the group; undefined when the id is free. Throws GROUP_ID_NOT_FOUND for a group of another type. */

@@ -1,10 +1,11 @@
 /** The records of share groups in `__consumer_offsets` (KIP-932). */
 
 import type { Uuid } from '../../base/uuid.ts';
-import { decodeValue, encodeKey, encodeValue } from '../../coordinator/record-codec.ts';
+import { decodeValue, encodeKey, encodeValue, tombstone } from '../../coordinator/record-codec.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import type { Reader } from '../../protocol/reader.ts';
 import { data, int32 } from '../../protocol/schema.ts';
+import { commonRecordsOf } from '../modern/common-records.ts';
 import { listPartitions, type TopicPartitions } from '../modern/partitions.ts';
 import {
   shareGroupCurrentMemberAssignmentKey,
@@ -55,16 +56,12 @@ export function newMemberMetadataRecord(groupId: string, member: ShareGroupMembe
   };
 }
 
-export function newTargetAssignmentEpochRecord(
-  groupId: string,
-  assignmentEpoch: number,
-  assignmentTimestamp: number,
-): CoordinatorRecord {
-  return {
-    key: encodeKey(shareGroupTargetAssignmentMetadataKey, { groupId }),
-    value: encodeValue(shareGroupTargetAssignmentMetadataValue, { assignmentEpoch, assignmentTimestamp }),
-  };
-}
+export const commonRecords = commonRecordsOf(
+  [shareGroupCurrentMemberAssignmentKey, shareGroupTargetAssignmentMemberKey, shareGroupMemberMetadataKey],
+  shareGroupTargetAssignmentMetadataKey,
+  shareGroupTargetAssignmentMetadataValue,
+);
+export const { memberTombstones, newTargetAssignmentEpochRecord } = commonRecords;
 
 export function newTargetAssignmentRecord(
   groupId: string,
@@ -111,20 +108,10 @@ export function newStatePartitionsRecord(
   };
 }
 
-/** The tombstones of a member, in the order that Kafka's replay needs. */
-export function memberTombstones(groupId: string, memberId: string): CoordinatorRecord[] {
-  const schemas = [
-    shareGroupCurrentMemberAssignmentKey,
-    shareGroupTargetAssignmentMemberKey,
-    shareGroupMemberMetadataKey,
-  ];
-  return schemas.map((schema) => ({ key: encodeKey(schema, { groupId, memberId }), value: null }));
-}
-
 /** The tombstones of a group without members, in the order that Kafka's replay needs. */
 export function groupTombstones(groupId: string): CoordinatorRecord[] {
   const schemas = [shareGroupTargetAssignmentMetadataKey, shareGroupStatePartitionMetadataKey, shareGroupMetadataKey];
-  return schemas.map((schema) => ({ key: encodeKey(schema, { groupId }), value: null }));
+  return schemas.map((schema) => tombstone(schema, { groupId }));
 }
 
 /** A record of a share group; a null value is a tombstone. */

@@ -25,6 +25,7 @@ import type {
 import { errorFields, failureWithMessage } from '../answers.ts';
 import { describeEach } from '../modern/describe.ts';
 import { namedPartitions } from '../modern/partitions.ts';
+import { notFoundText } from '../modern/refusals.ts';
 import type { GroupShard } from '../shard.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupCoordinatorOptions, GroupRequestContext } from '../types.ts';
@@ -99,7 +100,7 @@ export class ShareRequests {
 function describeShareGroup({ groups, metadata }: ShardContext, groupId: string) {
   const group = groups.get(groupId);
   if (!(group instanceof ShareGroup)) {
-    const errorMessage = group === undefined ? `Group ${groupId} not found.` : `Group ${groupId} is not a share group.`;
+    const errorMessage = notFoundText(groupId, group, 'share');
     return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
   }
   const { state: groupState, groupEpoch, assignmentEpoch } = group;

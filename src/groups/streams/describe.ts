@@ -1,7 +1,9 @@
 /** StreamsGroupDescribe for one group. */
+
 import { inHashMapOrder } from '../../base/java/hash.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { StreamsGroupDescribeResponseInput } from '../../protocol/messages/89-streams-group-describe.ts';
+import { notFoundText } from '../modern/refusals.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { STICKY_ASSIGNOR } from './sticky-assignor.ts';
 import { StreamsGroup } from './streams-group.ts';
@@ -17,7 +19,7 @@ const DESCRIPTION_AVAILABLE = 3;
 export function describeStreamsGroup(ctx: ShardContext, groupId: string, includesDescription: boolean): DescribedGroup {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof StreamsGroup)) {
-    const errorMessage = `Group ${groupId} ${group === undefined ? 'not found' : 'is not a streams group'}.`;
+    const errorMessage = notFoundText(groupId, group, 'streams');
     return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage };
   }
   const topologyDescription = group.description.value ?? null;
@@ -52,12 +54,12 @@ function describeTopology({ topology, fitted }: StreamsGroup) {
 }
 
 function describeMember(group: StreamsGroup, member: StreamsGroupMember) {
-  const session = group.sessions.get(member.memberId);
+  const reported = group.reportedOffsets.get(member.memberId);
   return {
     ...member,
     clientTags: inHashMapOrder(member.clientTags, ({ key }) => key),
-    taskOffsets: [...(session?.taskOffsets?.values() ?? [])].sort(compareTasks),
-    taskEndOffsets: [...(session?.taskEndOffsets?.values() ?? [])].sort(compareTasks),
+    taskOffsets: [...(reported?.taskOffsets?.values() ?? [])].sort(compareTasks),
+    taskEndOffsets: [...(reported?.taskEndOffsets?.values() ?? [])].sort(compareTasks),
     assignment: listTasks(member.tasks),
     targetAssignment: listTasks(group.targets.get(member.memberId) ?? NO_TASKS),
   };

@@ -10,7 +10,7 @@ import { settingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
-import { admit, leave, requestShutdown, scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
+import { admit, leave, requestShutdown } from './membership.ts';
 import { reconcile } from './reconcile.ts';
 import { requireStreamsGroup, StreamsGroup } from './streams-group.ts';
 import {
@@ -81,9 +81,9 @@ function decideStep(ctx: ShardContext, request: StreamsGroupHeartbeatRequest, co
   if (!isSame) records.push(newMemberMetadataRecord(groupId, member));
   const fitted = group.fit(ctx, agreeOnTopology(group, request.topology, records));
   if (fitted.problem === undefined) validateOwnedTasks(request, fitted);
-  const session = group.sessions.get(memberId);
-  const taskOffsets = readTaskOffsets(request.taskOffsets) ?? session?.taskOffsets;
-  const taskEndOffsets = readTaskOffsets(request.taskEndOffsets) ?? session?.taskEndOffsets;
+  const reported = group.reportedOffsets.get(memberId);
+  const taskOffsets = readTaskOffsets(request.taskOffsets) ?? reported?.taskOffsets;
+  const taskEndOffsets = readTaskOffsets(request.taskEndOffsets) ?? reported?.taskEndOffsets;
   const draft = { group, fitted, settings: taskSettingsOf(ctx, groupId), records };
   const groupEpoch = nextEpoch(draft, request.instanceId === null ? !isSame : !hasSameAssignorInput(before, member));
   const target = updateTarget(ctx, draft, groupEpoch, { member, formerId, taskOffsets });
@@ -243,15 +243,13 @@ function addEvents(ctx: ShardContext, step: Step): void {
 
 /** Changes the state that no record has, after the records are applied. */
 function updateSession(ctx: ShardContext, step: Step, response: HeartbeatResult): void {
-  const { request, before, after, settings } = step;
+  const { request, before, after, settings, taskOffsets, taskEndOffsets } = step;
   // The records may have created a new group object.
   const group = requireStreamsGroup(ctx, request.groupId);
-  const session = group.sessionOf(after.memberId);
-  session.taskOffsets = step.taskOffsets;
-  session.taskEndOffsets = step.taskEndOffsets;
+  group.reportedOffsets.set(after.memberId, { taskOffsets, taskEndOffsets });
   group.endpointInformationEpoch = response.endpointInformationEpoch ?? 0;
-  scheduleSession(ctx, group, after.memberId);
-  if (!hasSameAssignment(before, after)) scheduleRebalanceTimeout(ctx, group, after);
+  group.scheduleSession(ctx, after.memberId);
+  if (!hasSameAssignment(before, after)) group.scheduleRebalanceTimeout(ctx, after);
   if (step.target.delayedBy === 'initial rebalance delay')
     scheduleFirstAssignment(ctx, group, settings.initialRebalanceDelayMs);
   if (request.shutdownApplication) requestShutdown(ctx, group, after.memberId);

@@ -1,19 +1,16 @@
-/** Members that enter a streams group, and members that leave it because they ask for it or are too late. */
+/** Members that enter a streams group, and members that leave it on their own. */
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
-import { expireMember, fencedEpochError, refuseIfFull } from '../modern/members.ts';
-import { settingsOf } from '../modern/settings.ts';
+import { fencedEpochError } from '../modern/refusals.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH, requireReleased, validateStaticMember } from '../modern/static-members.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { ownedTasks } from './heartbeat-request.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import { MemberState, newStreamsGroupMember, type StreamsGroupMember } from './streams-member.ts';
+import { newStreamsGroupMember, type StreamsGroupMember } from './streams-member.ts';
 import {
   memberTombstones,
   newCurrentAssignmentRecord,
-  newGroupMetadataRecord,
   newMemberMetadataRecord,
-  newTargetAssignmentEpochRecord,
   newTargetAssignmentRecord,
 } from './streams-records.ts';
 import { inRole, NO_TASKS, someTask } from './tasks.ts';
@@ -40,7 +37,7 @@ export function admit(
   }
   const former = instanceId === null ? undefined : group.staticMember(instanceId);
   if (former === undefined) {
-    refuseIfFull(ctx, group, memberId);
+    group.refuseIfFull(ctx, memberId);
     return { member: group.members.get(memberId) ?? newStreamsGroupMember(memberId), formerId: memberId };
   }
   requireReleased(former, memberId);
@@ -74,10 +71,7 @@ export function leave(ctx: ShardContext, group: StreamsGroup, request: StreamsGr
   if (request.shutdownApplication && !group.isEmpty) requestShutdown(ctx, group, request.memberId);
   const member = knownMember(group, request);
   const { memberEpoch } = request;
-  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
-    ctx.events.add(group.groupId, 'left', 'leaves', member);
-    return removeMember(ctx, group, member);
-  }
+  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) return group.leave(ctx, member);
   ctx.events.add(group.groupId, 'left', 'is away for a while and keeps its tasks', member);
   const tasks = new Map([...member.tasks].map(([id, task]) => [id, inRole(task, task.role)]));
   const away = { ...member, memberEpoch, tasks, tasksPendingRevocation: NO_TASKS };
@@ -89,42 +83,4 @@ export function requestShutdown(ctx: ShardContext, group: StreamsGroup, memberId
   if (group.shutdownMemberId !== undefined) return;
   group.shutdownMemberId = memberId;
   ctx.events.add(group.groupId, 'other', 'had a fatal error and asks the whole application to stop', { memberId });
-}
-
-function removeMember(ctx: ShardContext, group: StreamsGroup, { memberId }: StreamsGroupMember): CoordinatorWrite {
-  const { groupId, metadata } = group;
-  const epoch = metadata.epoch + 1;
-  const records = [...memberTombstones(groupId, memberId), newGroupMetadataRecord(groupId, { ...metadata, epoch })];
-  const isEmpty = group.members.size === 1;
-  const text = `is ${isEmpty ? 'empty ' : ''}in epoch ${epoch}`;
-  ctx.events.add(groupId, isEmpty ? 'empty' : 'rebalance', text, { generation: epoch });
-  // An empty group gets an assignment without a timestamp, so that the next member does not wait for the interval.
-  if (isEmpty) records.push(newTargetAssignmentEpochRecord(groupId, epoch, 0));
-  return { records };
-}
-
-/** Restarts a member's session timer. */
-export function scheduleSession(ctx: ShardContext, group: StreamsGroup, memberId: string): void {
-  group.sessionOf(memberId).sessionTimer.set(ctx.timers, settingsOf(ctx, group).sessionTimeoutMs, () => {
-    expire(ctx, group, memberId, 'it sent no heartbeat in time');
-  });
-}
-
-/** Starts the rebalance timer of a member that must give up tasks; stops it for any other member. */
-export function scheduleRebalanceTimeout(ctx: ShardContext, group: StreamsGroup, member: StreamsGroupMember): void {
-  const { memberId, memberEpoch, rebalanceTimeoutMs } = member;
-  const { rebalanceTimer } = group.sessionOf(memberId);
-  rebalanceTimer.cancel();
-  if (member.state !== MemberState.UnrevokedTasks) return;
-  rebalanceTimer.set(ctx.timers, rebalanceTimeoutMs, () => {
-    if (group.members.get(memberId)?.memberEpoch !== memberEpoch) return;
-    expire(ctx, group, memberId, 'it did not give up tasks in time');
-  });
-}
-
-function expire(ctx: ShardContext, group: StreamsGroup, memberId: string, reason: string): void {
-  expireMember(ctx, group, memberId, reason, {
-    remove: (member) => removeMember(ctx, group, member),
-    restartSession: () => scheduleSession(ctx, group, memberId),
-  });
 }

@@ -1,21 +1,24 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { TimerSlot } from '../../coordinator/timer-slot.ts';
-import type { CoordinatorRecord } from '../../coordinator/types.ts';
+import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { Group } from '../group.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
+import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
+import { notFoundText } from '../modern/refusals.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { scheduleRebalanceTimeout, scheduleSession } from './membership.ts';
 import type { TaskHolder } from './reconcile.ts';
 import { StickyAssignor } from './sticky-assignor.ts';
 import { MemberState, NO_ASSIGNMENT, newStreamsGroupMember, type StreamsGroupMember } from './streams-member.ts';
 import {
+  commonRecords,
   type GroupMetadata,
   groupTombstones,
   memberTombstones,
+  newGroupMetadataRecord,
   type StreamsRecord,
   StreamsRecordType,
 } from './streams-records.ts';
@@ -23,12 +26,10 @@ import { readTasks, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
 import { type ConfiguredTopology, configureTopology, inputTopics, requiredTopics, type Topology } from './topology.ts';
 import { DescriptionSlot } from './topology-description.ts';
 
-/** The data of a member that no record has. */
-interface MemberSession {
-  readonly sessionTimer: TimerSlot;
-  readonly rebalanceTimer: TimerSlot;
-  taskOffsets?: TaskOffsets | undefined;
-  taskEndOffsets?: TaskOffsets | undefined;
+/** The offsets of its tasks that a member has reported. No record has them. */
+interface ReportedOffsets {
+  readonly taskOffsets: TaskOffsets | undefined;
+  readonly taskEndOffsets: TaskOffsets | undefined;
 }
 
 /** A topology, fitted to the topics that have this hash. */
@@ -40,14 +41,13 @@ export interface FittedTopology extends ConfiguredTopology {
 }
 
 /** The threads of a Kafka Streams application (KIP-1071). */
-export class StreamsGroup implements Group {
-  readonly groupId: string;
+export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Group {
   readonly type = 'streams';
   readonly protocolType = 'streams';
-  readonly knowsSubscriptions = true;
   readonly canExpire = true;
+  protected readonly records = commonRecords;
 
-  // Only records change these fields. Epochs start at 1, because a member that waits for its first tasks cannot have 0.
+  // Only records change these fields.
   metadata: GroupMetadata = {
     epoch: 1,
     metadataHash: NO_METADATA_HASH,
@@ -57,9 +57,6 @@ export class StreamsGroup implements Group {
     failedDescriptionTopologyEpoch: -1,
   };
   topology: Topology | undefined;
-  assignmentEpoch = 1;
-  assignmentTimestampMs = 0;
-  readonly members = new Map<string, StreamsGroupMember>();
   readonly targets = new Map<string, Tasks>();
   readonly #staticMembers = new Map<string, StreamsGroupMember>();
   readonly #holders = new Map<string, TaskHolder[]>();
@@ -74,16 +71,8 @@ export class StreamsGroup implements Group {
   fitted: FittedTopology | undefined;
   readonly initialDelayTimer = new TimerSlot();
   readonly description = new DescriptionSlot();
-  readonly sessions = new Map<string, MemberSession>();
+  readonly reportedOffsets = new Map<string, ReportedOffsets>();
   #fittedTopicChanges = -1;
-
-  constructor(groupId: string) {
-    this.groupId = groupId;
-  }
-
-  get isEmpty(): boolean {
-    return this.members.size === 0;
-  }
 
   get state(): string {
     if (this.isEmpty) return 'Empty';
@@ -95,26 +84,12 @@ export class StreamsGroup implements Group {
     return 'Stable';
   }
 
-  /** Throws UNKNOWN_MEMBER_ID. */
-  member(memberId: string): StreamsGroupMember {
-    const member = this.members.get(memberId);
-    if (member !== undefined) return member;
-    throw new KafkaError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`);
-  }
-
   staticMember(instanceId: string): StreamsGroupMember | undefined {
     return this.#staticMembers.get(instanceId);
   }
 
   holdersOf(id: string): readonly TaskHolder[] {
     return this.#holders.get(id) ?? [];
-  }
-
-  sessionOf(memberId: string): MemberSession {
-    return getOrInsert(this.sessions, memberId, () => ({
-      sessionTimer: new TimerSlot(),
-      rebalanceTimer: new TimerSlot(),
-    }));
   }
 
   /** Fits the topology to the present topics. The result is kept until they change. Throws STREAMS_INVALID_TOPOLOGY. */
@@ -168,20 +143,19 @@ export class StreamsGroup implements Group {
     return [...[...members.keys()].flatMap((id) => memberTombstones(groupId, id)), ...groupTombstones(groupId)];
   }
 
-  start(ctx: ShardContext): void {
-    for (const member of this.members.values()) {
-      scheduleSession(ctx, this, member.memberId);
-      scheduleRebalanceTimeout(ctx, this, member);
-    }
+  protected removeMember(ctx: ShardContext, member: StreamsGroupMember): CoordinatorWrite {
+    const { groupId, metadata } = this;
+    const epoch = metadata.epoch + 1;
+    return this.decideRemoval(ctx, [member], epoch, [newGroupMetadataRecord(groupId, { ...metadata, epoch })]);
   }
 
-  stop(): void {
-    this.cancelTimers();
+  protected revocationTimeoutMs({ state, rebalanceTimeoutMs }: StreamsGroupMember) {
+    return state === MemberState.UnrevokedTasks ? rebalanceTimeoutMs : undefined;
   }
 
-  cancelTimers(): void {
+  override cancelTimers(): void {
     this.initialDelayTimer.cancel();
-    for (const memberId of this.sessions.keys()) this.#endSession(memberId);
+    super.cancelTimers();
   }
 
   /** Applies a record. After compaction, the records of a group can have any order. */
@@ -199,24 +173,23 @@ export class StreamsGroup implements Group {
         }
         break;
       case StreamsRecordType.TargetAssignmentMetadata:
-        this.assignmentEpoch = record.value?.assignmentEpoch ?? -1;
-        this.assignmentTimestampMs = record.value?.assignmentTimestamp ?? 0;
+        this.replayAssignmentEpoch(record.value);
         break;
       case StreamsRecordType.TargetAssignment:
         if (record.value === null) this.targets.delete(record.memberId);
         else this.targets.set(record.memberId, readTasks(record.value));
         break;
       case StreamsRecordType.MemberMetadata:
-        if (record.value === null) this.#removeMember(record.memberId);
-        else this.#updateMember(record.memberId, record.value);
+        if (record.value === null) this.#remove(record.memberId);
+        else this.#update(record.memberId, record.value);
         break;
       case StreamsRecordType.CurrentAssignment:
         if (record.value === null && !this.members.has(record.memberId)) break;
-        this.#updateMember(record.memberId, record.value ?? NO_ASSIGNMENT);
+        this.#update(record.memberId, record.value ?? NO_ASSIGNMENT);
     }
   }
 
-  #updateMember(memberId: string, fields: Partial<StreamsGroupMember>): void {
+  #update(memberId: string, fields: Partial<StreamsGroupMember>): void {
     const member = { ...(this.members.get(memberId) ?? newStreamsGroupMember(memberId)), ...fields };
     this.#removeFromIndexes(memberId);
     this.members.set(memberId, member);
@@ -227,10 +200,10 @@ export class StreamsGroup implements Group {
     }
   }
 
-  #removeMember(memberId: string): void {
+  #remove(memberId: string): void {
     this.#removeFromIndexes(memberId);
-    this.#endSession(memberId);
-    this.members.delete(memberId);
+    this.deleteMember(memberId);
+    this.reportedOffsets.delete(memberId);
     if (this.isEmpty) this.shutdownMemberId = undefined;
   }
 
@@ -245,19 +218,11 @@ export class StreamsGroup implements Group {
       else this.#holders.delete(id);
     }
   }
-
-  #endSession(memberId: string): void {
-    const session = this.sessions.get(memberId);
-    session?.sessionTimer.cancel();
-    session?.rebalanceTimer.cancel();
-    this.sessions.delete(memberId);
-  }
 }
 
 /** Throws GROUP_ID_NOT_FOUND, also for a group of another type. */
 export function requireStreamsGroup(ctx: ShardContext, groupId: string): StreamsGroup {
   const group = ctx.groups.get(groupId);
   if (group instanceof StreamsGroup) return group;
-  const reason = group === undefined ? 'not found' : 'is not a streams group';
-  throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} ${reason}.`);
+  throw new KafkaError('GROUP_ID_NOT_FOUND', notFoundText(groupId, group, 'streams'));
 }

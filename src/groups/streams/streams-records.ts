@@ -1,7 +1,9 @@
 /** Writes and reads the records of streams groups. */
-import { decodeValue, encodeKey, encodeValue } from '../../coordinator/record-codec.ts';
+
+import { decodeValue, encodeKey, encodeValue, tombstone } from '../../coordinator/record-codec.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import type { Reader } from '../../protocol/reader.ts';
+import { commonRecordsOf } from '../modern/common-records.ts';
 import {
   type StreamsGroupMetadataValue,
   streamsGroupCurrentMemberAssignmentKey,
@@ -75,16 +77,12 @@ export function newTargetAssignmentRecord(
   };
 }
 
-export function newTargetAssignmentEpochRecord(
-  groupId: string,
-  assignmentEpoch: number,
-  assignmentTimestamp: number,
-): CoordinatorRecord {
-  return {
-    key: encodeKey(streamsGroupTargetAssignmentMetadataKey, { groupId }),
-    value: encodeValue(streamsGroupTargetAssignmentMetadataValue, { assignmentEpoch, assignmentTimestamp }),
-  };
-}
+export const commonRecords = commonRecordsOf(
+  [streamsGroupCurrentMemberAssignmentKey, streamsGroupTargetAssignmentMemberKey, streamsGroupMemberMetadataKey],
+  streamsGroupTargetAssignmentMetadataKey,
+  streamsGroupTargetAssignmentMetadataValue,
+);
+export const { memberTombstones, newTargetAssignmentEpochRecord } = commonRecords;
 
 export function newCurrentAssignmentRecord(groupId: string, member: StreamsGroupMember): CoordinatorRecord {
   const { memberId, memberEpoch, previousMemberEpoch, state } = member;
@@ -116,20 +114,10 @@ function decodeCurrentAssignment(bytes: Buffer | null): MemberAssignment | null 
   return { memberEpoch, previousMemberEpoch, state, tasks, tasksPendingRevocation: readTasks(pending, memberEpoch) };
 }
 
-/** Kafka refuses a log that has these tombstones in another order. */
-export function memberTombstones(groupId: string, memberId: string): CoordinatorRecord[] {
-  const schemas = [
-    streamsGroupCurrentMemberAssignmentKey,
-    streamsGroupTargetAssignmentMemberKey,
-    streamsGroupMemberMetadataKey,
-  ];
-  return schemas.map((schema) => ({ key: encodeKey(schema, { groupId, memberId }), value: null }));
-}
-
 /** These follow the tombstones of the members. */
 export function groupTombstones(groupId: string): CoordinatorRecord[] {
   const schemas = [streamsGroupTargetAssignmentMetadataKey, streamsGroupMetadataKey, streamsGroupTopologyKey];
-  return schemas.map((schema) => ({ key: encodeKey(schema, { groupId }), value: null }));
+  return schemas.map((schema) => tombstone(schema, { groupId }));
 }
 
 /** A record in decoded form. The value of a tombstone is null. */

@@ -14,7 +14,7 @@ import type {
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
 import { failure, failureWithMessage } from '../answers.ts';
 import { describeEach } from '../modern/describe.ts';
-import { requireNotEmpty } from '../modern/members.ts';
+import { requireNotEmpty } from '../modern/refusals.ts';
 import type { GroupShard } from '../shard.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { describeStreamsGroup } from './describe.ts';

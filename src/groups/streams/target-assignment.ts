@@ -83,7 +83,7 @@ function assign(ctx: ShardContext, draft: GroupDraft, epoch: number, sender?: Up
   const members: MemberSpec[] = [];
   for (const { memberId, processId, tasks } of group.members.values()) {
     if (memberId === sender?.formerId || memberId === sender?.member.memberId) continue;
-    members.push({ memberId, processId, tasks, taskOffsets: group.sessions.get(memberId)?.taskOffsets });
+    members.push({ memberId, processId, tasks, taskOffsets: group.reportedOffsets.get(memberId)?.taskOffsets });
   }
   if (sender !== undefined) {
     const { memberId, processId, tasks } = sender.member;

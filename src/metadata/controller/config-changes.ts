@@ -13,9 +13,8 @@ import { RESOURCE_BROKER, RESOURCE_CLIENT_METRICS, RESOURCE_GROUP, RESOURCE_TOPI
 import { type MetadataRecord, type MetadataRecordOf, metadataRecord } from '../metadata-record.ts';
 import { supportsCordonedLogDirs } from '../record-versions.ts';
 import { checkTopicName } from '../topic-name.ts';
-import { addRecords, type ControllerState, type Decision, isElrEnabled } from './controller-state.ts';
+import { addRecords, apiError, type ControllerState, type Decision, isElrEnabled } from './controller-state.ts';
 import { checkSchemasPolicy } from './topics/schemas-topic.ts';
-import { apiError } from './topics/topics.ts';
 
 /** Operations of IncrementalAlterConfigs (KIP-339). */
 export const OP_SET = 0;

@@ -1,9 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import { MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../../base/uuid.ts';
 import { ELR_VERSION } from '../../configs/features.ts';
+import { errorCodeOf } from '../../protocol/error-codes.ts';
 import type { BrokerConfig } from '../configs/broker-config.ts';
 import { type BrokerLayers, effectiveTopicConfig } from '../configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC, type TopicImage } from '../metadata-image.ts';
@@ -71,6 +73,18 @@ export interface Decision<T> {
   readonly response: T;
   /** True when all records must be in one batch. The request is refused when they are too many for it. */
   readonly isAtomic?: boolean;
+}
+
+/** The error code and message for a response. Throws all errors again that are not a KafkaError. */
+export function apiError(error: unknown): { errorCode: number; errorMessage: string | null } {
+  if (!(error instanceof KafkaError)) throw error;
+  return { errorCode: errorCodeOf(error), errorMessage: error.message === error.errorName ? null : error.message };
+}
+
+/** A request that counts for its sender's `controller_mutation_rate`. */
+export interface Mutation {
+  /** Called for each valid topic with the number of its changed partitions. Throws KafkaError THROTTLING_QUOTA_EXCEEDED. */
+  readonly chargeQuota?: (partitionCount: number) => void;
 }
 
 export function isElrEnabled(image: MetadataImage): boolean {

@@ -265,7 +265,7 @@ test('a group record keeps all 64 bits of a hash', () => {
   const { key } = harnessRecord(3);
   const value = Buffer.from('0000000000050100' + '08' + 'ffeeddccbbaa9988', 'hex');
   expect(decodeConsumerRecord(3, new Reader(key.subarray(2)), value)).toMatchObject({
-    type: 'groupMetadata',
+    type: 3,
     value: { epoch: 5, metadataHash: 'ffeeddccbbaa9988' },
   });
 });

@@ -4,8 +4,7 @@ import type { ElectLeadersRequest, ElectLeadersResponseInput } from '../../../pr
 import type { TopicImage } from '../../metadata-image.ts';
 import type { MetadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER } from '../../partition-registration.ts';
-import { addRecords, type ControllerState, type Decision } from '../controller-state.ts';
-import { apiError } from '../topics/topics.ts';
+import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
 import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
 import { forEachPartition } from './partition-updates.ts';
 

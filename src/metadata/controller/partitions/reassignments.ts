@@ -10,9 +10,8 @@ import type {
 import type { MetadataImage, TopicImage } from '../../metadata-image.ts';
 import type { MetadataRecord } from '../../metadata-record.ts';
 import { isReassigning, type PartitionRegistration } from '../../partition-registration.ts';
-import { addRecords, type ControllerState, type Decision } from '../controller-state.ts';
+import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
 import { checkManualAssignment } from '../topics/new-partitions.ts';
-import { apiError } from '../topics/topics.ts';
 import { decidePartitionChange, type TopicRules, topicRules } from './partition-change.ts';
 
 /** AlterPartitionReassignments (KIP-455): starts or changes a reassignment; `replicas` null cancels it. */

@@ -7,8 +7,7 @@ import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../../protoc
 import { type MetadataRecord, type MetadataRecordBody, metadataRecord } from '../../metadata-record.ts';
 import { supportsAddressRanges } from '../../record-versions.ts';
 import type { AccessControlEntry } from '../../security-image.ts';
-import { addRecords, type ControllerState, type Decision } from '../controller-state.ts';
-import { apiError } from '../topics/topics.ts';
+import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
 
 type Creation = CreateAclsRequest['creations'][number];
 type Filter = Omit<DeleteAclsRequest['filters'][number], 'unknownTaggedFields'>;

@@ -13,8 +13,7 @@ import type {
 } from '../../../protocol/messages/51-alter-user-scram-credentials.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import type { QuotaEntityPart } from '../../security-image.ts';
-import { addRecords, type ControllerState, type Decision } from '../controller-state.ts';
-import { apiError } from '../topics/topics.ts';
+import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
 
 function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_REQUEST', message);

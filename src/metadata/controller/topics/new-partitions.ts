@@ -7,14 +7,15 @@ import type { MetadataRecord } from '../../metadata-record.ts';
 import { NO_LEADER, type PartitionRegistration, partitionToRecord, RECOVERED } from '../../partition-registration.ts';
 import {
   addRecords,
+  apiError,
   type ControllerState,
   type Decision,
   defaultDirectory,
   isBrokerActive,
+  type Mutation,
 } from '../controller-state.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
 import { TopicFolders } from './topic-folders.ts';
-import { apiError, type Mutation } from './topics.ts';
 
 type PartitionsTopic = CreatePartitionsRequest['topics'][number];
 

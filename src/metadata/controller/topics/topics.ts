@@ -5,7 +5,7 @@ import type { Uuid } from '../../../base/uuid.ts';
 import { ZERO_UUID } from '../../../base/uuid.ts';
 import { isSensitive } from '../../../configs/config-definition.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
-import { ErrorCode, errorCodeOf } from '../../../protocol/error-codes.ts';
+import { ErrorCode } from '../../../protocol/error-codes.ts';
 import type { CreateTopicsRequest, CreateTopicsResponseInput } from '../../../protocol/messages/19-create-topics.ts';
 import type { DeleteTopicsRequest, DeleteTopicsResponseInput } from '../../../protocol/messages/20-delete-topics.ts';
 import { effectiveTopicConfig } from '../../configs/topic-config.ts';
@@ -16,10 +16,12 @@ import { checkTopicName, hasCollisionCharacters, unifyCollisionCharacters } from
 import { decideConfigChange } from '../config-changes.ts';
 import {
   addRecords,
+  apiError,
   type ControllerState,
   controllerLayers,
   type Decision,
   isBrokerActive,
+  type Mutation,
 } from '../controller-state.ts';
 import { checkManualAssignment, newPartition } from './new-partitions.ts';
 import { ReplicaPlacer, usableBrokers } from './replica-placement.ts';
@@ -31,12 +33,6 @@ const FIRST_VERSION_WITH_TOPIC_DELETION_DISABLED = 3;
 type CreatableTopic = CreateTopicsRequest['topics'][number];
 type CreatableTopicResult = NonNullable<CreateTopicsResponseInput['topics']>[number];
 type DeletableTopicResult = NonNullable<DeleteTopicsResponseInput['responses']>[number];
-
-/** A request that counts for its sender's `controller_mutation_rate`. */
-export interface Mutation {
-  /** Called for each valid topic with the number of its changed partitions. Throws KafkaError THROTTLING_QUOTA_EXCEEDED. */
-  readonly chargeQuota?: (partitionCount: number) => void;
-}
 
 /** A CreateTopics request with the permissions of its sender. A broker's own request has none and may do everything. */
 export interface TopicCreations extends CreateTopicsRequest, Mutation {
@@ -52,12 +48,6 @@ const ALL_ALLOWED = { mayCreate: () => true, maySeeConfigs: () => true, maySee: 
 
 /** Maximum number of partitions that one request may create. */
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
-
-/** The error code and message for a response. Throws all errors again that are not a KafkaError. */
-export function apiError(error: unknown): { errorCode: number; errorMessage: string | null } {
-  if (!(error instanceof KafkaError)) throw error;
-  return { errorCode: errorCodeOf(error), errorMessage: error.message === error.errorName ? null : error.message };
-}
 
 /**
  * CreateTopics: each topic succeeds or fails separately. Throws KafkaError POLICY_VIOLATION when the request has too

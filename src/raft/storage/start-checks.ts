@@ -1,0 +1,43 @@
+/** The checks of a metadata log that was just opened. Each closes the log and throws KAFKA_STORAGE_ERROR when it fails. */
+import { dirname, join } from 'node:path';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { RaftNodeOptions } from '../raft-options.ts';
+import type { ReplicaKey } from '../raft-types.ts';
+import type { VoterSet } from '../voters/voter-set.ts';
+import type { MetadataLog } from './metadata-log.ts';
+
+/** Lost records are fetched again from a leader, if there can be one. */
+export function checkLoss(log: MetadataLog, voters: VoterSet, localKey: ReplicaKey, options: RaftNodeOptions): void {
+  if (log.loss === undefined) return;
+  const { what, offset, formerEnd } = log.loss;
+  const { canBecomeVoter, bootstrapServers, logger } = options;
+  const hasOthers = voters.size > 0 ? !voters.isOnlyVoter(localKey) : bootstrapServers.length > 1;
+  const lost = `${what}: the metadata of the cluster from offset ${offset} to ${formerEnd.offset} cannot be read`;
+  if (canBecomeVoter && !hasOthers) {
+    log.close(false);
+    throw new KafkaError(
+      'KAFKA_STORAGE_ERROR',
+      `${lost}, and no other controller has it. Restore the folder from a copy. Or remove recovery-point-offset-checkpoint from the folder to continue without the latest changes: topics that they created are set aside`,
+    );
+  }
+  logger.error(`${lost}; it is fetched again from the other controllers`);
+  log.giveUpLost();
+}
+
+/** A node with a wrong directory id would wait forever for a leader, if it is the only voter. */
+export function checkIdentity(
+  log: MetadataLog,
+  voters: VoterSet,
+  localKey: ReplicaKey,
+  options: RaftNodeOptions,
+): void {
+  const directoryId = voters.get(localKey.id)?.key.directoryId;
+  if (voters.size !== 1 || directoryId === undefined || voters.isVoter(localKey)) return;
+  log.close(false);
+  const path = join(dirname(options.directory), 'meta.properties');
+  const wrongId = `${path} is damaged or belongs to another folder: it has directory.id=${localKey.directoryId}`;
+  throw new KafkaError(
+    'KAFKA_STORAGE_ERROR',
+    `${wrongId}, but the only controller of this cluster has ${directoryId}. Write this id into the file and start again`,
+  );
+}
