@@ -1,14 +1,14 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/console/console-run.ts';
+import type { RecordSource } from '../../shared/console/message-loop.ts';
 import { formatterOf } from '../../shared/formatters/formatters.ts';
 import { constructionFailure, illegalArgument, type JavaException } from '../../shared/java/errors.ts';
 import { javaRegex } from '../../shared/java/regex.ts';
 import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/records/console-run.ts';
 import { watchOpenTransactions } from '../../shared/records/open-transactions.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
-import type { RecordSource } from './consuming.ts';
 import { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 import { type ConsumerSettings, readSettings } from './settings.ts';
 

@@ -1,12 +1,12 @@
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { type ConsoleRun, EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/console/console-run.ts';
 import type { MessageFormatter } from '../../shared/formatters/formatter.ts';
 import { formatterOf } from '../../shared/formatters/formatters.ts';
 import { constructionFailure, illegalArgument } from '../../shared/java/errors.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import { type ConsoleRun, EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/records/console-run.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { givenProperties, timeoutOf } from '../console-consumer/settings.ts';
 import { ShareNotes } from './notes.ts';

@@ -6,9 +6,9 @@ import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups
 import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { counted, partitionsText } from '../../ottla/consume/introduction.ts';
-import { wholeRanges } from '../../ottla/consume/ranges.ts';
 import type { RecordOrigin } from '../../shared/formatters/formatter.ts';
 import { siblingTool } from '../../shared/groups/sibling-tools.ts';
+import { wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText } from '../../shared/records/open-transactions.ts';
 import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
 import type { ToolIo } from '../../shared/tool.ts';

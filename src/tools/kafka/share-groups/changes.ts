@@ -14,7 +14,7 @@ import { type Column, printColumns } from '../../shared/groups/columns.ts';
 import { type GroupsContext, printError, throwableText } from '../../shared/groups/context.ts';
 import type { PlannedOffset } from '../../shared/groups/csv.ts';
 import { GROUP_ERRORS, printDeletions } from '../../shared/groups/delete.ts';
-import { groupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import { groupsOfKind } from '../../shared/groups/list.ts';
 import {
   askBeforeReset,
   checkPartitions,

@@ -1,6 +1,6 @@
 import type { GroupsContext } from '../../shared/groups/context.ts';
 import { checkDeleteOffsets, checkDescribe, runGroupsCommand } from '../../shared/groups/group-command.ts';
-import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list.ts';
 import type { ResetScenario } from '../../shared/groups/reset.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';

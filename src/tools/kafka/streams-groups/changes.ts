@@ -15,7 +15,7 @@ import {
   throwableText,
 } from '../../shared/groups/context.ts';
 import { printDeletions, quoted } from '../../shared/groups/delete.ts';
-import { groupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import { groupsOfKind } from '../../shared/groups/list.ts';
 import { committedOffsets } from '../../shared/groups/offsets.ts';
 import {
   askBeforeReset,

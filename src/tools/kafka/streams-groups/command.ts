@@ -1,7 +1,7 @@
 import { futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
 import { deleteOffsets } from '../../shared/groups/delete.ts';
 import { checkOneScenario, runGroupsCommand, SCENARIOS, scenarioOf } from '../../shared/groups/group-command.ts';
-import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list-of-kind.ts';
+import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';

@@ -6,6 +6,7 @@ import type { Properties } from '../../../configs/properties.ts';
 import { transactionalProducers } from '../../../inspect/transactions.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
 import { CLOSE_MS } from '../../shared/end-request.ts';
+import { cutRanges, type OffsetRange, wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
 import {
   chooseTopic,
@@ -25,7 +26,6 @@ import { newestRecords } from './newest.ts';
 import { type ConsumeOptions, contradiction, startOf } from './options.ts';
 import { otherKindText } from './other-kind.ts';
 import { jsonPrinter, type RecordPrinter, TerminalPrinter, valuePrinter } from './printers.ts';
-import { cutRanges, type OffsetRange, wholeRanges } from './ranges.ts';
 import { Reading } from './reading.ts';
 import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
 

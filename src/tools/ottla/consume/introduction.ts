@@ -1,7 +1,7 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import type { TopicPartition } from '../../../client/index.ts';
+import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
 import type { ConsumeOptions } from './options.ts';
-import type { OffsetRange } from './ranges.ts';
 
 /** Above this number of records, the introduction suggests a way to see fewer. */
 const MANY_RECORDS = 50;

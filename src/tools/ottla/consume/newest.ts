@@ -1,6 +1,6 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../client/index.ts';
-import type { OffsetRange } from './ranges.ts';
+import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
 import { RangeSource, type ShownRecord, type Source, type VisitReadRecord } from './sources.ts';
 
 /** Each step reads this many times more offsets than the one before, so that rare records are found soon. */

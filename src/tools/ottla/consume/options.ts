@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from 'commander';
 import { MOMENT_FORMS, parseMoment } from '../../../base/text/moments.ts';
+import type { Start } from '../../shared/records/offset-ranges.ts';
 import type { ClusterOptions } from '../../shared/records/topic-client.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import type { Start } from './ranges.ts';
 
 /** The options of `ottla consume` as commander returns them. */
 export interface ConsumeOptions extends ClusterOptions {

@@ -3,7 +3,7 @@ import type { GroupConsumer } from '../../../client/consumer/group/group-consume
 import { partitionName } from '../../../client/index.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord } from '../../../registry/index.ts';
-import type { OffsetRange } from './ranges.ts';
+import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
 
 /** A record to show. When its key or value was written with a schema, that part is decoded to JSON. */
 export interface ShownRecord extends ReadRecord {

@@ -10,7 +10,7 @@ import {
   exceptionText,
   MessageLoop,
   type RecordSource,
-} from '../../../../src/tools/kafka/console-consumer/consuming.ts';
+} from '../../../../src/tools/shared/console/message-loop.ts';
 import { DefaultMessageFormatter } from '../../../../src/tools/shared/formatters/formatter.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 

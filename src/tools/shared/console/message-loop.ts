@@ -1,13 +1,13 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { RecordCursor } from '../../../client/consumer/fetcher.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { SerializationError } from '../../shared/formatters/deserializers.ts';
-import type { MessageFormatter, RecordOrigin } from '../../shared/formatters/formatter.ts';
-import { JavaException, javaMessageOf } from '../../shared/java/errors.ts';
-import { logLine } from '../../shared/java/log-line.ts';
-import { plainError } from '../../shared/plain-error.ts';
-import { PacedOutput } from '../../shared/records/paced-output.ts';
-import { sayFailure, type ToolIo } from '../../shared/tool.ts';
+import { SerializationError } from '../formatters/deserializers.ts';
+import type { MessageFormatter, RecordOrigin } from '../formatters/formatter.ts';
+import { JavaException, javaMessageOf } from '../java/errors.ts';
+import { logLine } from '../java/log-line.ts';
+import { plainError } from '../plain-error.ts';
+import { PacedOutput } from '../records/paced-output.ts';
+import { sayFailure, type ToolIo } from '../tool.ts';
 
 /** Called for each record; the result false stops the poll. Only share groups count deliveries. */
 type VisitRecord = (cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number) => unknown;

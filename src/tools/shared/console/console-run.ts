@@ -1,17 +1,12 @@
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import {
-  type ConsumeOptions,
-  logError,
-  MessageLoop,
-  type RecordSource,
-} from '../../kafka/console-consumer/consuming.ts';
 import type { ConsoleLine } from '../../kafka/console-consumer/settings.ts';
 import { CLOSE_MS, EndRequest } from '../end-request.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
 import { javaTrace, reasonOf } from '../java/errors.ts';
 import { JoptError } from '../options/jopt-error.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
+import { type ConsumeOptions, logError, MessageLoop, type RecordSource } from './message-loop.ts';
 
 export const EMPTY_TOPIC = 'Topic collection to subscribe to cannot contain null or empty topic';
 const UNKNOWN_ERROR = 'Unknown error when running consumer: ';
@@ -27,7 +22,7 @@ export interface ConsoleRun extends Omit<ConsumeOptions, 'maxMessages' | 'logger
 export async function noteMissingTopic(topic: string, properties: Properties, io: ToolIo): Promise<void> {
   // With the default, a typing error in the name would create a topic.
   if (!properties.has('allow.auto.create.topics')) properties.set('allow.auto.create.topics', 'false');
-  const { missingTopicText } = await import('./topic-client.ts');
+  const { missingTopicText } = await import('../records/topic-client.ts');
   let client: KafkaClient | undefined;
   try {
     client = await KafkaClient.create('admin', properties, { clock: io.clock, random: io.random });
