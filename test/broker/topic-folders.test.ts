@@ -102,6 +102,15 @@ test('a client whose topic cannot be created automatically is told so, until the
   expect(await errorOf('T')).toBe(ErrorCode.NONE);
 });
 
+test('a name that collides with a topic stays unknown to a client that would create it, as in Kafka', async () => {
+  const connection = await connect(await start({ topics: ['a.b'] }));
+  expect(await create(connection, ['a_b'])).toEqual([refused('collides with existing topic: a.b')]);
+  // The response waits for the controller's refusal.
+  const request = { topics: [{ name: 'a_b' }], allowAutoTopicCreation: true };
+  const { topics } = await connection.send(metadataRequest, metadataResponse, 9, request);
+  expect(topics.map(({ errorCode }) => errorCode)).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
+});
+
 test('a deleted topic can be followed at once by one with other letter case', async () => {
   const connection = await connect(await start({ dataDir: join(root, 'followed'), topics: ['t'] }));
   await write(connection, 't');

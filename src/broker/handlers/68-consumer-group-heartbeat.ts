@@ -12,8 +12,8 @@ import {
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
-import { requireConsumerGroups } from './consumer-group-feature.ts';
 import { noteFencing } from './fenced-members.ts';
+import { requireConsumerGroups } from './group-features.ts';
 import { requireVisibleTopics } from './group-permissions.ts';
 
 export const consumerGroupHeartbeat = defineHandler({

@@ -11,7 +11,7 @@ import {
 } from '../../protocol/messages/69-consumer-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { requireConsumerGroups } from './consumer-group-feature.ts';
+import { requireConsumerGroups } from './group-features.ts';
 import { describableGroups, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
 
 export const consumerGroupDescribe = defineHandler({

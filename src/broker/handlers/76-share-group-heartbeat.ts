@@ -10,8 +10,8 @@ import {
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
+import { requireShareGroups } from './group-features.ts';
 import { requireVisibleTopics } from './group-permissions.ts';
-import { requireShareGroups } from './share-group-feature.ts';
 
 const MAX_MEMBER_ID_LENGTH = 36;
 

@@ -9,8 +9,8 @@ import {
 } from '../../protocol/messages/77-share-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
+import { requireShareGroups } from './group-features.ts';
 import { describableGroups, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
-import { requireShareGroups } from './share-group-feature.ts';
 
 export const shareGroupDescribe = defineHandler({
   request: shareGroupDescribeRequest,

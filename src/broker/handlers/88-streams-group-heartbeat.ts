@@ -17,8 +17,8 @@ import {
 import { defineHandler } from '../requests/handler.ts';
 import { type Access, checked, onGroup } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { requireStreamsGroups } from './consumer-group-feature.ts';
 import { noteFencing } from './fenced-members.ts';
+import { requireStreamsGroups } from './group-features.ts';
 import { requireVisibleTopics, topicsOfTopology } from './group-permissions.ts';
 import { isValidTopicName } from './topic-names.ts';
 

@@ -11,7 +11,7 @@ import {
 } from '../../protocol/messages/89-streams-group-describe.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { requireStreamsGroups } from './consumer-group-feature.ts';
+import { requireStreamsGroups } from './group-features.ts';
 import { describableGroups, topicsOfTopology } from './group-permissions.ts';
 
 export const streamsGroupDescribe = defineHandler({

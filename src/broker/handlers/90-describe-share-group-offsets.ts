@@ -10,7 +10,7 @@ import {
 } from '../../protocol/messages/90-describe-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, split } from '../requests/needs.ts';
-import { requireShareGroups } from './share-group-feature.ts';
+import { requireShareGroups } from './group-features.ts';
 
 export const describeShareGroupOffsets = defineHandler({
   request: describeShareGroupOffsetsRequest,

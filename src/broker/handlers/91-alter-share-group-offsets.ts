@@ -11,7 +11,7 @@ import {
 } from '../../protocol/messages/91-alter-share-group-offsets.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup, split } from '../requests/needs.ts';
-import { requireShareGroups } from './share-group-feature.ts';
+import { requireShareGroups } from './group-features.ts';
 
 export const alterShareGroupOffsets = defineHandler({
   request: alterShareGroupOffsetsRequest,

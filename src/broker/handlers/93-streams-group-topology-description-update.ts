@@ -12,7 +12,7 @@ import {
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onGroup } from '../requests/needs.ts';
-import { requireStreamsGroups } from './consumer-group-feature.ts';
+import { requireStreamsGroups } from './group-features.ts';
 
 export const streamsGroupTopologyDescriptionUpdate = defineHandler({
   request: streamsGroupTopologyDescriptionUpdateRequest,

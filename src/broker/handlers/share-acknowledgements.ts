@@ -9,7 +9,7 @@ import { type AcknowledgementBatch, areWellFormed } from '../../share/partition/
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { currentLeaderOf, type LeaderHints } from './current-leader.ts';
-import { requireShareGroups } from './share-group-feature.ts';
+import { requireShareGroups } from './group-features.ts';
 
 export interface ShareMember {
   readonly groupId: string;

@@ -23,7 +23,8 @@ import { fencedEpochError, requireNotEmpty } from '../modern/refusals.ts';
 import { assignmentDelayMs, settingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
-import { findShareGroup, ShareGroup, type ShareGroupMember, shareGroup, subscribedTopics } from './share-group.ts';
+import { findShareGroup, ShareGroup, shareGroup } from './share-group.ts';
+import { type ShareGroupMember, subscribedTopics } from './share-member.ts';
 import {
   newCurrentAssignmentRecord,
   newGroupEpochRecord,

@@ -6,6 +6,7 @@ import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { NO_PARTITIONS, partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
+import { newShareGroupMember, type ShareGroupMember, subscribedTopics } from './share-member.ts';
 import {
   commonRecords,
   groupTombstones,
@@ -13,43 +14,13 @@ import {
   newGroupEpochRecord,
   type ShareRecord,
   ShareRecordType,
+  type StatePartitions,
 } from './share-records.ts';
-
-/** A member of a share group. The object is never modified; a change creates a new one. */
-export interface ShareGroupMember {
-  readonly memberId: string;
-  readonly rackId: string | null;
-  readonly clientId: string;
-  readonly clientHost: string;
-  /** The topic names, sorted and without duplicates. */
-  readonly subscribedTopicNames: readonly string[];
-  readonly memberEpoch: number;
-  readonly previousMemberEpoch: number;
-  readonly assignedPartitions: TopicPartitions;
-}
-
-/** The partitions for which the group has, or may have, state at the share coordinator. */
-export interface StatePartitions {
-  readonly initializing: TopicPartitions;
-  /** Only these partitions are assigned to members. */
-  readonly initialized: TopicPartitions;
-  readonly deleting: readonly Uuid[];
-}
 
 export const NO_STATE_PARTITIONS: StatePartitions = {
   initializing: NO_PARTITIONS,
   initialized: NO_PARTITIONS,
   deleting: [],
-};
-
-const NEW_MEMBER: Omit<ShareGroupMember, 'memberId'> = {
-  rackId: null,
-  clientId: '',
-  clientHost: '',
-  subscribedTopicNames: [],
-  memberEpoch: 0,
-  previousMemberEpoch: -1,
-  assignedPartitions: NO_PARTITIONS,
 };
 
 /** A share group (KIP-932). Only {@link replay} changes its stored state. */
@@ -78,7 +49,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   }
 
   memberOrNew(memberId: string): ShareGroupMember {
-    return this.members.get(memberId) ?? { memberId, ...NEW_MEMBER };
+    return this.members.get(memberId) ?? newShareGroupMember(memberId);
   }
 
   isSubscribedTo(topic: string): boolean {
@@ -155,12 +126,6 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   #update(memberId: string, fields: Partial<ShareGroupMember>): void {
     this.members.set(memberId, { ...this.memberOrNew(memberId), ...fields });
   }
-}
-
-export function subscribedTopics(members: readonly ShareGroupMember[]): Set<string> {
-  const topics = new Set<string>();
-  for (const member of members) for (const topic of member.subscribedTopicNames) topics.add(topic);
-  return topics;
 }
 
 /** Returns the group; undefined when the id is free. Throws GROUP_ID_NOT_FOUND for a group of another type. */

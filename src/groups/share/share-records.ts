@@ -21,7 +21,7 @@ import {
   shareGroupTargetAssignmentMetadataValue,
 } from '../records/share.ts';
 import type { GroupMetadataView } from '../types.ts';
-import type { ShareGroupMember, StatePartitions } from './share-group.ts';
+import type { ShareGroupMember } from './share-member.ts';
 
 /** The record types of a share group. */
 export const ShareRecordType = {
@@ -85,6 +85,14 @@ export function newCurrentAssignmentRecord(groupId: string, member: ShareGroupMe
       assignedPartitions,
     }),
   };
+}
+
+/** The partitions for which the group has, or may have, state at the share coordinator. */
+export interface StatePartitions {
+  readonly initializing: TopicPartitions;
+  /** Only these partitions are assigned to members. */
+  readonly initialized: TopicPartitions;
+  readonly deleting: readonly Uuid[];
 }
 
 /** Leaves out deleted topics; the share coordinator drops their state by itself. */

@@ -11,8 +11,8 @@ import { coordinatorError } from '../../coordinator/errors.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import { copyPartitions, onlyTopics, type TopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { ShareGroup, type StatePartitions, shareGroup } from './share-group.ts';
-import { newStatePartitionsRecord } from './share-records.ts';
+import { ShareGroup, shareGroup } from './share-group.ts';
+import { newStatePartitionsRecord, type StatePartitions } from './share-records.ts';
 
 /** A share partition and its start offset. With -1, the partition's leader applies share.auto.offset.reset. */
 export interface Start {
