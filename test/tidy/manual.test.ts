@@ -1,4 +1,5 @@
-/** Goal: the manual has short pages without dates, each can be reached from the README, and its links and variables are true. */
+/** Goal: the manual has short pages without dates, each can be reached from the README, and its links, paths and variables are true. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
@@ -58,4 +59,58 @@ test("variables.md has all of ottla's variables, and no others", () => {
         .join('\n'),
     ),
   );
+});
+
+/** Folders that a build or a test run writes. */
+const GENERATED = /^(?:dist|coverage|node_modules|bin\/kafka-[^/]*)(?:\/|$)/;
+const TOP_FOLDERS = ['src', 'test', 'docs', 'bench', 'scripts', 'bin', '.ci', '.github'];
+/** Git lists the files, because a test run installs foreign packages below `test`. */
+const FILES = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
+  cwd: root,
+  encoding: 'utf8',
+}).split('\n');
+const SOURCE_FOLDERS = new Set(FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])));
+// `ottla/...` is an entry point of the package, or a folder of the user's data.
+SOURCE_FOLDERS.delete('ottla');
+
+/** The words in backticks that are paths of the repository: files of code, and paths that begin with one of its folders. */
+function pathsIn(text: string): string[] {
+  const words = Array.from(text.replaceAll(/^```[\s\S]*?^```/gm, '').matchAll(/`([^`]+)`/g)).flatMap(([, code = '']) =>
+    code.split(/\s/),
+  );
+  return words.filter((word) => {
+    const [first = '', ...rest] = word.split('/');
+    if (!/^[\w.][\w./*-]*$/.test(word) || GENERATED.test(word)) return false;
+    return (
+      /\w\.(?:tsx?|[cm]js|md)$/.test(word) ||
+      (rest.length > 0 && (TOP_FOLDERS.includes(first) || SOURCE_FOLDERS.has(first)))
+    );
+  });
+}
+
+/** True when the path of a file or folder ends with this one. `*`, and a part with a placeholder such as `NN` or `COMMIT`, match any name. */
+function isInRepository(path: string): boolean {
+  const parts = path.replace(/\/$/, '').split('/');
+  const isPlaceholder = (part: string): boolean => /^[A-Z]{2,}(?!.*\.md$)/.test(part);
+  const pattern = parts.map((part) =>
+    (isPlaceholder(part) ? '*' : part).replaceAll('.', '\\.').replaceAll('*', '[^/]*'),
+  );
+  const isFromRoot = TOP_FOLDERS.includes(parts[0] ?? '');
+  const whole = new RegExp(`${isFromRoot ? '^' : '(?:^|/)'}${pattern.join('/')}(?:/|$)`);
+  return FILES.some((file) => whole.test(file));
+}
+
+test('a path is recognized among other words, and a wrong one is found', () => {
+  const paths = pathsIn(
+    '`node scripts/run-ts.mjs FILE.ts`, `base/clock.ts`, `log/gone`, `src/clock.ts`, `gone.ts`, `dist/x.js`, `a.b`',
+  );
+  expect(paths.filter(isInRepository)).toEqual(['scripts/run-ts.mjs', 'FILE.ts', 'base/clock.ts']);
+  expect(paths.filter((path) => !isInRepository(path))).toEqual(['log/gone', 'src/clock.ts', 'gone.ts']);
+});
+
+test('each path of the repository that a page names exists', () => {
+  const missing = PAGES.flatMap((page) =>
+    pathsIn(read(page)).flatMap((path) => (isInRepository(path) ? [] : `${page}: ${path}`)),
+  );
+  expect(missing).toEqual([]);
 });
