@@ -1,6 +1,7 @@
 /** The checks of config values, with the messages of Kafka's ConfigDef validators. */
 
 import { KafkaError } from '../base/kafka-error.ts';
+import { parseIsoDuration } from '../base/text/durations.ts';
 import { type ConfigCheck, type ConfigValue, invalidConfig, oneOf, shownValue } from './config-definition.ts';
 
 function number(name: string, value: ConfigValue | null): number {
@@ -110,16 +111,12 @@ export const throttledReplicas: ConfigCheck = (name, value, type) => {
   );
 };
 
-// The ISO 8601 syntax of Java's Duration.parse.
-const DURATION =
-  /^([-+])?P(?=\d|T\d|[-+])([-+]?\d+D)?(T(?=[-+]?\d)([-+]?\d+H)?([-+]?\d+M)?([-+]?\d+([.,]\d{0,9})?S)?)?$/i;
-
 /** Checks share.auto.offset.reset: earliest, latest, or by_duration:<ISO 8601 duration that is not negative>. */
 export const shareAutoOffsetReset: ConfigCheck = (name, value) => {
   const text = String(value);
   if (text === 'earliest' || text === 'latest') return;
   const duration = text.startsWith('by_duration:') ? text.slice('by_duration:'.length) : '';
-  if (DURATION.test(duration) && !duration.includes('-')) return;
+  if (parseIsoDuration(duration) !== undefined && !duration.includes('-')) return;
   throw invalidConfig(
     name,
     text,

@@ -1,5 +1,6 @@
 /** Kafka leaves out what a user may not see. The doctor must not take that for health, or for a topic that does not exist. */
 import { KafkaError } from '../base/kafka-error.ts';
+import { counted } from '../base/text/counts.ts';
 import { describeLogDirs } from '../client/admin/cluster/cluster.ts';
 import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
 import { describeAcls } from '../client/admin/security/acls.ts';
@@ -10,7 +11,7 @@ import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } fr
 import { QUESTION_MS } from './collect-cluster.ts';
 import type { ClusterFacts } from './facts.ts';
 import type { Finding } from './types.ts';
-import { commandLine, counted, type Terminal } from './words.ts';
+import { commandLine, type Terminal } from './words.ts';
 
 const OPTIONS = { timeoutMs: QUESTION_MS };
 const CLUSTER_ACLS = {

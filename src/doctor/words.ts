@@ -1,21 +1,11 @@
+import { count } from '../base/text/counts.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { offeredCommand } from '../base/text/offered-command.ts';
 
-const number = new Intl.NumberFormat('en');
 /** Clients choose the names of groups, members and topics. A name with other characters is quoted, so that it cannot confuse. */
 const PLAIN_NAME = /^[\w.:/-]+$/;
 const MAX_NAME_LENGTH = 120;
 const MAX_LISTED = 5;
-
-/** `12,345` */
-export function count(value: number): string {
-  return number.format(value);
-}
-
-/** `1 record`, `12,345 records` */
-export function counted(value: number, noun: string): string {
-  return `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
-}
 
 /** A name for a sentence: quoted when it has unusual characters, and not too long. */
 export function nameText(name: string): string {
@@ -30,23 +20,7 @@ export function listed<T>(items: readonly T[], textOf: (item: T) => string = Str
   return texts.length < 2 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`;
 }
 
-/** `12 seconds`, `4 minutes`, `3 hours`, `2 days` */
-export function durationText(ms: number): string {
-  const seconds = Math.max(0, Math.round(ms / 1000));
-  if (seconds < 120) return counted(seconds, 'second');
-  if (seconds < 7200) return counted(Math.round(seconds / 60), 'minute');
-  return seconds < 172_800 ? counted(Math.round(seconds / 3600), 'hour') : counted(Math.round(seconds / 86_400), 'day');
-}
-
-/** `410 B`, `1.2 GB` */
-export function bytesText(value: number): string {
-  const units = ['B', 'KB', 'MB', 'GB', 'TB'];
-  const unit = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, value)) / 3));
-  const size = value / 1000 ** unit;
-  return `${unit > 0 && size < 10 ? size.toFixed(1) : Math.round(size)} ${units[unit]}`;
-}
-
-/** The way to the cluster from a terminal of the user. */
+/** The words with which a command in the user's terminal reaches the cluster. */
 export interface Terminal {
   /** The command that runs ottla: `ottla`, or a path to it. */
   readonly command: string;

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
+import { counted } from '../base/text/counts.ts';
 
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 
@@ -66,7 +67,7 @@ export class GroupEvents {
     partitions: readonly AssignedPartitions[],
   ): void {
     const count = partitions.reduce((sum, topic) => sum + topic.partitions.length, 0);
-    const text = `has ${count === 0 ? 'no partitions' : count === 1 ? '1 partition' : `${count} partitions`}`;
+    const text = `has ${count === 0 ? 'no partitions' : counted(count, 'partition', String)}`;
     const { memberId, clientId } = member;
     this.#remember(groupId, 'assigned', text, { memberId, clientId, generation, partitions });
   }

@@ -63,6 +63,8 @@ describe('a query matches', () => {
     'key = customer-7',
     'offset > 11',
     'size < 1000',
+    'size < 0.5kb',
+    'size = 0.2KB',
     '/customer-[0-9]$/',
     '/EARL/i',
     'earl and grey',

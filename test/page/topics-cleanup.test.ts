@@ -1,7 +1,8 @@
 /** Goal: a person reads when retention and compaction act next, with units that fit. */
 import { expect, test } from 'vitest';
+import { durationText } from '../../src/base/text/durations.ts';
+import { sizeText } from '../../src/base/text/sizes.ts';
 import { type CleanupFacts, cleanupSentences } from '../../src/page/topics/cleanup.ts';
-import { bytesText, durationText } from '../../src/page/topics/units.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -49,14 +50,14 @@ test('compaction says why nothing is compacted yet', () => {
 });
 
 test('durations and sizes are as exact as a person needs', () => {
-  expect([DAY_MS, 5_400_000, 604_764_000, 36_000, 250].map(durationText)).toEqual([
+  expect([DAY_MS, 5_400_000, 604_764_000, 36_000, 250].map((ms) => durationText(ms, 'readable'))).toEqual([
     '1 day',
     '90 minutes',
     '7 days',
     '36 seconds',
     '250 ms',
   ]);
-  expect([0, 999, 1000, 1_048_588, 12_000_000_000].map(bytesText)).toEqual([
+  expect([0, 999, 1000, 1_048_588, 12_000_000_000].map((size) => sizeText(size))).toEqual([
     '0 B',
     '999 B',
     '1.0 KB',

@@ -1,12 +1,5 @@
-const UNITS_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-};
-const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|[smhdw]))+$/;
+import { parseDuration } from './durations.ts';
+
 const DATE = /^(\d{4})([-/])(\d\d)\2(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
 const COMPACT_DATE = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)?(?!\d)/i;
 /** The forms of mail and HTTP, and of the command `date`. */
@@ -21,22 +14,12 @@ const DIGITS_OF_DATE = /^(?:19|20)(?:\d{10}|\d{12})$/;
 /** The forms that {@link parseMoment} accepts, for messages and help. */
 export const MOMENT_FORMS = '10m, 1h30m, 2d, 2026-12-17, 2026-12-17T06:00 or ms since 1970';
 
-/** Converts a duration such as `10m` or `1h30m` to ms; undefined when the text is not a duration. */
-export function parseDuration(text: string): number | undefined {
-  if (!DURATION.test(text)) return undefined;
-  let durationMs = 0;
-  for (const [, count, unit = ''] of text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhdw])/g)) {
-    durationMs += Number(count) * (UNITS_MS[unit] ?? 0);
-  }
-  return durationMs;
-}
-
 /**
- * Converts a time that a person typed to ms since 1970. It may be a duration before now, a date, or a date with a time. A time
+ * Converts a time that a person typed to ms since 1970. It may be a duration before now (in one word), a date, or a date with a time. A time
  * without a zone is local time. Undefined when the text has none of these forms, and when there is no such day or time.
  */
 export function parseMoment(text: string, nowMs: number): number | undefined {
-  const durationMs = parseDuration(text);
+  const durationMs = /\s/.test(text) ? undefined : parseDuration(text);
   if (durationMs !== undefined) return Math.round(nowMs - durationMs);
   if (EPOCH_MS.test(text)) return DIGITS_OF_DATE.test(text) ? undefined : Number(text);
   const match = DATE.exec(withSeparators(text));

@@ -1,4 +1,4 @@
-import { parseIsoDuration } from '../../base/iso-duration.ts';
+import { parseIsoDuration } from '../../base/text/durations.ts';
 import { SHARE_VERSION } from '../../configs/features.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { type MetadataImage, RESOURCE_GROUP } from '../../metadata/metadata-image.ts';

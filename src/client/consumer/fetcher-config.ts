@@ -1,3 +1,4 @@
+import { parseIsoDuration } from '../../base/text/durations.ts';
 import type { ConfigDefinitions, ConfigValues } from '../config-parser.ts';
 import { invalid } from '../config-parser.ts';
 import type { ClientEnvironment } from '../environment.ts';
@@ -52,21 +53,12 @@ export function fetcherConfig(values: ConfigValues): FetcherConfig {
 }
 
 const BY_DURATION = 'by_duration:';
-const DAY_MS = 86_400_000;
 
-function parseOffsetReset(text: string): OffsetReset {
+export function parseOffsetReset(text: string): OffsetReset {
   const policy = text.toLowerCase();
   if (policy === 'earliest' || policy === 'latest' || policy === 'none') return policy;
-  const durationMs = policy.startsWith(BY_DURATION) ? parseDuration(text.slice(BY_DURATION.length)) : undefined;
-  if (durationMs !== undefined) return { durationMs };
+  const durationMs = policy.startsWith(BY_DURATION) ? parseIsoDuration(text.slice(BY_DURATION.length)) : undefined;
+  if (durationMs !== undefined && durationMs >= 0) return { durationMs };
   const why = `Invalid value \`${text}\` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.`;
   throw invalid('auto.offset.reset', text, why);
-}
-
-/** Converts an ISO 8601 duration such as `P1DT2H30M` to ms. Returns undefined for an invalid or negative duration. */
-export function parseDuration(text: string): number | undefined {
-  const match = /^P(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
-  if (match === null || text.length < 3) return undefined;
-  const [days, hours, minutes, seconds] = match.slice(1).map((part) => Number(part ?? 0));
-  return (days ?? 0) * DAY_MS + (hours ?? 0) * 3_600_000 + (minutes ?? 0) * 60_000 + (seconds ?? 0) * 1000;
 }

@@ -1,3 +1,4 @@
+import { plural } from '../../base/text/counts.ts';
 import type { Cluster } from '../cluster.ts';
 
 /**
@@ -28,7 +29,7 @@ export function recoveryAdvice(cluster: Cluster): string | undefined {
   const cutOff = [...unavailable].flatMap(([id, why]) => (why === 'cut off' ? [id] : []));
   const isCut = cluster.nodes.some(({ id }) => cluster.cutOffFrom(id).length > 0);
   const reasons = [
-    ...(paused.length === 0 ? [] : [`${named(paused)} ${paused.length === 1 ? 'is' : 'are'} paused`]),
+    ...(paused.length === 0 ? [] : [`${named(paused)} ${plural(paused.length, 'is', 'are')} paused`]),
     ...(cutOff.length === 0 ? [] : [`${named(cutOff)} cannot reach a majority of the controllers`]),
   ];
   const commands = [...paused.map((id) => `ottla cluster resume ${id}`), ...(isCut ? ['ottla cluster heal'] : [])];
@@ -36,5 +37,5 @@ export function recoveryAdvice(cluster: Cluster): string | undefined {
 }
 
 function named(ids: readonly number[]): string {
-  return `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
+  return `${plural(ids.length, 'node')} ${ids.join(', ')}`;
 }

@@ -1,7 +1,9 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
+import { counted } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
 import type { Facts, QuotaFacts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, counted, durationText, type Terminal } from '../words.ts';
+import { commandLine, type Terminal } from '../words.ts';
 import { remedyOf } from './permissions.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 

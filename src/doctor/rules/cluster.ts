@@ -1,8 +1,11 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { counted, plural } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
+import { sizeText } from '../../base/text/sizes.ts';
 import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
 import type { ClusterFacts, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { bytesText, commandLine, counted, durationText, listed, nameText } from '../words.ts';
+import { commandLine, listed, nameText } from '../words.ts';
 
 /** A controller that has not had all records for this long does not take part. */
 const MAX_BEHIND_MS = 5000;
@@ -48,7 +51,7 @@ function about(partitions: readonly PlacedPartition[]): Finding['about'] {
 }
 
 function brokers(ids: readonly number[]): string {
-  return `broker${ids.length === 1 ? '' : 's'} ${listed(ids)}`;
+  return `${plural(ids.length, 'broker')} ${listed(ids)}`;
 }
 
 /** Brokers that do not answer clients or the controller, or that are named in partitions and unknown. */
@@ -72,7 +75,7 @@ export function* missingLeader({ cluster, inside }: Facts): Generator<Finding> {
   const isCounted = processes !== undefined && present.length < needed;
   const most = ids.length === 0 ? 'more than half of its controllers' : `${needed} of its ${ids.length} controllers`;
   const reason = isCounted
-    ? `only ${present.length} of ${ids.length} controllers answer${present.length === 1 ? 's' : ''}, and ${needed} are needed`
+    ? `only ${present.length} of ${ids.length} controllers ${plural(present.length, 'answers', 'answer')}, and ${needed} are needed`
     : `${most} must run and reach each other`;
   yield {
     rule: 'no-active-controller',
@@ -95,7 +98,7 @@ export function* missingBrokers({ cluster, inside }: Facts): Generator<Finding> 
   for (const { id, address, isFenced } of missing) {
     const led = isFenced ? [] : partitionsWith(cluster, ({ leader }) => leader === id);
     const copies = thin.get(id) ?? [];
-    const has = copies.length === 1 ? 'has' : 'have';
+    const has = plural(copies.length, 'has', 'have');
     const [rule, state] = isFenced ? ['broker-missing', 'is not there'] : ['broker-silent', 'does not answer'];
     const effect =
       led.length > 0
@@ -154,7 +157,7 @@ export function* replicasOutOfSync({ cluster, terminal }: Facts): Generator<Find
   for (const [id, partitions] of [...outOfSync(cluster)].sort(([a], [b]) => a - b)) {
     if (nodes.get(id)?.isFenced === true || silent.has(id)) continue;
     const state = nodes.has(id) ? 'has not caught up' : 'is not there';
-    const has = partitions.length === 1 ? 'has' : 'have';
+    const has = plural(partitions.length, 'has', 'have');
     yield {
       rule: 'replica-out-of-sync',
       severity: 'warning',
@@ -180,7 +183,7 @@ export function* tooFewInSync({ cluster, terminal }: Facts): Generator<Finding> 
     const isImpossible = first.replicas.length < required;
     const reason = isImpossible
       ? `its replication factor is only ${first.replicas.length}`
-      : `${brokers(missing)} ${missing.length === 1 ? 'is' : 'are'} missing`;
+      : `${brokers(missing)} ${plural(missing.length, 'is', 'are')} missing`;
     yield {
       rule: 'too-few-in-sync',
       severity: 'problem',
@@ -223,7 +226,7 @@ export function* disks({ cluster }: Facts): Generator<Finding> {
       rule: 'disk-full',
       severity: isFull ? 'problem' : 'warning',
       sentence: `The disk of broker ${node} is ${isFull ? 'full, so it refuses new records' : 'almost full'}. Delete topics or other files, or shorten retention.ms.`,
-      evidence: [`${bytesText(usableBytes)} of ${bytesText(totalBytes)} are free`, path],
+      evidence: [`${sizeText(usableBytes)} of ${sizeText(totalBytes)} are free`, path],
     };
   }
 }
@@ -245,7 +248,7 @@ export function* missingControllers({ cluster }: Facts): Generator<Finding> {
     rule: 'controller-missing',
     severity: 'warning',
     about: { node: behind[0]?.id ?? -1 },
-    sentence: `Controller${behind.length === 1 ? '' : 's'} ${ids} of ${voters.length} ${behind.length === 1 ? 'does' : 'do'} not follow. ${spare > 0 ? 'The others go on.' : 'If another one stops, topics cannot be created and leaders not be elected.'}`,
+    sentence: `${plural(behind.length, 'Controller')} ${ids} of ${voters.length} ${plural(behind.length, 'does', 'do')} not follow. ${spare > 0 ? 'The others go on.' : 'If another one stops, topics cannot be created and leaders not be elected.'}`,
     evidence: behind.map(({ id, behindMs }) =>
       behindMs === undefined
         ? `controller ${id} has not followed since controller ${leader} leads`

@@ -1,11 +1,13 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
+import { count, counted, plural } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { totalLag } from '../../inspect/lag.ts';
 import type { ExaminedGroup, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, count, counted, durationText, listed, nameText } from '../words.ts';
+import { commandLine, listed, nameText } from '../words.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 export const WITHOUT_MEMBERS = 'group-without-members';
@@ -185,7 +187,7 @@ export function* unreadablePartitions({ groupId, partitions }: GroupFacts, { clu
     rule: 'group-without-leader',
     severity: 'problem',
     about: { group: groupId },
-    sentence: `Group ${nameText(groupId)} cannot read ${counted(dead.length, 'partition')}, because no broker leads ${dead.length === 1 ? 'it' : 'them'}.`,
+    sentence: `Group ${nameText(groupId)} cannot read ${counted(dead.length, 'partition')}, because no broker leads ${plural(dead.length, 'it', 'them')}.`,
     evidence: [listed(dead, partitionText)],
     command: null,
   };
@@ -204,11 +206,11 @@ export function* withoutMembers(group: GroupFacts, { inside }: Facts): Generator
   const name = nameText(group.groupId);
   const readers = inside?.committersOutside(group.groupId) ?? [];
   if (readers.length > 0) {
-    const sentence = `Group ${name} has no members, but ${listed(readers, nameText)} commits for it, as a reader with assign() does. ${counted(lag, 'record')} ${lag === 1 ? 'is' : 'are'} not committed yet.`;
+    const sentence = `Group ${name} has no members, but ${listed(readers, nameText)} commits for it, as a reader with assign() does. ${counted(lag, 'record')} ${plural(lag, 'is', 'are')} not committed yet.`;
     yield { ...finding, rule: READS_WITH_ASSIGN, severity: 'note', sentence };
     return;
   }
-  const records = `${counted(lag, 'record')} wait${lag === 1 ? 's' : ''} for it`;
+  const records = `${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')} for it`;
   // Only a consumer group can be used without joining it.
   const sentence =
     group.groupType === 'classic' || group.groupType === 'consumer'

@@ -1,9 +1,11 @@
+import { count, counted, plural } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
 import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
 import { totalLag } from '../../inspect/lag.ts';
 import { type Facts, MIN_PAUSE_MS, nextRecords, recordsWithoutCommit } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { consumeLine, count, counted, durationText, listed, nameText, type Terminal } from '../words.ts';
+import { consumeLine, listed, nameText, type Terminal } from '../words.ts';
 
 /** Kafka Streams commits every 30 seconds by default. */
 const MIN_STREAMS_PAUSE_MS = 35_000;
@@ -105,7 +107,7 @@ export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts):
       command,
       rule: 'group-stands-still',
       severity: standingMs > LONG_PAUSE_MS ? 'problem' : 'warning',
-      sentence: `Group ${name} has committed nothing for ${durationText(standingMs)}, although ${counted(lag, 'record')} wait${lag === 1 ? 's' : ''} for it. Its application is busy with a record, or it reads without committing.`,
+      sentence: `Group ${name} has committed nothing for ${durationText(standingMs)}, although ${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')} for it. Its application is busy with a record, or it reads without committing.`,
       evidence: [counted(group.members.length, 'member'), ...evidence],
     };
     return;

@@ -1,8 +1,10 @@
+import { count } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import type { OpenTransaction } from '../../inspect/transactions.ts';
 import { type ExaminedGroup, type Facts, MIN_PAUSE_MS, nextOffsetOf } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, count, durationText, listed, nameText } from '../words.ts';
+import { commandLine, listed, nameText } from '../words.ts';
 
 /** Kafka ends a transaction after this time, unless its producer asked for more. */
 const DEFAULT_TIMEOUT_MS = 60_000;

@@ -1,3 +1,4 @@
+import { counted } from '../../base/text/counts.ts';
 import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 
@@ -18,7 +19,7 @@ export function bytesText(parts: readonly Buffer[]): string {
     }
   }
   codecs.delete('none');
-  return count === 0 ? size : [`${count} ${count === 1 ? 'record' : 'records'}`, ...codecs, size].join(', ');
+  return count === 0 ? size : [counted(count, 'record', String), ...codecs, size].join(', ');
 }
 
 /** True when a whole batch begins at a place. */

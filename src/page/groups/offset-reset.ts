@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { plural } from '../../base/text/counts.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { deleteGroups, describeConsumerGroups, type GroupDescription } from '../../client/admin/groups/list-groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
@@ -141,12 +142,12 @@ export async function deleteGroup(client: KafkaClient, groupId: string): Promise
 async function refuseWhileActive(client: KafkaClient, groupId: string, then: string): Promise<void> {
   const description = (await describeConsumerGroups(client, [groupId])).get(groupId);
   if (description === undefined || description instanceof KafkaError || description.members.length === 0) return;
-  const who = description.members.length === 1 ? 'it' : 'them';
+  const who = plural(description.members.length, 'it', 'them');
   throw new HttpError(409, `Group ${groupId} has ${membersText(description)}. Stop ${who} first, then ${then}.`);
 }
 
 function membersText({ members }: GroupDescription): string {
   const names = [...new Set(members.map(({ clientId }) => clientId))];
   const more = names.length > 3 ? ' and others' : '';
-  return `${members.length} active ${members.length === 1 ? 'member' : 'members'} (${names.slice(0, 3).join(', ')}${more})`;
+  return `${members.length} active ${plural(members.length, 'member')} (${names.slice(0, 3).join(', ')}${more})`;
 }

@@ -1,7 +1,9 @@
 /** The locks of a share group, for the page and for kafka-share-groups. No API of Kafka shows them. */
 
+import { count, counted } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
 import { partitionName } from '../../client/types.ts';
-import { count, counted, durationText, nameText } from '../../doctor/words.ts';
+import { nameText } from '../../doctor/words.ts';
 import { askPage, type OtherPage } from '../../http/client.ts';
 import type { ExplainedDeliveries, PartitionDeliveries } from '../api.ts';
 import { byPartition } from './group-summary.ts';

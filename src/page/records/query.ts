@@ -1,5 +1,6 @@
 import { compareNumbers, jsonAt } from '../../base/text/json-members.ts';
 import { parseMoment } from '../../base/text/moments.ts';
+import { parseSize } from '../../base/text/sizes.ts';
 import type { Condition, QueriedRecord } from './query-conditions.ts';
 import { allOf, anyOf, anyText, none, not, onPlace, onRecord, wildcard } from './query-conditions.ts';
 
@@ -175,7 +176,8 @@ class Parser {
   }
 
   #comparison([, field = '', pathText = '', operator = '']: RegExpExecArray): Condition {
-    const expected = this.#literal(operator);
+    const literal = this.#literal(operator);
+    const expected = field === 'size' ? String(parseSize(literal) ?? literal) : literal;
     const path = [...pathText.matchAll(/\.([^.[]+)|\[(\d+)\]/g)].map(([, name, index]) => name ?? Number(index));
     const compare = COMPARERS[operator] ?? (() => false);
     return onRecord((record) => {

@@ -1,4 +1,5 @@
-import { bytesText, durationText } from './units.ts';
+import { durationText } from '../../base/text/durations.ts';
+import { sizeText } from '../../base/text/sizes.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -31,11 +32,13 @@ function retentionSentences(facts: CleanupFacts): string[] {
   if (retentionMs < 0 && retentionBytes < 0) return ['Records are kept forever.'];
   const sentences: string[] = [];
   if (retentionMs >= 0)
-    sentences.push(`Records older than ${durationText(retentionMs)} are deleted.${next(facts, retentionMs)}`);
+    sentences.push(
+      `Records older than ${durationText(retentionMs, 'readable')} are deleted.${next(facts, retentionMs)}`,
+    );
   if (retentionBytes >= 0) {
     const { largestBytes } = facts;
-    const now = largestBytes === undefined ? '' : ` The largest has ${bytesText(largestBytes)} now.`;
-    sentences.push(`A partition that is larger than ${bytesText(retentionBytes)} loses its oldest records.${now}`);
+    const now = largestBytes === undefined ? '' : ` The largest has ${sizeText(largestBytes)} now.`;
+    sentences.push(`A partition that is larger than ${sizeText(retentionBytes)} loses its oldest records.${now}`);
   }
   return sentences;
 }
@@ -52,12 +55,12 @@ function next({ oldestMs, nowMs, recordCount }: CleanupFacts, retentionMs: numbe
 
 /** An age without seconds, so that the sentence changes rarely. */
 function ageText(ageMs: number): string {
-  return ageMs < MINUTE_MS ? 'less than a minute' : durationText(Math.floor(ageMs / MINUTE_MS) * MINUTE_MS);
+  return ageMs < MINUTE_MS ? 'less than a minute' : durationText(Math.floor(ageMs / MINUTE_MS) * MINUTE_MS, 'readable');
 }
 
 function compactionSentences({ config, hasClosedFiles }: CleanupFacts): string[] {
   const ratio = Math.round(Number(config('min.cleanable.dirty.ratio')) * 100);
-  const closes = `${durationText(Number(config('segment.ms')))} or at ${bytesText(Number(config('segment.bytes')))}`;
+  const closes = `${durationText(Number(config('segment.ms')), 'readable')} or at ${sizeText(Number(config('segment.bytes')))}`;
   return [
     `Compaction keeps only the newest record of each key. It begins when ${ratio} % of the closed files are new.`,
     hasClosedFiles === false

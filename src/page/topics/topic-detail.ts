@@ -10,9 +10,9 @@ import type { TopicConfig, TopicDetail } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
 import { cleanupSentences } from './cleanup.ts';
+import { readableValue } from './readable-value.ts';
 import type { TopicReaders } from './readers.ts';
 import { GrowthRates, readTopicStates, summaryOf, type TopicState } from './topic-state.ts';
-import { readableValue } from './units.ts';
 
 /** Sends the state of one topic to a browser whenever it changes. */
 export function followTopic(context: PageContext, readers: TopicReaders, name: string, stream: EventStream): void {

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { Fetcher } from '../../../src/client/consumer/fetcher.ts';
-import { parseDuration } from '../../../src/client/consumer/fetcher-config.ts';
+import { parseOffsetReset } from '../../../src/client/consumer/fetcher-config.ts';
 import { type FetchRequest, fetchRequest, fetchResponse } from '../../../src/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/messages/02-list-offsets.ts';
 import { BatchBuilder } from '../../../src/records/batch-builder.ts';
@@ -310,7 +310,9 @@ describe('positions', () => {
     ['-PT1H', undefined],
     ['1h', undefined],
   ])('a duration of %s', (text, ms) => {
-    expect(parseDuration(text)).toBe(ms);
+    const parse = () => parseOffsetReset(`by_duration:${text}`);
+    if (ms === undefined) expect(parse).toThrow('for configuration auto.offset.reset');
+    else expect(parse()).toEqual({ durationMs: ms });
   });
 });
 

@@ -2,9 +2,9 @@ import { signal, useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Finding, Hello } from '../../api.ts';
-import { ago } from '../format.ts';
 import { to } from '../route.ts';
 import { type Connection, otherPages } from '../server.ts';
+import { ago } from '../times.ts';
 
 /** A text with a button that copies it, e.g. a command for a terminal. */
 export function Copy({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count } from '../format.ts';
+import { count } from '../../../base/text/counts.ts';
 
 /** The name of a column, and how its cells look. `wide` ones are left out on narrow screens; `false` is no column. */
 type Column = string | readonly [name: string, look: 'number' | 'wide' | 'number wide'] | false;

@@ -1,11 +1,12 @@
 import type { Timer } from '../../../base/clock.ts';
+import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
 import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { counted, partitionsText } from '../../ottla/consume/introduction.ts';
+import { partitionsText } from '../../ottla/consume/introduction.ts';
 import type { RecordOrigin } from '../../shared/formatters/formatter.ts';
 import { siblingTool } from '../../shared/groups/sibling-tools.ts';
 import { wholeRanges } from '../../shared/records/offset-ranges.ts';
@@ -125,7 +126,7 @@ export class ShareNotes {
     if (lag > 0) {
       const lockSeconds = Number(config('share.record.lock.duration.ms')) / 1000;
       const duration = lockSeconds > 0 ? `; a lock lasts ${lockSeconds} s` : '';
-      return `waiting: ${counted(lag, 'record')} unfinished, but other members hold the locks${duration}`;
+      return `waiting: ${counted(lag, 'record', String)} unfinished, but other members hold the locks${duration}`;
     }
     if (this.#recordCount > 0) return undefined;
     if (ranges.every(({ from, to }) => from === to)) return 'waiting for the first record';

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { plural } from '../../../base/text/counts.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import {
   alterPartitionReassignments,
@@ -128,7 +129,7 @@ async function execute(run: ReassignRun): Promise<void> {
   );
   throwFailures('Error reassigning partition(s):', plan, results);
   if (line.output === 'text')
-    io.stdout.write(`Successfully started partition reassignment${plan.length === 1 ? '' : 's'} for ${names(plan)}\n`);
+    io.stdout.write(`Successfully started partition ${plural(plan.length, 'reassignment')} for ${names(plan)}\n`);
   await startDirectoryMoves(run, directoryMoves);
   if (line.output === 'json') {
     printJson(io, { before: JSON.parse(before), started: names(plan).split(','), directoryMoves });
@@ -191,11 +192,11 @@ async function cancel(run: ReassignRun): Promise<void> {
     const cancellations = running.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
     const results = await asExecution(alterPartitionReassignments(admin, cancellations));
     const failed = [...results.values()].filter((result) => result instanceof KafkaError).length;
-    throwFailures(`Error cancelling partition reassignment${failed === 1 ? '' : 's'} for:`, running, results);
+    throwFailures(`Error cancelling partition ${plural(failed, 'reassignment')} for:`, running, results);
   }
   const cancelled = running.length === 0 ? [] : names(running).split(',');
   if (line.output === 'text') {
-    const done = `Successfully cancelled partition reassignment${running.length === 1 ? '' : 's'} for: ${cancelled.join(',')}\n`;
+    const done = `Successfully cancelled partition ${plural(running.length, 'reassignment')} for: ${cancelled.join(',')}\n`;
     io.stdout.write(running.length > 0 ? done : 'None of the specified partition reassignments are active.\n');
   }
   // A move is cancelled by a new move to the replica's present directory.

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { plural } from '../../../base/text/counts.ts';
 import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/cluster/cluster.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
@@ -145,7 +146,7 @@ export async function startDirectoryMoves(
     if (pending.length === 0) return;
     if (io.clock.nowMs() >= deadlineMs) {
       const names = pending.map(replicaName).join(',');
-      const what = `log directory move${pending.length === 1 ? '' : 's'}`;
+      const what = `log directory ${plural(pending.length, 'move')}`;
       throw new ToolExit(1, { stdout: `Timed out before ${what} could be started for: ${names}\n` });
     }
     await admin.sleep(RETRY_MS);

@@ -1,3 +1,4 @@
+import { plural } from '../../../base/text/counts.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import {
   type AlterConfigOp,
@@ -57,13 +58,13 @@ export async function clearThrottles(
   const printText = (text: string) => {
     if (line.output === 'text') io.stdout.write(text);
   };
-  printText(`Clearing broker-level throttles on broker${brokers.length === 1 ? '' : 's'} ${brokers.join(',')}\n`);
+  printText(`Clearing broker-level throttles on ${plural(brokers.length, 'broker')} ${brokers.join(',')}\n`);
   const rates = removal(LEADER_RATE, FOLLOWER_RATE, LOG_DIRS_RATE);
   await apply(
     admin,
     brokers.map((id) => ({ type: ConfigResourceType.BROKER, name: String(id), configs: rates })),
   );
-  printText(`Clearing topic-level throttles on topic${topics.length === 1 ? '' : 's'} ${topics.join(',')}\n`);
+  printText(`Clearing topic-level throttles on ${plural(topics.length, 'topic')} ${topics.join(',')}\n`);
   const replicas = removal(LEADER_REPLICAS, FOLLOWER_REPLICAS);
   await apply(
     admin,

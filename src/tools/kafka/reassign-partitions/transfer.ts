@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { counted } from '../../../base/text/counts.ts';
 import { describeCluster, describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/cluster.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { partitionName } from '../../../client/index.ts';
@@ -104,6 +105,6 @@ export async function tellTransfer(
   const { replicas, arrivedBytes, totalBytes } = transfer;
   const power = Math.min(UNITS.length - 1, Math.max(0, Math.floor(Math.log10(totalBytes / 10) / 3)));
   const inUnit = (bytes: number) => Math.floor(bytes / 1000 ** power);
-  const what = `Moving ${replicas} replica${replicas === 1 ? '' : 's'}`;
+  const what = `Moving ${counted(replicas, 'replica', String)}`;
   await tellProgress(io, { what, unit: UNITS[power] ?? '', total: inUnit(totalBytes) }, inUnit(arrivedBytes));
 }

@@ -1,6 +1,6 @@
+import { count, counted } from '../../../base/text/counts.ts';
 import type { GroupDescription } from '../../../client/admin/groups/list-groups.ts';
 import { partitionName } from '../../../client/types.ts';
-import { count, counted } from '../../../doctor/words.ts';
 import type { ExplainedDeliveries } from '../../../page/api.ts';
 import type { GroupsContext } from '../../shared/groups/context.ts';
 import { draw, terminalTable } from '../../shared/terminal/terminal.ts';

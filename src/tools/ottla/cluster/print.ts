@@ -1,3 +1,4 @@
+import { counted } from '../../../base/text/counts.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import type { NodeSpec } from '../../../cluster/layout.ts';
@@ -58,7 +59,7 @@ export function startedText(cluster: Cluster, wasRunning: boolean): string {
   const where = `${what} on ${cluster.bootstrapServers} (data in ${cluster.layout.directory})`;
   const wayIn = wayInto(cluster);
   const protection = wayIn === undefined ? '' : `${protectionText(wayIn)}\n`;
-  return `ottla: cluster of ${count} ${count === 1 ? 'broker' : 'brokers'} ${where}\n${protection}${pageText(cluster)}`;
+  return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${pageText(cluster)}`;
 }
 
 /** The address of the page, which every broker serves unless the user turned it off. */

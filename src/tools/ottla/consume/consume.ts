@@ -1,3 +1,4 @@
+import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import type { ClientEnvironment, LogEvent } from '../../../client/environment.ts';
@@ -91,7 +92,7 @@ export async function consume(topics: readonly string[], options: ConsumeOptions
 }
 
 function countText(count: number): string {
-  return count === 1 ? '1 record' : `${count} records`;
+  return counted(count, 'record', String);
 }
 
 /** Short intervals: members notice changes in the group sooner, and fewer records are read again when the broker fails. */

@@ -1,3 +1,4 @@
+import { counted, plural } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { TopicPartition } from '../../../client/index.ts';
 import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
@@ -5,10 +6,6 @@ import type { ConsumeOptions } from './options.ts';
 
 /** Above this number of records, the introduction suggests a way to see fewer. */
 const MANY_RECORDS = 50;
-
-export function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
-}
 
 function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: number): string {
   if (group !== undefined) return `those that the group ${safeLine(group)} has not read`;
@@ -35,7 +32,7 @@ export function introduction(
   hasTransactions: boolean,
 ): string {
   const recordCount = whole.reduce((sum, { from, to }) => sum + to - from, 0);
-  const size = `${counted(whole.length, 'partition')}, ${hasTransactions ? 'at most ' : ''}${counted(recordCount, 'record')}`;
+  const size = `${counted(whole.length, 'partition', String)}, ${hasTransactions ? 'at most ' : ''}${counted(recordCount, 'record', String)}`;
   const isEnding = options.exit === true || options.until !== undefined || options.max !== undefined;
   const isNewOnly = options.tail === 0 || options.offset?.kind === 'end';
   const end = isNewOnly ? '; Ctrl-C ends' : ', then what arrives; Ctrl-C ends';
@@ -57,7 +54,7 @@ export function partitionsText(owned: readonly TopicPartition[]): string {
   for (const { topic, partition } of owned) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
   const texts = [...byTopic].map(([topic, partitions]) => {
     const sorted = partitions.sort((a, b) => a - b);
-    return `${sorted.length === 1 ? 'partition' : 'partitions'} ${sorted.join(', ')} of ${topic}`;
+    return `${plural(sorted.length, 'partition')} ${sorted.join(', ')} of ${topic}`;
   });
   return texts.join(', ');
 }

@@ -1,5 +1,6 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { counted } from '../../../base/text/counts.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { Producer } from '../../../client/producer/producer.ts';
@@ -263,7 +264,7 @@ class Sending {
     const chalk = await loadChalk();
     if (this.#topic !== undefined) {
       const count = await this.#connect(this.#topic);
-      const size = count === 1 ? '1 partition' : `${count} partitions`;
+      const size = counted(count, 'partition', String);
       const form = this.#options.schema === undefined ? '' : ' is JSON and';
       // Before the first line is typed: one plain line is enough to stop readers that expect the schema.
       if (this.#options.schema === undefined) {
@@ -369,7 +370,7 @@ class Sending {
     const { partition = recordPartition } = this.#options;
     if (partition === 'any' || partition === undefined) return undefined;
     if (partition < count) return partition;
-    const size = count === 1 ? '1 partition' : `${count} partitions`;
+    const size = counted(count, 'partition', String);
     throw new RecordFormatError(
       `it belongs to partition ${partition}, and ${topic} has ${size}; --partition any chooses one`,
     );

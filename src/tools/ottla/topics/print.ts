@@ -1,42 +1,15 @@
+import { durationText } from '../../../base/text/durations.ts';
+import { sizeText } from '../../../base/text/sizes.ts';
 import type { TopicOverview, TopicReader } from '../../../inspect/topic-overview.ts';
 import { terminalTable } from '../../shared/terminal/terminal.ts';
 
-const UNITS = [
-  [1e12, 'TB'],
-  [1e9, 'GB'],
-  [1e6, 'MB'],
-  [1e3, 'KB'],
-] as const;
-const DURATIONS = [
-  [86_400_000, 'day'],
-  [3_600_000, 'hour'],
-  [60_000, 'minute'],
-  [1000, 'second'],
-] as const;
 const MOST_READERS = 3;
-
-/** Formats a size: `1.2 MB`. */
-export function sizeText(bytes: number): string {
-  for (const [unit, name] of UNITS) {
-    if (bytes < unit) continue;
-    const value = bytes / unit;
-    return `${value < 10 ? Math.floor(value * 10) / 10 : Math.floor(value)} ${name}`;
-  }
-  return `${bytes} B`;
-}
-
-/** Formats a duration in its largest whole unit: `7 days`, `90 minutes`. */
-export function durationText(ms: number): string {
-  const [unit, name] = DURATIONS.find(([unitMs]) => ms >= unitMs && ms % unitMs === 0) ?? [1, 'ms'];
-  const count = ms / unit;
-  return `${count} ${name}${count === 1 || name === 'ms' ? '' : 's'}`;
-}
 
 /** Describes the retention: `7 days`, `compacted`, `7 days or 1 GB a partition`. */
 export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: TopicOverview): string {
   const limits = [
-    ...(retentionMs >= 0 ? [durationText(retentionMs)] : []),
-    ...(retentionBytes >= 0 ? [`${sizeText(retentionBytes)} a partition`] : []),
+    ...(retentionMs >= 0 ? [durationText(retentionMs, 'exact')] : []),
+    ...(retentionBytes >= 0 ? [`${sizeText(retentionBytes, 'down')} a partition`] : []),
   ];
   const deletes = cleanupPolicy.includes('delete');
   const parts = [
@@ -70,7 +43,7 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
     topic.topic,
     String(topic.partitions),
     String(topic.records ?? '-'),
-    topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes),
+    topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes, 'down'),
     retentionText(topic),
     readersText(topic.readBy),
   ]);

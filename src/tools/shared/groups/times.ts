@@ -1,4 +1,4 @@
-import { parseIsoDuration } from '../../../base/iso-duration.ts';
+import { parseIsoDuration } from '../../../base/text/durations.ts';
 
 /** A time that cannot be read. `exception` is the class that Kafka's tool throws. */
 export class TimeFormatError extends Error {

@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
 import type { SingleBar } from 'cli-progress';
+import { count } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ToolIo, ToolOutput } from '../tool.ts';
 
@@ -67,7 +68,7 @@ export async function tellProgress(
   const done = value / total;
   const columns = Math.floor(done * BAR_COLUMNS);
   const bar = DONE.repeat(columns) + LEFT.repeat(BAR_COLUMNS - columns);
-  const counts = `${numberText(value)} of ${numberText(total)} ${unit}`;
+  const counts = `${count(value)} of ${count(total)} ${unit}`;
   io.stderr.write(`${what} ${bar} ${Math.floor(done * 100)}%, ${counts}\n`);
 }
 
@@ -139,7 +140,7 @@ class TerminalProgress implements Progress {
       format: safeLine(formatOf(this.#options)),
       stream: this.#stream(),
       barsize: BAR_COLUMNS,
-      formatValue: (value, _options, type) => (type === 'percentage' ? String(value) : numberText(value)),
+      formatValue: (value, _options, type) => (type === 'percentage' ? String(value) : count(value)),
       barCompleteChar: DONE,
       barIncompleteChar: LEFT,
       fps: FRAMES_PER_SECOND,
@@ -154,7 +155,7 @@ class TerminalProgress implements Progress {
 
   #payload(): { rate: string } {
     const seconds = (this.#io.clock.monotonicMs() - this.#startMs) / 1000;
-    return { rate: numberText(Math.round(this.#value / Math.max(seconds, 0.001))) };
+    return { rate: count(Math.round(this.#value / Math.max(seconds, 0.001))) };
   }
 
   /** Stderr in the form that cli-progress needs. */
@@ -169,8 +170,4 @@ class TerminalProgress implements Progress {
     });
     return Object.assign(stream, { isTTY: true, columns });
   }
-}
-
-function numberText(value: number): string {
-  return value.toLocaleString('en');
 }

@@ -1,9 +1,11 @@
 /** Goal: `ottla topics` gives an overview of the topics, and empties a topic without disturbing its readers. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { durationText } from '../../../../src/base/text/durations.ts';
+import { sizeText } from '../../../../src/base/text/sizes.ts';
 import { tool as consumer } from '../../../../src/tools/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/tools/kafka/console-producer/command.ts';
 import { tool as topics } from '../../../../src/tools/ottla/topics/command.ts';
-import { durationText, retentionText, sizeText } from '../../../../src/tools/ottla/topics/print.ts';
+import { retentionText } from '../../../../src/tools/ottla/topics/print.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 
 let bench: ToolBench;
@@ -60,8 +62,19 @@ test('empty deletes the existing records; offsets continue', async () => {
 });
 
 test('sizes, durations and retention are written for people', () => {
-  expect([0, 999, 1234, 12_345_678, 5e12].map(sizeText)).toEqual(['0 B', '999 B', '1.2 KB', '12 MB', '5 TB']);
-  expect([1, 1000, 5_400_000, 604_800_000].map(durationText)).toEqual(['1 ms', '1 second', '90 minutes', '7 days']);
+  expect([0, 999, 1234, 12_345_678, 5e12].map((size) => sizeText(size, 'down'))).toEqual([
+    '0 B',
+    '999 B',
+    '1.2 KB',
+    '12 MB',
+    '5 TB',
+  ]);
+  expect([1, 1000, 5_400_000, 604_800_000].map((ms) => durationText(ms, 'exact'))).toEqual([
+    '1 ms',
+    '1 second',
+    '90 minutes',
+    '7 days',
+  ]);
   const kept = (cleanupPolicy: string, retentionMs: number, retentionBytes: number) =>
     retentionText({
       ...{ topic: '', partitions: 1, records: 0, sizeBytes: 0, readBy: [] },

@@ -1,10 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { count, counted } from '../../../../base/text/counts.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../../api.ts';
-import { bytes, count, counted, exactTime } from '../../format.ts';
 import { Copy, Lost, Search } from '../../parts/basics.tsx';
 import { query, setQuery, to } from '../../route.ts';
 import { useLive } from '../../server.ts';
+import { exactTime } from '../../times.ts';
 import { clientName, libraryText } from './clients.tsx';
 
 const MAX_KEPT = 1000;
@@ -172,7 +174,7 @@ function Request({ request, onOpen }: { readonly request: WireRequest; readonly 
       </summary>
       {isOpen.value && (
         <div class="exchange">
-          <Message title={`Request, version ${version}, ${bytes(sizeBytes)}`} content={request.request} />
+          <Message title={`Request, version ${version}, ${sizeText(sizeBytes)}`} content={request.request} />
           <Message title="Answer" content={request.response} />
         </div>
       )}

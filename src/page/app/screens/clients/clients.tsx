@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { count } from '../../../../base/text/counts.ts';
 import type { ClientSummary, ClientsEvent, Hello } from '../../../api.ts';
-import { count } from '../../format.ts';
 import { Ago, Command, Lost, OtherPages, Search } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
 import { parts, query, setQuery, to } from '../../route.ts';

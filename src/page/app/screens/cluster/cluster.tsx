@@ -1,11 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { counted } from '../../../../base/text/counts.ts';
 import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, Hello } from '../../../api.ts';
-import { counted, exactTime, time } from '../../format.ts';
 import { Command } from '../../parts/basics.tsx';
 import { ReplicaCells, TableHead } from '../../parts/table.tsx';
 import { query, setQuery } from '../../route.ts';
 import { useAnswer, useLive } from '../../server.ts';
+import { exactTime, time } from '../../times.ts';
 import { Nodes, OtherPages } from './nodes.tsx';
 
 const MAX_EVENTS = 500;

@@ -1,3 +1,4 @@
+import { plural } from '../../../../base/text/counts.ts';
 import type { ClusterNode, NodeCommand } from '../../../api.ts';
 
 /** The actions after which a controller does not take part, each with the button that ends that. */
@@ -27,7 +28,7 @@ export function majorityWarning(
   const reason =
     left === 0
       ? `Node ${id} is the only controller.`
-      : `Then only ${left} of ${controllers.length} controllers ${left === 1 ? 'is' : 'are'} left, and ${needed} are needed.`;
+      : `Then only ${left} of ${controllers.length} controllers ${plural(left, 'is', 'are')} left, and ${needed} are needed.`;
   const effect = 'Until it is back, no topic, leader or config can change, and pages may show old data.';
   return `${reason} ${effect} To end this, press ${wayBack}, or run your command ottla cluster start again.`;
 }

@@ -1,8 +1,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { messageOf } from '../../../../base/errors.ts';
+import { count } from '../../../../base/text/counts.ts';
 import type { ClusterNode, ClusterView, Hello, NodeCommand } from '../../../api.ts';
-import { count } from '../../format.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { TableHead } from '../../parts/table.tsx';
 import { request } from '../../server.ts';

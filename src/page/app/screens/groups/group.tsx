@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { count, counted } from '../../../../base/text/counts.ts';
 import type {
   Diagnosis,
   GroupDetail,
@@ -10,7 +11,6 @@ import type {
   TimelineEvent,
 } from '../../../api.ts';
 import { memberName } from '../../../groups/member-name.ts';
-import { count, counted } from '../../format.ts';
 import { Ago, Command, Findings, Lost, OtherPages } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { TableHead, useFirst } from '../../parts/table.tsx';

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
+import { count } from '../../../../base/text/counts.ts';
 import type { ExplainedDeliveries, GroupDetail } from '../../../api.ts';
-import { count } from '../../format.ts';
 import { TableHead, useFirst } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
 

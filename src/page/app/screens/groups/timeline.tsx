@@ -1,10 +1,11 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { counted } from '../../../../base/text/counts.ts';
 import type { GroupEvent } from '../../../api.ts';
 import { memberName } from '../../../groups/member-name.ts';
-import { counted, exactTime, time } from '../../format.ts';
 import { useFirst } from '../../parts/table.tsx';
+import { exactTime, time } from '../../times.ts';
 
 /** Events that follow each other faster belong to one moment, such as a rebalance. */
 const MOMENT_MS = 1000;

@@ -1,8 +1,9 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { count } from '../../../../base/text/counts.ts';
 import { type JsonMember, jsonMembers, unquoted } from '../../../../base/text/json-members.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Content } from '../../../api.ts';
-import { bytes, count } from '../../format.ts';
 import { query, setQuery, to } from '../../route.ts';
 
 /** Members that are shown at first, and with each click on "more". */
@@ -115,7 +116,7 @@ export function ContentView({ content }: { readonly content: Content }): JSX.Ele
         <h2>Value</h2>
         <span class="faint">
           {NAMES[format] ?? format}
-          {message !== undefined && ` ${message}`}, {bytes(sizeBytes)}
+          {message !== undefined && ` ${message}`}, {sizeText(sizeBytes)}
         </span>
         {schema !== null && (
           <a href={`${to('schema-registry', schema.subject ?? '')}?version=${schema.version}`}>

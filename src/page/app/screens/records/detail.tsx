@@ -1,12 +1,14 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { count, counted } from '../../../../base/text/counts.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { RecordDetail, RecordReader, RecordTransaction, TransactionState } from '../../../api.ts';
-import { ago, bytes, count, counted, exactTime } from '../../format.ts';
 import { useKeys } from '../../keys.ts';
 import { Copy } from '../../parts/basics.tsx';
 import { go, to } from '../../route.ts';
 import { useAnswer } from '../../server.ts';
+import { ago, exactTime } from '../../times.ts';
 import { ContentView, textOf } from './content.tsx';
 import { RecordForm } from './form.tsx';
 
@@ -226,7 +228,7 @@ function batchText({ batch }: RecordDetail): string {
   const { recordCount, sizeBytes, codec, producerId, producerEpoch, sequence, isTransactional, leaderEpoch } = batch;
   const texts = [
     recordCount === 1 ? 'Alone in its batch' : `In a batch of ${count(recordCount)} records`,
-    `${bytes(sizeBytes)}, ${codec === 'none' ? 'not compressed' : `compressed with ${codec}`}`,
+    `${sizeText(sizeBytes)}, ${codec === 'none' ? 'not compressed' : `compressed with ${codec}`}`,
   ];
   if (producerId >= 0) texts.push(`producer id ${producerId}, epoch ${producerEpoch}, sequence ${sequence}`);
   if (isTransactional) texts.push('part of a transaction');

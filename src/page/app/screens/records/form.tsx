@@ -2,8 +2,8 @@ import { type Signal, signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { messageOf } from '../../../../base/errors.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Content, NewContent, NewRecord, RecordDetail, RecordPlace } from '../../../api.ts';
-import { bytes } from '../../format.ts';
 import { Dialog } from '../../parts/basics.tsx';
 import { go, to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
@@ -263,7 +263,7 @@ function ContentField({ label, draft, original, schema, rows }: ContentFieldProp
       {isFixed ? (
         <p class="tools">
           <span class="faint">
-            {bytes(original?.sizeBytes ?? 0)} are sent unchanged{original?.schema != null && ', with their schema'}
+            {sizeText(original?.sizeBytes ?? 0)} are sent unchanged{original?.schema != null && ', with their schema'}
           </span>
           <button
             type="button"

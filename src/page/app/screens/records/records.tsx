@@ -1,12 +1,14 @@
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { count, counted } from '../../../../base/text/counts.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Hello, RecordSummary } from '../../../api.ts';
-import { bytes, count, counted, time } from '../../format.ts';
 import { useKeys } from '../../keys.ts';
 import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
 import { go, parts, query, setQuery, to } from '../../route.ts';
+import { time } from '../../times.ts';
 import { RecordDetails } from './detail.tsx';
 import { RecordForm } from './form.tsx';
 import { keyOf, type RecordList, useRecords } from './state.ts';
@@ -164,7 +166,7 @@ function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew
         {transaction?.state === 'aborted' && <span class="badge transaction">aborted</span>}
         {value ?? <span class="faint">no value</span>}
       </span>
-      <span class="number faint record-size">{bytes(sizeBytes)}</span>
+      <span class="number faint record-size">{sizeText(sizeBytes)}</span>
     </>
   );
 }

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
+import { counted } from '../../../../base/text/counts.ts';
 import type { Hello } from '../../../api.ts';
-import { counted } from '../../format.ts';
 import { Command, Failed, Search } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
 import { parts, query, setQuery, to } from '../../route.ts';

@@ -1,5 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { parseDuration } from '../../../../base/text/durations.ts';
+import { parseSize } from '../../../../base/text/sizes.ts';
 import type { TopicConfig, TopicDetail } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { TableHead, useFirst } from '../../parts/table.tsx';
@@ -62,28 +64,11 @@ export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element
   );
 }
 
-type Units = readonly (readonly [RegExp, number])[];
-
-const TIMES: Units = [
-  [/^ms$/, 1],
-  [/^s(?:ec(?:ond)?s?)?$/, 1000],
-  [/^m(?:in(?:ute)?s?)?$/, 60_000],
-  [/^h(?:ours?)?$/, 3_600_000],
-  [/^d(?:ays?)?$/, 86_400_000],
-  [/^w(?:eeks?)?$/, 604_800_000],
-];
-const SIZES: Units = [
-  [/^kb?$/, 1000],
-  [/^mb?$/, 1_000_000],
-  [/^gb?$/, 1_000_000_000],
-];
-
 /** Kafka takes plain numbers. People may write `1 hour` for milliseconds and `100 MB` for bytes. */
 function plainValue(name: string, text: string): string {
-  const [, number = '', word = ''] = /^\s*([\d.]+)\s*([a-z]+)\s*$/i.exec(text) ?? [];
-  const units = name.endsWith('.ms') ? TIMES : name.endsWith('.bytes') ? SIZES : [];
-  const unit = units.find(([pattern]) => pattern.test(word.toLowerCase()));
-  return unit === undefined ? text : String(Math.round(Number(number) * unit[1]));
+  const parse = name.endsWith('.ms') ? parseDuration : name.endsWith('.bytes') ? parseSize : undefined;
+  const value = parse?.(text.toLowerCase());
+  return value === undefined ? text : String(Math.round(value));
 }
 
 function ConfigDialog(props: {

@@ -1,7 +1,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { count, counted } from '../../../../base/text/counts.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { TopicDetail, TopicPartitionDetail } from '../../../api.ts';
-import { bytes, count, counted } from '../../format.ts';
 import { Lost } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { ReplicaCells, TableHead, useFirst } from '../../parts/table.tsx';
@@ -53,7 +54,7 @@ export function Topic({ name }: { readonly name: string }): JSX.Element {
 function Facts({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const facts = [
     counted(topic.recordCount, 'record'),
-    topic.sizeBytes === null ? '' : bytes(topic.sizeBytes),
+    topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes),
     topic.recordsPerSecond > 0 ? `${count(topic.recordsPerSecond)} new per second` : '',
   ];
   const problem = trouble(topic);
@@ -183,7 +184,7 @@ function Partitions({ partitions }: { readonly partitions: readonly TopicPartiti
               <td class="number wide">{count(startOffset)}</td>
               <td class="number wide">{count(endOffset)}</td>
               <td class="number">{count(endOffset - startOffset)}</td>
-              <td class="number wide">{sizeBytes === null ? '' : bytes(sizeBytes)}</td>
+              <td class="number wide">{sizeBytes === null ? '' : sizeText(sizeBytes)}</td>
             </tr>
           ))}
         </tbody>

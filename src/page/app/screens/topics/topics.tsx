@@ -1,7 +1,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { count } from '../../../../base/text/counts.ts';
+import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../../api.ts';
-import { bytes, count } from '../../format.ts';
 import { useKeys } from '../../keys.ts';
 import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
@@ -120,7 +121,7 @@ function topicCells(topic: TopicSummary): JSX.Element {
       </span>
       <span class="number wide">{count(topic.partitionCount)}</span>
       <span class="number">{count(topic.recordCount)}</span>
-      <span class="number">{topic.sizeBytes === null ? '' : bytes(topic.sizeBytes)}</span>
+      <span class="number">{topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes)}</span>
       <span class="number wide">{topic.recordsPerSecond === 0 ? '' : count(topic.recordsPerSecond)}</span>
       <span class="faint wide" title={topic.groups.join(', ')}>
         {topic.groups.join(', ')}

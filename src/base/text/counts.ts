@@ -1,0 +1,19 @@
+/** Numbers and plurals for people. The browser uses this, too. */
+
+/** `12,345`, with at most one decimal. Not by Intl: its tables take a browser a tenth of a second to load. */
+export function count(value: number): string {
+  return String(Math.round(value * 10) / 10).replaceAll(/\B(?=(?:\d{3})+(?!\d))/g, ',');
+}
+
+/** The form of a word that fits a number: `plural(n, 'record')`, `plural(n, 'is', 'are')`. */
+export function plural(value: number, one: string, several = `${one}s`): string {
+  return value === 1 ? one : several;
+}
+
+/**
+ * `1 record`, `12,345 records`
+ * @param format `String` gives `12345 records`
+ */
+export function counted(value: number, noun: string, format: (value: number) => string = count): string {
+  return `${format(value)} ${plural(value, noun)}`;
+}

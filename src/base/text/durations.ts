@@ -1,0 +1,81 @@
+/** Durations as people read and type them, and as ISO 8601. The browser uses this, too. */
+import { counted } from './counts.ts';
+
+const SECOND = { ms: 1000, name: 'second', short: 's' };
+/** The units of printed durations, the largest first. */
+const UNITS = [
+  { ms: 86_400_000, name: 'day', short: 'days' },
+  { ms: 3_600_000, name: 'hour', short: 'h' },
+  { ms: 60_000, name: 'minute', short: 'min' },
+  SECOND,
+];
+/** The largest count in which a person still sees the length of a time. */
+const MAX_READABLE_COUNT = 120;
+
+/**
+ * A duration in one unit. A rounded one has the largest unit that it holds twice.
+ * @param style `rounded` (`3 hours`) and `short` (`3 h`) are for elapsed times and go down to seconds. `exact` (`10081 minutes`) and
+ *   `readable` (`90 minutes`, but `7 days`) are for settings and go down to `250 ms`.
+ */
+export function durationText(
+  durationMs: number,
+  style: 'rounded' | 'short' | 'readable' | 'exact' = 'rounded',
+): string {
+  if (style === 'rounded' || style === 'short') {
+    const ms = Math.max(0, Math.round(durationMs / 1000)) * 1000;
+    const unit = UNITS.find((candidate) => ms >= 2 * candidate.ms) ?? SECOND;
+    const value = Math.round(ms / unit.ms);
+    return style === 'short' ? `${value} ${unit.short}` : counted(value, unit.name);
+  }
+  const fitting = UNITS.filter(({ ms }) => durationMs >= ms);
+  const whole = fitting.find(({ ms }) => durationMs % ms === 0);
+  const isExact = style === 'exact' || (whole !== undefined && durationMs / whole.ms <= MAX_READABLE_COUNT);
+  const unit = isExact ? whole : (fitting.find(({ ms }) => durationMs >= 2 * ms) ?? fitting[0]);
+  return unit === undefined
+    ? `${Math.round(durationMs)} ms`
+    : counted(Math.round(durationMs / unit.ms), unit.name, String);
+}
+
+const TYPED_UNITS: readonly (readonly [RegExp, number])[] = [
+  [/^ms$/, 1],
+  [/^s(?:ec(?:ond)?s?)?$/, 1000],
+  [/^m(?:in(?:ute)?s?)?$/, 60_000],
+  [/^h(?:ours?)?$/, 3_600_000],
+  [/^d(?:ays?)?$/, 86_400_000],
+  [/^w(?:eeks?)?$/, 604_800_000],
+];
+
+/** Converts a duration with units, such as `10m`, `1h30m` or `2 days`, to ms; undefined for any other text. */
+export function parseDuration(text: string): number | undefined {
+  let rest = text.trim();
+  let durationMs = 0;
+  do {
+    const [term = '', number, word = ''] = /^(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)\s*/.exec(rest) ?? [];
+    const unitMs = TYPED_UNITS.find(([pattern]) => pattern.test(word))?.[1];
+    if (unitMs === undefined) return undefined;
+    durationMs += Number(number) * unitMs;
+    rest = rest.slice(term.length);
+  } while (rest !== '');
+  return durationMs;
+}
+
+const ISO_DURATION =
+  /^([-+]?)P(?:([-+]?\d+)D)?(T(?:([-+]?\d+)H)?(?:([-+]?\d+)M)?(?:([-+]?\d+)(?:[.,](\d{0,9}))?S)?)?$/i;
+
+/** Converts an ISO-8601 duration `PnDTnHnMn.nS` to milliseconds, like Java's Duration.parse. Undefined when it is invalid. */
+export function parseIsoDuration(text: string): number | undefined {
+  const match = ISO_DURATION.exec(text);
+  const [, sign, days, timePart, hours, minutes, seconds, fraction] = match ?? [];
+  const hasTime = hours !== undefined || minutes !== undefined || seconds !== undefined;
+  if (match === null || (timePart !== undefined && !hasTime) || (days === undefined && !hasTime)) {
+    return undefined;
+  }
+  const fractionMs = Number(`0.${fraction === undefined || fraction === '' ? '0' : fraction}`) * 1000;
+  const wholeMs =
+    Number(days ?? 0) * 86_400_000 +
+    Number(hours ?? 0) * 3_600_000 +
+    Number(minutes ?? 0) * 60_000 +
+    Number(seconds ?? 0) * 1000;
+  const totalMs = wholeMs + (seconds?.startsWith('-') === true ? -fractionMs : fractionMs);
+  return sign === '-' ? -totalMs : totalMs;
+}

@@ -1,0 +1,76 @@
+/** Goal: sizes, durations and counts are printed and read in one way, in each of their styles. */
+import { expect, test } from 'vitest';
+import { count, counted, plural } from '../../src/base/text/counts.ts';
+import { durationText, parseDuration, parseIsoDuration } from '../../src/base/text/durations.ts';
+import { parseMoment } from '../../src/base/text/moments.ts';
+import { parseSize, sizeText } from '../../src/base/text/sizes.ts';
+import { duration } from '../../src/tools/shared/options/duration.ts';
+
+test('counts have commas, and their nouns fit', () => {
+  expect([0, 999, 1000, -1234, 1_234_567.89].map(count)).toEqual(['0', '999', '1,000', '-1,234', '1,234,567.9']);
+  expect([0, 1, 2000].map((value) => counted(value, 'record'))).toEqual(['0 records', '1 record', '2,000 records']);
+  expect(counted(2000, 'record', String)).toBe('2000 records');
+  expect([1, 2].map((value) => plural(value, 'is', 'are'))).toEqual(['is', 'are']);
+});
+
+test.each([
+  [999, '999 B', '999 B'],
+  [1000, '1.0 KB', '1 KB'],
+  [1_073_741_824, '1.1 GB', '1 GB'],
+  [12_600_000, '13 MB', '12 MB'],
+  [2e15, '2.0 PB', '2 PB'],
+])('%i bytes are %s, or %s', (sizeBytes, nearest, down) => {
+  expect([sizeText(sizeBytes), sizeText(sizeBytes, 'down')]).toEqual([nearest, down]);
+});
+
+test.each([
+  [250, '0 seconds', '0 s', '250 ms', '250 ms'],
+  [60_000, '60 seconds', '60 s', '1 minute', '1 minute'],
+  [119_600, '2 minutes', '2 min', '120 seconds', '119600 ms'],
+  [5_400_000, '90 minutes', '90 min', '90 minutes', '90 minutes'],
+  [86_400_000, '24 hours', '24 h', '1 day', '1 day'],
+  [604_860_000, '7 days', '7 days', '7 days', '10081 minutes'],
+])('%i ms in each style', (durationMs, ...texts) => {
+  const styles = ['rounded', 'short', 'readable', 'exact'] as const;
+  expect(styles.map((style) => durationText(durationMs, style))).toEqual(texts);
+});
+
+test.each([
+  ['500ms', 500],
+  ['10m', 600_000],
+  ['1h30m', 5_400_000],
+  ['1.5h', 5_400_000],
+  ['90min', 5_400_000],
+  ['2w', 1_209_600_000],
+])('%s is a duration for an option and for a moment', (text, durationMs) => {
+  expect([parseDuration(text), duration(text), parseMoment(text, 0)]).toEqual([durationMs, durationMs, -durationMs]);
+});
+
+test('a duration may have blanks and words, and an option takes a plain number for seconds', () => {
+  expect([' 1 hour 30 minutes ', '10 s', '.5 days'].map(parseDuration)).toEqual([5_400_000, 10_000, 43_200_000]);
+  expect(duration('2.5')).toBe(2500);
+});
+
+test.each(['', 'm', '1h30', '-5m', '1.2.3h', '1 month', '1M', '5x'])('%j is no duration', (text) => {
+  expect(parseDuration(text)).toBeUndefined();
+  expect(() => duration(text)).toThrow('It must be a duration');
+});
+
+test('ISO durations are read as in Java', () => {
+  const texts = ['P1DT1H', 'pt0,5s', '-PT1M', 'PT-1.5S', 'P', 'PT', 'P1DT', 'P1W'];
+  expect(texts.map((text) => parseIsoDuration(text) ?? 'no')).toEqual([
+    9e7,
+    500,
+    -60_000,
+    -1500,
+    'no',
+    'no',
+    'no',
+    'no',
+  ]);
+});
+
+test('a size needs a unit', () => {
+  const texts = ['100 MB', '1.5k', '2g', '7 b', '100', '1 MiB', 'kb'];
+  expect(texts.map((text) => parseSize(text) ?? 'no')).toEqual([1e8, 1500, 2e9, 7, 'no', 'no', 'no']);
+});
