@@ -85,13 +85,13 @@ const packagesStayOutside = {
 
 /** Parts of ottla that are loaded when they are first used, by their source files. Each is a bundle. */
 const LATE_PARTS = new Map([
-  [join(root, 'src/node/http/index.ts'), 'page'],
+  [join(root, 'src/node/http/service.ts'), 'http'],
   [join(root, 'src/node/http/site.ts'), 'site'],
   [join(root, 'src/registry/index.ts'), 'registry'],
 ]);
 
 /** The API loads these parts as files of their own, so that a test runner's `require` sees them. */
-const PARTS_WITH_FILES = ['page', 'registry'];
+const PARTS_WITH_FILES = ['http', 'registry'];
 
 /**
  * A dynamic import() of a part in LATE_PARTS loads its bundle.
@@ -100,7 +100,7 @@ const PARTS_WITH_FILES = ['page', 'registry'];
 const partsLoadLate = (importer) => ({
   name: 'parts-load-late',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /\/(?:index|site)\.ts$/ }, ({ path, resolveDir, kind }) => {
+    onResolve({ filter: /\/(?:index|service|site)\.ts$/ }, ({ path, resolveDir, kind }) => {
       const part = kind === 'dynamic-import' ? LATE_PARTS.get(resolve(resolveDir, path)) : undefined;
       return part === undefined ? undefined : { path: part, namespace: 'part' };
     });

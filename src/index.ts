@@ -16,7 +16,7 @@ export type { Logger } from './base/logger.ts';
 export { ClusterError, type NodeRole } from './cluster/layout.ts';
 export type { NodeState } from './cluster/processes/node-process.ts';
 export type { ClusterNode, ClusterTopic } from './cluster/running-cluster.ts';
-export type { FaultOptions } from './testing/faults.ts';
+export type { FaultOptions } from './node/faults.ts';
 export type { GroupExpectation } from './testing/group-expectation.ts';
 export type { ClearOptions } from './testing/options.ts';
 export type { Content, RecordToWrite, StoredRecord } from './testing/records.ts';

@@ -28,8 +28,14 @@ export interface BrokerView {
   readonly clusterId: string;
   /** `host:port` for clients on this machine; on a node that is only a controller, that of its controller listener. */
   readonly bootstrapServers: string;
-  /** The port of a listener. Default: the first broker listener, or the first listener if there is none. */
+  /** The port of a listener. Default: that of {@link firstListener}. */
   port(listenerName?: string): number;
+  /** The first broker listener, or the first listener if there is none. */
+  readonly firstListener: NodeConfig['listeners'][number];
+  /** `host:port` of a listener for clients on this machine. */
+  addressOf(listener: NodeConfig['listeners'][number]): string;
+  /** True when clients need a login, TLS or permissions on any broker listener. */
+  readonly isSecured: boolean;
 
   /** The committed metadata of the cluster. They change between two turns of the event loop. */
   readonly metadata: MetadataReader;
@@ -37,6 +43,8 @@ export interface BrokerView {
   metadataOffset(): number;
   onMetadataChange(listener: (changes: MetadataChanges) => void): void;
   quorum(): QuorumStatus;
+  /** The id of the controller that leads the cluster, as far as this node knows; undefined while there is none. */
+  activeController(): number | undefined;
   hasAcls(): boolean;
 
   /** The data folders that have not failed, with that of the metadata log. */

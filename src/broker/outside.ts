@@ -11,16 +11,23 @@ import { ownConnection } from './peers/broker-channel.ts';
 export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
   const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = parts;
   const { node, clusterId, loader, image } = context;
-  const port = (name = firstListener(node.listeners).name): number => listeners.portOf(name);
+  const first = firstListener(node.listeners);
+  const port = (name = first.name): number => listeners.portOf(name);
   return {
     node,
     clusterId,
-    bootstrapServers: clientAddress(firstListener(node.listeners), port),
+    bootstrapServers: clientAddress(first, port),
     port,
+    firstListener: first,
+    addressOf: (listener) => clientAddress(listener, port),
+    isSecured:
+      authorizer !== undefined ||
+      node.listeners.some(({ type, securityProtocol }) => type === 'broker' && securityProtocol !== 'PLAINTEXT'),
     metadata: image,
     metadataOffset: () => loader.lastAppliedOffset,
     onMetadataChange: (listener) => loader.addPublisher((_, changes) => listener(changes)),
     quorum: () => raft.status,
+    activeController: () => (raft.status.hasLeader ? raft.leaderAndEpoch.leaderId : undefined),
     hasAcls: () => image.security.acls.size > 0,
     onlineDataDirs: () => [...logManager.directoryIds.keys()],
     replicas: () => replicaManager.partitions(),

@@ -254,7 +254,7 @@ export class Cluster {
     const args = [
       // The real path, because some systems identify the process only by its command line.
       ...['serve', '--output', 'json', '--config', realpathSync(this.layout.propertiesPath(node.id))],
-      ...['--cluster-id', clusterId, '--directory-id', node.directoryId],
+      ...['--cluster-dir', this.layout.directory, '--cluster-id', clusterId, '--directory-id', node.directoryId],
       ...['--faults', this.layout.faultsPath(node.id), ...voters, '--controllers-at', controllers],
       ...Object.entries(node.registryPorts ?? {}).flatMap(([name, port]) => [
         node.openRegistries?.includes(name) ? '--open-schema-registry' : '--schema-registry',

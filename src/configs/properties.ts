@@ -183,3 +183,8 @@ export function propertiesText(properties: Readonly<Record<string, string>>): st
 export function isSecretProperty(name: string): boolean {
   return /password|passphrase|secret|jaas\.config$|keystore\.key$|master\.key$/.test(name);
 }
+
+/** The elements of a property that is a list with commas. Empty ones are left out. */
+export function listOf(text: string | undefined): string[] {
+  return (text ?? '').split(',').flatMap((part) => part.trim() || []);
+}

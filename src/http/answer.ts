@@ -1,6 +1,22 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Permissions } from '../security/acls/authorizer.ts';
 
-/** A request to a route of the page. */
+export interface RequestHead {
+  readonly method: string;
+  /** The path without the query, still encoded. */
+  readonly path: string;
+  readonly headers: IncomingHttpHeaders;
+}
+
+/** True for the paths below `/_/`. They are not promised to programs, and other websites may not even ask for them. */
+export function isPrivatePath(path: string): boolean {
+  return path.startsWith('/_/');
+}
+
+/** A request that passed the checks. */
+export type CheckedRequest = RequestHead & Omit<PageRequest, 'params'>;
+
+/** A request to a route. */
 export interface PageRequest {
   readonly method: string;
   /** The parts of the path that the route names, decoded. */
@@ -52,6 +68,10 @@ export interface Route {
   readonly path: string;
   readonly handle: (request: PageRequest) => Answer | Promise<Answer>;
 }
+
+/** The header that tells ottla's tools the kind of a refusal with the status 403. */
+export const REFUSAL_HEADER = 'x-ottla-refusal';
+export type RefusalKind = 'restricted' | 'not-super-user' | 'missing-permission';
 
 /** An error that becomes the answer to a request: a status and a text that says what was wrong. */
 export class HttpError extends Error {

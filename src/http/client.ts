@@ -5,6 +5,7 @@ import type { KafkaClient } from '../client/index.ts';
 import { tcpConnector } from '../network/connector.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import type { Settings } from '../network/settings.ts';
+import { REFUSAL_HEADER, type RefusalKind } from './answer.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;
 
@@ -29,6 +30,7 @@ export interface PageResponse {
   readonly status: number;
   readonly body: string;
   readonly contentType: string;
+  readonly refusal: RefusalKind | undefined;
 }
 
 /** The TLS and the login of a client. */
@@ -67,7 +69,8 @@ export async function callPage(page: OtherPage, call: PageCall): Promise<PageRes
       response.on('error', reject);
       response.on('end', () => {
         const contentType = response.headers['content-type'] ?? 'application/json';
-        resolve({ status: response.statusCode ?? 500, body: Buffer.concat(chunks).toString(), contentType });
+        const refusal = response.headers[REFUSAL_HEADER] as RefusalKind | undefined;
+        resolve({ status: response.statusCode ?? 500, body: Buffer.concat(chunks).toString(), contentType, refusal });
       });
     });
     sent.on('error', reject);
@@ -94,11 +97,11 @@ export async function askPage(
   page: OtherPage,
   path: string,
   timeoutMs: number,
-): Promise<{ readonly status: number; readonly json?: unknown; readonly error?: string }> {
+): Promise<{ status: number; json?: unknown; error?: string; refusal?: RefusalKind | undefined }> {
   try {
-    const { status, body } = await callPage(page, { path, timeoutMs });
+    const { status, body, refusal } = await callPage(page, { path, timeoutMs });
     const json: unknown = body.startsWith('{') || status === 200 ? JSON.parse(body) : { error: body.trim() };
-    return status === 200 ? { status, json } : { status, error: String((json as { error?: unknown }).error) };
+    return status === 200 ? { status, json } : { status, refusal, error: String((json as { error?: unknown }).error) };
   } catch {
     return { status: 0 };
   }

@@ -1,10 +1,4 @@
-import { HttpError, type Route } from './answer.ts';
-
-/** A route that fits a path, with the values of its named parts. */
-export interface FoundRoute {
-  readonly route: Route;
-  readonly params: Readonly<Record<string, string>>;
-}
+import { type Answer, type CheckedRequest, HttpError, type Route } from './answer.ts';
 
 interface CompiledRoute {
   readonly route: Route;
@@ -13,18 +7,21 @@ interface CompiledRoute {
 
 /** Finds routes by method and path. A route with fixed words goes before one with named parts. */
 export class Router {
-  readonly #routes: readonly CompiledRoute[];
+  readonly routes: readonly Route[];
+  readonly #compiled: readonly CompiledRoute[];
 
   constructor(routes: readonly Route[]) {
-    this.#routes = routes
+    this.routes = routes;
+    this.#compiled = routes
       .map((route) => ({ route, parts: route.path.split('/') }))
       .sort((a, b) => namedParts(a) - namedParts(b));
   }
 
   /** Returns undefined when no route has this path. Throws {@link HttpError} 405 when only other methods have it. */
-  find(method: string, path: string): FoundRoute | undefined {
+  answer(request: CheckedRequest): Answer | Promise<Answer> | undefined {
+    const { method, path } = request;
     const parts = path.split('/');
-    const found = this.#routes.filter((route) => isMatch(route.parts, parts));
+    const found = this.#compiled.filter((route) => isMatch(route.parts, parts));
     if (found.length === 0) return undefined;
     const match = found.find(({ route }) => route.method === (method === 'HEAD' ? 'GET' : method));
     if (match === undefined) throw new HttpError(405, `${method} is not possible here`);
@@ -32,7 +29,7 @@ export class Router {
     match.parts.forEach((part, i) => {
       if (part.startsWith(':')) params[part.slice(1)] = decoded(parts[i] ?? '');
     });
-    return { route: match.route, params };
+    return match.route.handle({ ...request, params });
   }
 }
 

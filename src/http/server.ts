@@ -2,13 +2,13 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import type { ConnectionInfo } from '../broker/listeners/connection-info.ts';
-import { type Area, areaOf } from '../page/access.ts';
-import type { Permissions } from '../security/acls/authorizer.ts';
-import { type Answer, type Download, HttpError, type PageRequest, statusOf } from './answer.ts';
-import { type RequestHead, refusalOf, SECURITY_HEADERS, schemeOf } from './cross-site.ts';
+import { schemeOf } from './addresses.ts';
+import { type Answer, type Download, HttpError, isPrivatePath, type RequestHead, statusOf } from './answer.ts';
+import { refusalOf, SECURITY_HEADERS } from './cross-site.ts';
 import { ResponseEvents } from './event-stream.ts';
+import type { Guard } from './guard.ts';
 import { RECHECK_MS } from './logins.ts';
+import type { Mount, Peer } from './mount.ts';
 
 /** A request must be complete within this time, so that slow clients do not hold connections. */
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -21,29 +21,13 @@ const MAX_EVENT_STREAMS = 64;
 /** Node.js starts all requests that a connection sends ahead, and each of them takes kilobytes. */
 const MAX_OPEN_REQUESTS = 16;
 
-/** The client of a broker's listener. */
-export interface Peer extends Pick<ConnectionInfo, 'listener' | 'principal' | 'remoteAddress'> {
-  /** The parts that this client does not get, whoever it is. */
-  readonly closedAreas: readonly Area[];
-}
-
-/** A request that passed the checks, with its path and query. */
-export interface CheckedRequest extends Omit<PageRequest, 'params'> {
-  /** The path as it was sent, still encoded. */
-  readonly path: string;
-  readonly headers: IncomingMessage['headers'];
-}
-
-/** Answers a request; undefined = there is nothing at this path. */
-export type RequestHandler = (request: CheckedRequest) => Promise<Answer | undefined>;
-
 export interface HttpServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly allowedHosts: ReadonlySet<string>;
-  /** Throws {@link HttpError} when a client may not send a request. Called again and again while a response lasts. */
-  readonly admit: (request: RequestHead, peer: Peer | undefined) => Promise<Permissions | undefined> | undefined;
-  readonly handle: RequestHandler;
+  /** Undefined for a server without logins. */
+  readonly guard: Guard | undefined;
+  readonly mountOf: (request: RequestHead) => Promise<Mount>;
 }
 
 /** An HTTP server for connections that others accept. An error in a request never leaves it. */
@@ -53,7 +37,7 @@ export class HttpServer {
   readonly #connections = new Set<Duplex>();
   readonly #peers = new WeakMap<Duplex, Peer>();
   /** The connections that have not been let in yet, the oldest first. They give way when there are too many. */
-  readonly #strangers = new Set<Duplex>();
+  readonly #unadmitted = new Set<Duplex>();
   /** The timers of the connections that have not sent a request yet. */
   readonly #silent = new WeakMap<Duplex, Timer>();
   /** The number of requests of each connection whose response has not ended. */
@@ -79,17 +63,17 @@ export class HttpServer {
     if (connection.destroyed) return;
     if (peer !== undefined) this.#peers.set(connection, peer);
     connection.on('error', () => {});
-    const [stranger] = this.#strangers;
-    if (stranger !== undefined && this.#connections.size >= MAX_CONNECTIONS) {
-      this.#forget(stranger);
-      stranger.destroy();
+    const [oldest] = this.#unadmitted;
+    if (oldest !== undefined && this.#connections.size >= MAX_CONNECTIONS) {
+      this.#forget(oldest);
+      oldest.destroy();
     }
     if (this.#connections.size >= MAX_CONNECTIONS) {
       connection.end('HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\n');
       return;
     }
     this.#connections.add(connection);
-    this.#strangers.add(connection);
+    this.#unadmitted.add(connection);
     connection.once('close', () => this.#forget(connection));
     this.#server.emit('connection', connection);
     this.#limitTime(connection);
@@ -103,7 +87,7 @@ export class HttpServer {
 
   #forget(connection: Duplex): void {
     this.#connections.delete(connection);
-    this.#strangers.delete(connection);
+    this.#unadmitted.delete(connection);
   }
 
   /** Closes all connections. */
@@ -130,15 +114,15 @@ export class HttpServer {
     const peer = this.#peers.get(request.socket);
     const refusal = refusalOf(head, this.#options.allowedHosts, schemeOf(peer?.listener));
     if (refusal !== undefined) throw new HttpError(403, refusal);
-    const permissions = await this.#options.admit(head, peer);
+    const mount = await this.#options.mountOf(head);
+    const admit = async () => this.#options.guard?.admit(head, mount, peer);
+    const permissions = await admit();
     // The client may have gone during its login. Then no event would end its work.
     if (request.socket.destroyed) return;
-    if (areaOf(head) !== 'health') this.#strangers.delete(request.socket);
-    this.#admitAgain(head, peer, response);
-    const answer = await this.#options.handle({
-      method,
-      path,
-      headers,
+    if (mount.access !== 'everybody') this.#unadmitted.delete(request.socket);
+    this.#admitAgain(admit, response);
+    const answer = await mount.handler.answer({
+      ...head,
       permissions,
       query: new URLSearchParams(queryAt < 0 ? '' : url.slice(queryAt + 1)),
       body: () => readBody(request, this.#options.clock),
@@ -150,11 +134,11 @@ export class HttpServer {
   }
 
   /** Ends a long response, such as an event stream, when its user is no longer let in. */
-  #admitAgain(head: RequestHead, peer: Peer | undefined, response: ServerResponse): void {
-    const { clock, admit } = this.#options;
+  #admitAgain(admit: () => Promise<unknown>, response: ServerResponse): void {
+    const { clock } = this.#options;
     let timer: Timer | undefined;
     const check = async (): Promise<void> => {
-      await admit(head, peer);
+      await admit();
       if (!response.destroyed && !response.writableEnded) schedule();
     };
     const schedule = (): void => {
@@ -203,9 +187,8 @@ export class HttpServer {
     });
     const isExpected = status !== undefined && error instanceof Error;
     const text = isExpected ? error.message : 'an unexpected error; the log of the broker has details';
-    // Clients of schema registries read these two fields.
-    const isOfPage = request.url?.startsWith('/_/') === true;
-    const json = isOfPage ? { error: text } : { error_code: status ?? 500, message: text };
+    // Clients of schema registries read `error_code` and `message`.
+    const json = isPrivatePath(request.url ?? '') ? { error: text } : { error_code: status ?? 500, message: text };
     response.end(isForPerson ? `${text}\n` : JSON.stringify(json));
   }
 }

@@ -1,11 +1,13 @@
+import type { Clock } from '../base/clock.ts';
+import type { Logger } from '../base/logger.ts';
 import type { Slices } from '../base/slices.ts';
 import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
 import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
+import type { KafkaClient } from '../client/index.ts';
 import type { TopicPartition } from '../client/types.ts';
 import { nameText } from '../doctor/words.ts';
-import type { PageContext } from '../page/context.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
 /** A scrape waits no longer for the offsets of other brokers and of share groups. Then it uses the previous ones. */
@@ -15,6 +17,14 @@ const SHARE_TIMEOUT_MS = 5000;
 /** The number of offsets after which the time is checked. */
 const OFFSETS_PER_CHECK = 64;
 
+export interface MetricsContext {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** A client of the cluster, for the offsets that only other brokers know. */
+  admin(): Promise<KafkaClient>;
+  onClose(run: () => void): void;
+}
+
 interface GroupTopic extends CommittedOffsets {
   /** A share group has start offsets, and a `lag` of its own, because it finishes records in any order. */
   readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly lag?: number }[];
@@ -22,7 +32,7 @@ interface GroupTopic extends CommittedOffsets {
 
 /** The progress of the groups that this broker coordinates, with the names of kafka_exporter. */
 export class GroupMetrics {
-  readonly #context: PageContext;
+  readonly #context: MetricsContext;
   readonly #broker: BrokerView;
   /** The end offsets of partitions without a replica on this broker, by topic and partition. */
   #remoteEnds: ReadonlyMap<string, number> = new Map();
@@ -31,7 +41,7 @@ export class GroupMetrics {
   readonly #sharePositions = new Map<string, GroupTopic[]>();
   #shareLookup: Promise<unknown> | undefined;
 
-  constructor(context: PageContext, broker: BrokerView) {
+  constructor(context: MetricsContext, broker: BrokerView) {
     this.#context = context;
     this.#broker = broker;
   }

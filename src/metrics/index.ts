@@ -1,8 +1,9 @@
 import { Slices } from '../base/slices.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
-import { type Answer, HttpError } from '../http/answer.ts';
-import { isSecured } from '../http/guard.ts';
-import type { PageContext, PagePart } from '../page/context.ts';
+import { type Answer, HttpError, type Route } from '../http/answer.ts';
+import type { AccessRule, Mount } from '../http/mount.ts';
+import { Router } from '../http/router.ts';
+import { CLUSTER_NAME } from '../protocol/acls.ts';
 import {
   countUncleanElections,
   QuorumMetrics,
@@ -15,7 +16,7 @@ import {
 } from './broker.ts';
 import { writeClients } from './clients.ts';
 import { Exposition } from './exposition.ts';
-import { GroupMetrics } from './groups.ts';
+import { GroupMetrics, type MetricsContext } from './groups.ts';
 import { writeReplicas, writeTopics } from './partitions.ts';
 import { ProcessMetrics } from './process.ts';
 import { Reporters } from './reporters.ts';
@@ -24,39 +25,48 @@ import { visibleMetrics } from './visible.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 
-/** Metrics for Prometheus, and the state of the broker for health checks of containers. */
-export const metrics: PagePart = (context) => {
-  const { broker } = context;
-  let collector: Collector | undefined;
-  const health = { method: 'GET', handle: () => healthAnswer(broker) } as const;
-  return [
-    { ...health, path: '/healthz' },
-    { ...health, path: '/readyz' },
-    {
-      method: 'GET',
-      path: '/metrics',
-      handle: async ({ permissions }) => {
-        if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
-        collector ??= new Collector(context, broker);
-        const all = await collector.collect();
-        const content =
-          permissions === undefined ? all : await visibleMetrics(all, permissions, new Slices(context.clock));
-        return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
-      },
-    },
-  ];
+const ACCESS: AccessRule = {
+  name: 'metrics',
+  denialOf(_, user) {
+    const missing = user.lacks('CLUSTER', CLUSTER_NAME, 'DESCRIBE');
+    if (missing.length === 0) return undefined;
+    const text = `${user.name} may not read the metrics: that needs DESCRIBE on the cluster. ${user.remedy('--operation', 'Describe', '--cluster')}`;
+    return { text, request: '/metrics', missing };
+  },
 };
+
+/** The metrics for Prometheus. */
+export function metrics(context: MetricsContext & { readonly broker: BrokerView | undefined }): Mount {
+  const { broker, clock } = context;
+  let collector: Collector | undefined;
+  const handle: Route['handle'] = async ({ permissions }) => {
+    if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
+    collector ??= new Collector(context, broker);
+    const all = await collector.collect();
+    const content = permissions === undefined ? all : await visibleMetrics(all, permissions, new Slices(clock));
+    return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
+  };
+  const handler = new Router([{ method: 'GET', path: '/metrics', handle }]);
+  return { owns: ({ path }) => path === '/metrics', access: ACCESS, handler };
+}
+
+/** The state of the broker, for the health checks of containers. */
+export function health({ broker }: { readonly broker: BrokerView | undefined }): Mount {
+  const paths = ['/healthz', '/readyz'];
+  const handler = new Router(paths.map((path) => ({ method: 'GET', path, handle: () => healthAnswer(broker) })));
+  return { owns: ({ path }) => paths.includes(path), access: 'everybody', handler };
+}
 
 function healthAnswer(broker: BrokerView | undefined): Answer {
   const reason = broker === undefined ? undefined : unhealthyReason(broker);
   if (broker === undefined || reason === undefined) return { content: 'ok\n', contentType: TEXT };
   // Everybody may ask, so a secured broker does not tell the reason.
-  return { content: `${isSecured(broker) ? 'not ready' : reason}\n`, contentType: TEXT, status: 503 };
+  return { content: `${broker.isSecured ? 'not ready' : reason}\n`, contentType: TEXT, status: 503 };
 }
 
 /** Collects the metrics of a broker. */
 class Collector {
-  readonly #context: PageContext;
+  readonly #context: MetricsContext;
   readonly #broker: BrokerView;
   readonly #requests: RequestMetrics;
   readonly #groups: GroupMetrics;
@@ -65,7 +75,7 @@ class Collector {
   readonly #uncleanElections: () => number;
   #current: Promise<Buffer> | undefined;
 
-  constructor(context: PageContext, broker: BrokerView) {
+  constructor(context: MetricsContext, broker: BrokerView) {
     this.#context = context;
     this.#broker = broker;
     this.#requests = new RequestMetrics(broker, context.clock);

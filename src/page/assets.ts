@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import type { Answer } from '../http/answer.ts';
-import { pagePolicy } from '../http/cross-site.ts';
-import type { CheckedRequest } from '../http/server.ts';
+import type { Answer, RequestHead } from '../http/answer.ts';
+import { SECURITY_HEADERS } from '../http/cross-site.ts';
+import { type AccessRule, asksForJson, type Mount } from '../http/mount.ts';
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/index.html': 'text/html; charset=utf-8',
@@ -53,13 +53,38 @@ function load(name: string): Asset {
   return asset;
 }
 
-/** Returns a file of the page. All screens have the same HTML file, which reads the address itself. */
-export function assetAnswer({ path, method, headers }: CheckedRequest): Answer | undefined {
-  if (method !== 'GET' && method !== 'HEAD') return undefined;
-  const isScreen = SCREENS.has(path.split('/')[1] ?? '');
-  const name = isScreen ? '/index.html' : path;
-  const contentType = CONTENT_TYPES[name];
-  if (contentType === undefined) return undefined;
+/** The content security policy of the page. It allows the script and the styles inside the file, and no others. */
+function pagePolicy(html: string): string {
+  const hashOf = (element: string): string => {
+    const content = new RegExp(`<${element}\\b[^>]*>(.*?)</${element}>`, 's').exec(html)?.[1] ?? '';
+    return `'sha256-${createHash('sha256').update(content).digest('base64')}'`;
+  };
+  const allowed = `script-src ${hashOf('script')}; style-src ${hashOf('style')}; connect-src 'self'; img-src 'self' data:`;
+  return `${allowed}; ${SECURITY_HEADERS['Content-Security-Policy']}`;
+}
+
+/** The files for the browser. `onServed` is called for each of them. */
+export function pageFiles(access: AccessRule, onServed: () => void): Mount {
+  const answer = (request: RequestHead): Answer => {
+    onServed();
+    return fileAnswer(request);
+  };
+  const owns = (request: RequestHead): boolean =>
+    (request.method === 'GET' || request.method === 'HEAD') &&
+    Object.hasOwn(CONTENT_TYPES, fileNameOf(request)) &&
+    !(request.path === '/' && asksForJson(request));
+  return { owns, access, handler: { answer } };
+}
+
+/** All screens have the same HTML file, which reads the address itself. */
+function fileNameOf({ path }: RequestHead): string {
+  return SCREENS.has(path.split('/')[1] ?? '') ? '/index.html' : path;
+}
+
+function fileAnswer(request: RequestHead): Answer {
+  const { headers } = request;
+  const name = fileNameOf(request);
+  const contentType = CONTENT_TYPES[name] ?? '';
   const { content, headers: common } = load(name);
   if (headers['if-none-match'] === common['ETag']) return { content: '', contentType, status: 304, headers: common };
   if (/\bgzip\b/.test(String(headers['accept-encoding'] ?? ''))) {

@@ -37,9 +37,6 @@ export interface PageContext {
   httpOf(nodeId: number): OtherPage | undefined;
   /** The folder of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
-  /** The version of ottla, and the command that runs it in a terminal of the user: `ottla`, or a path to it. */
-  readonly version: string;
-  readonly command: string;
   /** Calls `run` when the page is closed with its broker. */
   onClose(run: () => void): void;
 }

@@ -1,21 +1,22 @@
+import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { connectOptions } from '../doctor/words.ts';
-import { schemeOf } from '../http/cross-site.ts';
+import { schemeOf } from '../http/addresses.ts';
 import type { Hello } from './api.ts';
 import type { PageContext, PagePart } from './context.ts';
 
-/** The first answer: who is there? */
+/** The first request of the page: the broker, its version, and what the page can show of it. */
 export const hello: PagePart = (context) => [
   { method: 'GET', path: '/_/hello', handle: async () => ({ json: await describeUs(context) }) },
 ];
 
 async function describeUs(context: PageContext): Promise<Hello> {
-  const { broker, bootstrapServers, version, clusterDirectory } = context;
+  const { broker, bootstrapServers, clusterDirectory } = context;
   const clusterId = broker?.clusterId ?? (await describeCluster(await context.admin())).clusterId;
   const { isLimited, onTopic } = await context.allowed();
   return {
-    version,
+    version: packageVersion(),
     bootstrapServers,
     clusterId,
     nodeId: broker?.node.nodeId ?? null,
@@ -23,7 +24,7 @@ async function describeUs(context: PageContext): Promise<Hello> {
     isLimited,
     hasFaults: clusterDirectory !== undefined,
     hasSchemas: broker !== undefined || (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
-    command: context.command,
+    command: context.terminal.command,
     connectOptions: connectOptions(context.terminal),
     otherPages: otherPages(context),
     firstCommands: firstCommands(context),
@@ -38,16 +39,16 @@ async function hasSchemasTopic(context: PageContext): Promise<boolean> {
 
 export function otherPages({ broker, clusterDirectory }: PageContext): Hello['otherPages'] {
   if (broker === undefined || clusterDirectory === undefined) return [];
-  const { listeners, nodeId } = broker.node;
-  const first = listeners.find(({ type }) => type === 'broker');
+  const { firstListener: first, node } = broker;
   return [...broker.metadata.brokers.values()].flatMap((other) => {
-    const address = other.listeners.find((listener) => listener.name === first?.name);
-    const isOther = other.id !== nodeId && address !== undefined;
+    const address = other.listeners.find((listener) => listener.name === first.name);
+    const isOther = other.id !== node.nodeId && address !== undefined;
     return isOther ? [{ nodeId: other.id, url: `${schemeOf(first)}://${address.host}:${address.port}` }] : [];
   });
 }
 
-function firstCommands({ command, bootstrapServers, terminal }: PageContext): string[] {
+function firstCommands({ bootstrapServers, terminal }: PageContext): string[] {
+  const { command } = terminal;
   // The tools find a broker at the usual port by themselves.
   const isFound = /:9092$/.test(bootstrapServers) && terminal.options?.length === 0;
   const server = isFound ? '' : ` ${connectOptions(terminal)}`;

@@ -1,28 +1,18 @@
-import { type Clock, systemClock, type Timer } from '../base/clock.ts';
+import { systemClock, type Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
-import { packageVersion } from '../base/package-version.ts';
-import { FileInUseError } from '../base/system/files/file-lock.ts';
-import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
-import { leftAlone, removeDataDir } from '../base/system/files/safe-removal.ts';
-import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
-import { BrokerServer } from '../broker/broker-server.ts';
-import { type BrokerEnvironment, systemEnvironment } from '../broker/config/environment.ts';
-import { tcpListenInBackground } from '../broker/listeners/tcp-server.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
-import { PageDoor } from '../node/http/entry.ts';
-import { prepareSecurity, protectionWarning } from '../node/security/prepare.ts';
-import type { SecuredBroker } from '../node/security/secure-broker.ts';
+import { type FaultOptions, Faults } from '../node/faults.ts';
+import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
-import { type Access, OPEN_ACCESS } from '../security/setup/client-settings.ts';
+import { OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
-import { type FaultOptions, Faults } from './faults.ts';
-import { type ClearOptions, checkClear, reviewOptions, warnProcess } from './options.ts';
+import { type ClearOptions, checkClear, checkOptions, reviewOptions, warnProcess } from './options.ts';
 import { brokerRefusals } from './refusals.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
-import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
+import { HELPER_CLIENT_ID, type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startBroker}. All of them have a default. */
@@ -127,11 +117,6 @@ const VERY_LONG_MS = 0x7fffffff;
 /** A consumer finishes its fetch before it stops; in kafkajs this takes five seconds on an idle topic. */
 const MAX_FETCH_WAIT_MS = 200;
 
-const backgroundClock: Clock = {
-  ...systemClock,
-  schedule: (delayMs, run) => systemClock.schedule(delayMs, run, true),
-};
-
 /**
  * Starts a broker in this process. Resolves when clients can use it.
  *
@@ -146,44 +131,40 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
 async function start(options: StartBrokerOptions): Promise<Broker> {
   const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
-  const isTemporary = options.dataDir === undefined;
-  const dataDir = options.dataDir ?? makeBrokerFolder();
-  const isEphemeral = options.ephemeral ?? isTemporary;
-  const logger = options.logger ?? silentLogger;
-  if (options.logger !== undefined) warnOfMissingNatives(logger);
-  const faults = new Faults();
-  let server: BrokerServer | undefined;
-  const hasPage = options.page === true || options.schemaRegistry === true;
+  if (options.logger !== undefined) warnOfMissingNatives(options.logger);
+  const faults = new Faults(HELPER_CLIENT_ID);
+  const properties = brokerProperties(options);
+  const node = await startNode({ ...nodeOptions(options), properties, handlers: faults.handlers });
   try {
-    const properties = brokerProperties(options, dataDir);
-    const secured = await securityOf(options, properties);
-    const isAllRemoved = isEphemeral && properties.get('log.dirs') === dataDir && !properties.has('metadata.log.dir');
-    server = await BrokerServer.start({
-      properties,
-      ...secured?.options,
-      clusterId: options.clusterId,
-      topics: topicDefinitions(options.topics),
-      environment: {
-        ...environmentOf(options, logger),
-        fileSystem: isAllRemoved ? ephemeralFileSystem : nodeFileSystem,
-      },
-      handlers: faults.handlers,
-      onFatal: options.onFatal ?? warnOfEnd,
-    });
-    const door = hasPage ? pageDoor(server, environmentOf(options, logger)) : undefined;
-    const warning = protectionWarning(server, secured);
-    if (warning !== undefined) server.logger.warn(warning);
-    const access = secured?.accessOf(server) ?? OPEN_ACCESS;
-    const broker = new EmbeddedBroker(server, { door, access }, dataDir, faults, isEphemeral ? logger : undefined);
+    const broker = new EmbeddedBroker(node, faults);
     await createRules(broker, options.acls);
     await writeFirstRecords(broker, options.topics);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) broker.holdProcess();
     return broker;
   } catch (error) {
-    await server?.close();
-    if (isEphemeral) removeOwnData(dataDir, logger);
+    await node.close();
     throw error;
   }
+}
+
+function nodeOptions(options: StartBrokerOptions): Omit<NodeOptions, 'properties'> {
+  const { dataDir, noUsers = false, tls, acls, config = {}, keepAlive = false, logger = silentLogger } = options;
+  const hasHttp = options.page === true || options.schemaRegistry === true;
+  const command = (): string => commandName(process.env, process.cwd());
+  const namesListeners = 'listeners' in config;
+  return {
+    folder: { path: dataDir, isEphemeral: options.ephemeral ?? dataDir === undefined },
+    clusterId: options.clusterId,
+    topics: topicDefinitions(options.topics),
+    security: {
+      choice: { ...NO_SECURITY, ...choiceOf(options) },
+      waiver: { noUsers, noTls: tls === false, noAcls: acls === false, namesListeners, front: 'library' },
+    },
+    http: hasHttp ? { isForEverybody: true, allowedHosts: [], command } : undefined,
+    isInBackground: !keepAlive,
+    environment: keepAlive ? { logger } : { logger, maxFetchWaitMs: MAX_FETCH_WAIT_MS },
+    onFatal: options.onFatal ?? ((error) => warnProcess(`the broker cannot go on: ${messageOf(error)}`)),
+  };
 }
 
 /** True when other programs can know the port of a listener. */
@@ -195,21 +176,6 @@ function hasFixedPort(properties: ReadonlyMap<string, string>): boolean {
 /** Recognizes jest and mocha by their globals. Their variables would also reach the scripts that a test starts. */
 function isInTestRunner(): boolean {
   return ['describe', 'it'].every((name) => typeof Reflect.get(globalThis, name) === 'function');
-}
-
-function securityOf(
-  options: StartBrokerOptions,
-  properties: ReadonlyMap<string, string>,
-): Promise<SecuredBroker | undefined> {
-  const { noUsers = false, tls, acls, config = {} } = options;
-  const waiver = {
-    noUsers,
-    noTls: tls === false,
-    noAcls: acls === false,
-    namesListeners: 'listeners' in config,
-    front: 'library',
-  } as const;
-  return prepareSecurity(properties, { choice: { ...NO_SECURITY, ...choiceOf(options) }, waiver }, systemEnvironment);
 }
 
 /** An error text for the first option with a value of a wrong type; undefined when there is none. */
@@ -228,20 +194,6 @@ function wrongType(options: StartBrokerOptions): string | undefined {
   return `logger must have the functions info, warn and error, received ${JSON.stringify(logger)}`;
 }
 
-function environmentOf({ keepAlive = false }: StartBrokerOptions, logger: Logger): Partial<BrokerEnvironment> {
-  if (keepAlive) return { logger };
-  return { logger, maxFetchWaitMs: MAX_FETCH_WAIT_MS, clock: backgroundClock, listen: tcpListenInBackground };
-}
-
-function pageDoor(server: BrokerServer, environment: Partial<BrokerEnvironment>): PageDoor {
-  const { clock, random, logger } = { ...systemEnvironment, ...environment };
-  const command = (): string => commandName(process.env, process.cwd());
-  const options = { version: packageVersion, command, allowedHosts: [], isForEverybody: true };
-  const door = new PageDoor(server, { ...options, clock, random, logger, isInBackground: clock === backgroundClock });
-  server.gateway.serveHttp(door.accept);
-  return door;
-}
-
 /** Keeps the process alive during `work`. The timers and sockets of a background broker do not keep it alive. */
 async function keepingProcess<T>(work: Promise<T>): Promise<T> {
   const timer = systemClock.schedule(VERY_LONG_MS, () => {});
@@ -249,19 +201,6 @@ async function keepingProcess<T>(work: Promise<T>): Promise<T> {
     return await work;
   } finally {
     timer.cancel();
-  }
-}
-
-/** Brokers whose data must be removed when the process ends before they are closed. */
-const toRemoveAtExit = new Set<EmbeddedBroker>();
-
-function removeAllAtExit(): void {
-  for (const broker of toRemoveAtExit) {
-    try {
-      broker.abandon();
-    } catch {
-      // The next start of a broker removes the remaining files.
-    }
   }
 }
 
@@ -277,43 +216,30 @@ class EmbeddedBroker implements Broker {
   readonly records: SuiteHelpers['records'];
   readonly waitForRecords: SuiteHelpers['waitForRecords'];
   readonly waitForGroup: SuiteHelpers['waitForGroup'];
-  readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#server.view, this.#clearedMs);
+  readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#node.broker, this.#clearedMs);
   readonly #clearRecords: SuiteHelpers['clear'];
   readonly #endCalls: () => void;
-  readonly #server: BrokerServer;
-  readonly #door: PageDoor | undefined;
-  readonly #hasTls: boolean;
+  readonly #node: StartedNode;
   readonly #faults: Faults;
-  /** Set when the data must be removed at the end. */
-  readonly #removalLogger: Logger | undefined;
   #clearedMs = 0;
   #closing: Promise<void> | undefined;
   /** Set while the broker keeps the process running. */
   #hold: Timer | undefined;
 
-  constructor(
-    server: BrokerServer,
-    { door, access }: { readonly door: PageDoor | undefined; readonly access: Access },
-    dataDir: string,
-    faults: Faults,
-    removalLogger: Logger | undefined,
-  ) {
-    const { bootstrapServers, node, clusterId } = server;
-    this.#server = server;
-    this.#door = door;
-    this.#hasTls = access.tls;
+  constructor(started: StartedNode, faults: Faults) {
+    const { bootstrapServers, node, clusterId, port } = started.broker;
+    this.#node = started;
     this.#faults = faults;
-    this.#removalLogger = removalLogger;
     this.nodeId = node.nodeId;
     this.clusterId = clusterId;
     this.bootstrapServers = bootstrapServers;
     this.host = bootstrapServers.slice(0, bootstrapServers.lastIndexOf(':'));
-    this.port = server.port();
-    this.dataDir = node.logDirs[0] ?? dataDir;
+    this.port = port();
+    this.dataDir = node.logDirs[0] ?? '';
     const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = suiteHelpers(
       'broker',
       () => bootstrapServers,
-      () => access,
+      () => started.access ?? OPEN_ACCESS,
       this.refusals,
     );
     this.clientOptions = clientOptions;
@@ -323,9 +249,6 @@ class EmbeddedBroker implements Broker {
     this.waitForRecords = this.#forTests(waitForRecords);
     this.waitForGroup = this.#forTests(waitForGroup);
     this.#clearRecords = clear;
-    if (removalLogger === undefined) return;
-    if (toRemoveAtExit.size === 0) process.on('exit', removeAllAtExit);
-    toRemoveAtExit.add(this);
   }
 
   /** Keeps the process running until the broker is closed or a call for tests is used. */
@@ -342,12 +265,14 @@ class EmbeddedBroker implements Broker {
   }
 
   get url(): string {
-    if (this.#door !== undefined) return `${this.#hasTls ? 'https' : 'http'}://${this.bootstrapServers}`;
+    const { http, access } = this.#node;
+    if (http !== undefined) return `${access?.tls ? 'https' : 'http'}://${this.bootstrapServers}`;
     throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
   }
 
   fail(api: string, errorName: string, options: FaultOptions = {}): void {
     this.#hold?.cancel();
+    checkOptions('fail', options, ['times']);
     this.#faults.add(api, errorName, options);
   }
 
@@ -363,50 +288,18 @@ class EmbeddedBroker implements Broker {
   readonly close = (): Promise<void> => {
     this.#hold?.cancel();
     this.#endCalls();
-    this.#closing ??= keepingProcess(this.#close());
+    this.#closing ??= keepingProcess(this.#node.close());
     return this.#closing;
   };
-
-  async #close(): Promise<void> {
-    this.#door?.close();
-    await this.#server.close();
-    if (this.#removalLogger !== undefined) removeOwnData(this.dataDir, this.#removalLogger);
-    toRemoveAtExit.delete(this);
-    if (toRemoveAtExit.size === 0) process.off('exit', removeAllAtExit);
-  }
-
-  /** Removes the data immediately, because the process is about to end. */
-  abandon(): void {
-    this.#server.abandon();
-    removeOwnData(this.dataDir, silentLogger);
-  }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 }
 
-function warnOfEnd(error: unknown): void {
-  warnProcess(`the broker cannot go on: ${messageOf(error)}`);
-}
-
-/** Removes the broker's files. Other files in the folder are kept, and so is the data of another broker. */
-function removeOwnData(dataDir: string, logger: Logger): void {
-  try {
-    const left = leftAlone(dataDir, removeDataDir(nodeFileSystem, dataDir));
-    if (left !== undefined) logger.warn(left);
-  } catch (error) {
-    if (!(error instanceof FileInUseError)) throw error;
-    logger.warn(`${dataDir} is not removed: ${error.message}`);
-  }
-}
-
-function brokerProperties(options: StartBrokerOptions, dataDir: string): Map<string, string> {
+function brokerProperties(options: StartBrokerOptions): Map<string, string> {
   const { host = 'localhost', port = 0, config = {} } = options;
-  const properties = new Map([
-    ['listeners', `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${port}`],
-    ['log.dirs', dataDir],
-  ]);
+  const properties = new Map([['listeners', `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${port}`]]);
   // The first group or transaction waits until these partitions exist, so a temporary broker has only one. A permanent folder needs
   // the full number, because the partition of a group's offsets depends on it.
   if (options.dataDir === undefined) {

@@ -1,4 +1,4 @@
-import type { TopicDefinition as BrokerTopic } from '../broker/peers/topic-creation.ts';
+import type { NodeOptions } from '../node/start-node.ts';
 import type { RecordToWrite } from './records.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
@@ -18,7 +18,7 @@ export interface TopicDefinition {
 type Topics = readonly (TopicDefinition | string)[];
 
 /** Converts topics to the broker's form. */
-export function topicDefinitions(topics: Topics = []): BrokerTopic[] {
+export function topicDefinitions(topics: Topics = []): NonNullable<NodeOptions['topics']> {
   return topics.map((topic) => {
     if (typeof topic === 'string') return { name: topic };
     const { records: _, configs = {}, ...definition } = topic;

@@ -9,7 +9,7 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { KafkaClient } from '../../src/client/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker, StartBrokerOptions } from '../../src/index.ts';
-import { PageDoor } from '../../src/node/http/entry.ts';
+import { HttpEntry } from '../../src/node/http/entry.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
@@ -261,8 +261,7 @@ test('a member that is alive and does not fetch', async () => {
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + 30_000 };
   const logger = { info: () => {}, warn: () => {}, error: () => {} };
   const options = { clock, random: systemRandom, logger, allowedHosts: [], isForEverybody: true };
-  const door = new PageDoor(server, { ...options, version: () => '1', command: () => 'ottla' });
-  server.gateway.serveHttp(door.accept);
+  const entry = new HttpEntry(server, { ...options, command: () => 'ottla' });
   const { eachMessage, reached, open } = barrier(1);
   try {
     const broker = { bootstrapServers: server.bootstrapServers } as Broker;
@@ -280,7 +279,7 @@ test('a member that is alive and does not fetch', async () => {
     );
   } finally {
     open();
-    door.close();
+    entry.close();
     await server.close();
     removeFolder(folder);
   }

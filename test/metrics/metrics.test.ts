@@ -10,7 +10,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { Exposition } from '../../src/metrics/exposition.ts';
 import { RequestMetrics } from '../../src/metrics/requests.ts';
-import { PageDoor } from '../../src/node/http/entry.ts';
+import { HttpEntry } from '../../src/node/http/entry.ts';
 import { encodeRequest } from '../../src/protocol/header.ts';
 import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
@@ -36,19 +36,18 @@ const { withTopic } = brokers();
 const { startAll, connect } = clusters();
 type Observer = Parameters<ConstructorParameters<typeof RequestMetrics>[0]['observeRequests']>[0];
 
-const doors: PageDoor[] = [];
+const entries: HttpEntry[] = [];
 const folders: string[] = [];
 afterEach(() => {
-  for (const door of doors.splice(0)) door.close();
+  for (const entry of entries.splice(0)) entry.close();
   for (const folder of folders.splice(0)) removeFolder(folder);
 });
 
 /** Serves the page of a node, and returns its address. */
 function openPage(server: BrokerServer): string {
   const shared = { clock: systemClock, random: systemRandom, logger: silentLogger, allowedHosts: [] };
-  const door = new PageDoor(server, { ...shared, isForEverybody: true, version: () => '', command: () => '' });
-  doors.push(door);
-  server.gateway.serveHttp(door.accept);
+  const entry = new HttpEntry(server, { ...shared, isForEverybody: true, command: () => '' });
+  entries.push(entry);
   return `http://localhost:${server.port()}`;
 }
 

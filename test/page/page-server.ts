@@ -3,13 +3,13 @@ import { afterEach } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { systemRandom } from '../../src/base/random.ts';
-import { Page } from '../../src/node/http/index.ts';
+import { HttpService } from '../../src/node/http/service.ts';
 
 /** Serves pages for a Kafka that is not in this process, as `ottla ui` does. They are closed after each test. */
 export function pageServers(
   clock: Clock = systemClock,
 ): (bootstrapServers: string, settings?: Record<string, string>) => Promise<string> {
-  const started: { readonly page: Page; readonly server: Server }[] = [];
+  const started: { readonly page: HttpService; readonly server: Server }[] = [];
   afterEach(() => {
     for (const { page, server } of started.splice(0)) {
       page.close();
@@ -17,14 +17,13 @@ export function pageServers(
     }
   });
   return async (bootstrapServers, settings = {}) => {
-    const page = new Page({
+    const page = new HttpService({
       clock,
       random: systemRandom,
       logger: silentLogger,
       clientProperties: new Map([...Object.entries(settings), ['bootstrap.servers', bootstrapServers]]),
       allowedHosts: [],
-      version: '1',
-      command: 'ottla',
+      terminal: { command: 'ottla', bootstrapServers, options: [] },
     });
     const server = createServer((socket) => page.accept(socket));
     started.push({ page, server });

@@ -63,7 +63,10 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   registry: ['client', 'network', 'protocol', 'records', 'base'],
   inspect: ['client', 'protocol', 'records', 'base'],
   doctor: ['inspect', 'client', 'network', 'protocol', 'records', 'configs', 'base'],
+  http: ['client', 'network', 'security', 'protocol', 'base'],
+  metrics: ['http', 'inspect', 'doctor', 'client', 'security', 'metadata', 'protocol', 'base'],
   page: [
+    'http',
     'inspect',
     'doctor',
     'registry',
@@ -77,12 +80,39 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'configs',
     'base',
   ],
-  node: ['broker', 'security', 'configs', 'base'],
-  tools: ['inspect', 'page', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
+  node: [
+    'page',
+    'metrics',
+    'http',
+    'doctor',
+    'registry',
+    'cluster',
+    'broker',
+    'client',
+    'network',
+    'security',
+    'protocol',
+    'configs',
+    'base',
+  ],
+  tools: [
+    'inspect',
+    'http',
+    'page',
+    'doctor',
+    'registry',
+    'client',
+    'network',
+    'cluster',
+    'security',
+    'configs',
+    'base',
+  ],
   testing: [
     'inspect',
     'node',
     'security',
+    'http',
     'page',
     'registry',
     'broker',
@@ -95,11 +125,11 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'configs',
     'base',
   ],
-  'index.ts': ['testing', 'cluster', 'base'],
+  'index.ts': ['testing', 'node', 'cluster', 'base'],
 };
 
-/** Folders of which only types may be imported: the page is a bundle of its own and gets the broker's objects. */
-const TYPES_ONLY: Record<string, readonly string[]> = { page: ['broker', 'groups', 'raft', 'log'] };
+/** Folders of which only types may be imported: these parts are bundles of their own and get the broker's objects. */
+const TYPES_ONLY: Record<string, readonly string[]> = { http: ['broker'], metrics: ['broker'], page: ['broker'] };
 
 /**
  * The folders of src/broker. Each may import itself and those before it in this list. The files directly in src/broker
@@ -123,7 +153,7 @@ const BROKER_LAYERS = [
 
 /** Tools that may import the broker's code: they run a broker, read its files, or print the records of its internal topics. */
 const TOOLS_WITH_BROKER =
-  /^tools\/(?:ottla\/serve\/|kafka\/(?:storage|dump-log)\/|shared\/formatters\/(?:coordinator-|schema-json|wide-reader))/;
+  /^tools\/(?:ottla\/(?:serve|ui)\/|kafka\/(?:storage|dump-log)\/|shared\/formatters\/(?:coordinator-|schema-json|wide-reader))/;
 const BROKER_FOLDERS = [
   'node',
   'broker',
@@ -291,7 +321,7 @@ describe('bans', () => {
   const READERS_OF_OWN_FILES = new RegExp(
     `^(?:${[
       'base/(?:system/|package-version)',
-      'log/|raft/|records/zstd|page/assets|node/folder-protection|security/certificates/|testing/security',
+      'log/|raft/|records/zstd|page/assets|node/security/folder-protection|security/certificates/|testing/security',
       'cluster/(?:processes/launcher-lock|faults/cuts|layout|processes/node-process)',
       'tools/(?:kafka/dump-log/|load-bundle|ottla/(?:serve/fault-file|compose/project)|shared/local-nodes/running-nodes)',
     ].join('|')})`,

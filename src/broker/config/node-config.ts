@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { listOf } from '../../configs/properties.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { checkBrokerConstraints } from '../../metadata/configs/broker-constraints.ts';
 import { type MetadataImage, RESOURCE_BROKER } from '../../metadata/metadata-image.ts';
@@ -50,7 +51,7 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
   const dirs = properties.get('log.dirs') ?? properties.get('log.dir') ?? '/tmp/kafka-logs';
   const logDirs = listOf(dirs);
   if (logDirs.length === 0) throw new KafkaError('INVALID_CONFIG', `log.dirs must name a folder, received "${dirs}"`);
-  const controllerListenerNames = listOf(properties.get('controller.listener.names') ?? '');
+  const controllerListenerNames = listOf(properties.get('controller.listener.names'));
   const listeners = parseListeners({
     roles,
     listeners: properties.get('listeners') ?? 'PLAINTEXT://:9092',
@@ -58,10 +59,10 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
     controllerListenerNames,
     securityProtocolMap: config.string('listener.security.protocol.map'),
   });
-  const quorumBootstrapServers = listOf(properties.get('controller.quorum.bootstrap.servers') ?? '').map((text) =>
+  const quorumBootstrapServers = listOf(properties.get('controller.quorum.bootstrap.servers')).map((text) =>
     hostAndPort('controller.quorum.bootstrap.servers', text),
   );
-  const quorumVoters = listOf(properties.get('controller.quorum.voters') ?? '').map(voter);
+  const quorumVoters = listOf(properties.get('controller.quorum.voters')).map(voter);
   if (!roles.has('controller') && quorumBootstrapServers.length === 0 && quorumVoters.length === 0) {
     const needed = 'controller.quorum.bootstrap.servers (or controller.quorum.voters) must name the controllers';
     throw new KafkaError('INVALID_CONFIG', `${needed} when process.roles is only broker`);
@@ -164,13 +165,6 @@ function voter(text: string): HostAndPort & { id: number } {
     throw new KafkaError('INVALID_CONFIG', `controller.quorum.voters must consist of id@host:port, received "${text}"`);
   }
   return { id: Number(match[1]), ...hostAndPort('controller.quorum.voters', match[2] ?? '') };
-}
-
-function listOf(text: string): string[] {
-  return text
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
 }
 
 /** Applies the dynamic configs of this broker and of all brokers. */

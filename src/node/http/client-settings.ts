@@ -1,23 +1,25 @@
-/** The way of the page's and the registry's own clients to the cluster of their broker. */
+/** Connects the Kafka clients of the page, the metrics and the registry to the cluster of their broker. */
+
 import type { Clock } from '../../base/clock.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
 import type { ClientEnvironment, NodeAddress } from '../../client/environment.ts';
+import type { GuardedBroker } from '../../http/guard.ts';
 import { InProcessStream } from './in-process-stream.ts';
 
-type ListenerConfig = BrokerServer['node']['listeners'][number];
+type ListenerConfig = BrokerView['firstListener'];
 
 /** The address of a listener for clients in the broker's own process. It works whatever the broker advertises. */
-function addressHere(broker: BrokerServer, { name, boundHost }: ListenerConfig): NodeAddress {
+function addressHere(broker: BrokerView, { name, boundHost }: ListenerConfig): NodeAddress {
   const isSpecial = ['', '0.0.0.0', '::', 'localhost'].includes(boundHost);
   return { host: isSpecial ? '127.0.0.1' : boundHost, port: broker.port(name) };
 }
 
-function interBrokerListener({ node }: BrokerServer): ListenerConfig | undefined {
+function interBrokerListener({ node }: BrokerView): ListenerConfig | undefined {
   return node.listeners.find(({ name }) => name === node.interBrokerListenerName);
 }
 
 /** The settings of the clients. They use the listener on which brokers reach each other. */
-export function ownProperties(broker: BrokerServer): Map<string, string> {
+export function innerProperties(broker: BrokerView): Map<string, string> {
   const listener = interBrokerListener(broker);
   const { host, port } =
     listener === undefined ? { host: '127.0.0.1', port: broker.port() } : addressHere(broker, listener);
@@ -25,13 +27,13 @@ export function ownProperties(broker: BrokerServer): Map<string, string> {
 }
 
 /** In a secured cluster the clients are a part of the broker: they reach it without a socket, and other brokers as it does. */
-export function ownEnvironment(
-  broker: BrokerServer,
+export function innerEnvironment(
+  { view: broker, gateway }: GuardedBroker,
   clientId: string,
   clock: Clock,
 ): Pick<ClientEnvironment, 'addressOf' | 'host'> {
   const addressOf = (address: NodeAddress) => localAddress(address, broker);
-  const { node, gateway } = broker;
+  const { node } = broker;
   if (node.authorizer === undefined && interBrokerListener(broker)?.securityProtocol === 'PLAINTEXT')
     return { addressOf };
   // A controller on another node gets this user with forwarded requests, and would not know the node's own principal.
@@ -43,7 +45,7 @@ export function ownEnvironment(
 }
 
 /** Replaces the address that this broker advertises. */
-function localAddress(node: NodeAddress, broker: BrokerServer): NodeAddress {
+function localAddress(node: NodeAddress, broker: BrokerView): NodeAddress {
   const own = broker.node.listeners.find(
     ({ name, type, advertised }) =>
       type === 'broker' && advertised?.host === node.host && (advertised.port || broker.port(name)) === node.port,
@@ -52,7 +54,7 @@ function localAddress(node: NodeAddress, broker: BrokerServer): NodeAddress {
 }
 
 /** The address of another broker on the listener on which brokers reach each other; undefined when it is gone. */
-export function interBrokerAddress({ node, internals }: BrokerServer, nodeId: number): NodeAddress | undefined {
-  const { listeners = [] } = internals.loader.image.brokers.get(nodeId) ?? {};
+export function interBrokerAddress({ node, metadata }: BrokerView, nodeId: number): NodeAddress | undefined {
+  const { listeners = [] } = metadata.brokers.get(nodeId) ?? {};
   return listeners.find(({ name }) => name === node.interBrokerListenerName);
 }

@@ -1,82 +1,91 @@
-import type { Socket } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { ConnectionInfo, ListenerInfo } from '../../broker/listeners/connection-info.ts';
-import { isLoopback, PAGE_IS_OFF } from '../../http/cross-site.ts';
-import type { Area } from '../../page/access.ts';
-import type { Page, PageOptions } from './index.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { ConnectionView, ListenerInfo } from '../../broker/broker-view.ts';
+import { isLoopback, schemeOf } from '../../http/addresses.ts';
+import type { GuardedBroker } from '../../http/guard.ts';
+import type { HttpService, HttpServiceOptions } from './service.ts';
 
+const PAGE_IS_OFF =
+  'The page is off, because other machines can reach this port. Start the broker with --page to allow it.';
 const REGISTRY_IS_LOCAL =
   'The schema registry and the metrics answer only this machine; --schema-registry PORT opens them without the page.';
 
-export interface DoorOptions extends Omit<PageOptions, 'broker' | 'clientProperties' | 'version' | 'command'> {
-  readonly version: () => string;
-  readonly command: () => string;
+export interface HttpOptions {
   /** True to serve HTTP also on listeners that other machines can reach. */
   readonly isForEverybody: boolean;
+  /** Host names that browsers may use for this broker, beside those of this machine. */
+  readonly allowedHosts: readonly string[];
+  /** Returns the command that runs ottla in a terminal of the user: `ottla`, or a path to it. */
+  readonly command: () => string;
+  /** The folder of the cluster that this node belongs to, when `ottla cluster` started it. */
+  readonly clusterDirectory?: string | undefined;
+  readonly registryPorts?: readonly RegistryPort[];
 }
 
-/** The HTTP side of a broker. The page, a bundle of its own, is loaded with the first HTTP request. */
-export class PageDoor {
-  readonly #options: DoorOptions;
-  readonly #broker: BrokerServer;
-  readonly #otherPorts = new Set<number | undefined>();
-  #page: Promise<Page> | undefined;
+/** A port beside those of the listeners, for clients that expect a schema registry there. */
+export interface RegistryPort {
+  readonly host: string;
+  readonly port: number;
+  /** True for a port that is as open as the PLAINTEXT listener. Otherwise it is like the best protected listener. */
+  readonly isOpen: boolean;
+}
+
+type EntryOptions = HttpOptions & Pick<HttpServiceOptions, 'clock' | 'random' | 'logger' | 'isInBackground'>;
+
+/** Takes the HTTP connections of a broker and decides which clients are served. The server is loaded with the first one. */
+export class HttpEntry {
+  readonly registryUrls: string[] = [];
+  readonly #broker: GuardedBroker;
+  readonly #options: EntryOptions;
+  readonly #listeners: readonly ListenerInfo[];
+  readonly #registryServers: Server[] = [];
+  /** The ports on which other machines get the registry and the metrics, although they do not get the page. */
+  readonly #publishedPorts = new Set<number>();
+  #service: Promise<HttpService> | undefined;
   #isClosed = false;
 
-  constructor(broker: BrokerServer, options: DoorOptions) {
+  constructor(broker: GuardedBroker, options: EntryOptions) {
     this.#broker = broker;
     this.#options = options;
+    this.#listeners = broker.view.node.listeners.filter(({ type }) => type === 'broker');
+    broker.gateway.serveHttp((connection, client) => this.#accept(connection, client));
   }
 
-  /**
-   * Serves the HTTP clients of a broker's listeners, unless other machines can reach the listener. Programs on this machine can
-   * always use the schema registry, and ask for health and metrics.
-   */
-  readonly accept = (connection: Duplex, info: ConnectionInfo): void => {
-    if (this.serves(info.listener)) this.#serve(connection, info, []);
-    else if (this.#otherPorts.has(info.localPort) || isFromThisMachine(info)) this.#serve(connection, info, ['page']);
-    else refuse(connection, `${PAGE_IS_OFF} ${REGISTRY_IS_LOCAL}`);
-  };
-
-  /** True when HTTP clients of a listener get the page. With SASL_SSL each of them logs in, and nobody else can read the password. */
-  serves({ type, securityProtocol, boundHost }: ListenerInfo): boolean {
-    const isAllowed = this.#options.isForEverybody || isLoopback(boundHost) || securityProtocol === 'SASL_SSL';
-    return type === 'broker' && isAllowed;
+  /** The address for a browser on this machine; undefined when no listener serves the page. */
+  get url(): string | undefined {
+    return this.#urlOf(this.#listeners.find((listener) => this.#servesPage(listener)));
   }
 
-  /**
-   * The listener whose protection a port of its own has, such as that of the schema registry: one with a login, else one with TLS.
-   * The listener between brokers may know other users. It counts only when it is the only one, or the only protected one and
-   * other machines can reach it.
-   */
-  get protectingListener(): ListenerInfo | undefined {
-    const { listeners, interBrokerListenerName } = this.#broker.node;
-    const rankOf = ({ name, securityProtocol, boundHost }: ListenerInfo): number => {
-      if (securityProtocol === 'PLAINTEXT') return 4;
-      const rank = securityProtocol === 'SSL' ? 1 : 0;
-      if (name !== interBrokerListenerName) return rank;
-      return isLoopback(boundHost) ? 5 : 2 + rank;
-    };
-    return listeners.filter(({ type }) => type === 'broker').sort((a, b) => rankOf(a) - rankOf(b))[0];
+  /** The address at which programs on this machine find the schema registry. */
+  get localUrl(): string | undefined {
+    return this.#urlOf(this.#listeners[0]);
   }
 
-  /** Serves a connection to a port that is only for HTTP. The socket must be paused. */
-  acceptOnOtherPort(socket: Socket): void {
-    const listener = this.protectingListener;
-    this.#otherPorts.add(socket.localPort);
-    if (listener === undefined) socket.destroy();
-    else this.#broker.internals.listeners.acceptHttp(listener.name, socket);
+  #urlOf(listener: ListenerInfo | undefined): string | undefined {
+    if (listener === undefined) return undefined;
+    const { boundHost, name } = listener;
+    const isLocal = ['', '0.0.0.0', '::'].includes(boundHost) || isLoopback(boundHost);
+    const host = isLocal ? 'localhost' : boundHost.includes(':') ? `[${boundHost}]` : boundHost;
+    return `${schemeOf(listener)}://${host}:${this.#broker.view.port(name)}`;
   }
 
-  /** Serves an HTTP connection, with the logins and permissions of its listener. */
-  #serve(
-    connection: Duplex,
-    { listener, principal, remoteAddress }: ConnectionInfo,
-    closedAreas: readonly Area[],
-  ): void {
-    this.#load().then(
-      (page) => page.accept(connection, { listener, principal, remoteAddress, closedAreas }),
+  /** With SASL_SSL each client logs in, and nobody else can read the password. */
+  #servesPage({ securityProtocol, boundHost }: ListenerInfo): boolean {
+    return this.#options.isForEverybody || isLoopback(boundHost) || securityProtocol === 'SASL_SSL';
+  }
+
+  /** Programs on this machine can always use the schema registry, and ask for health and metrics. */
+  #accept(connection: Duplex, { listener, principal, remoteAddress, localAddress, localPort }: ConnectionView): void {
+    const restriction = this.#servesPage(listener) ? undefined : PAGE_IS_OFF;
+    const isLocal = isLoopback(remoteAddress) || remoteAddress === localAddress;
+    if (restriction !== undefined && !isLocal && !this.#publishedPorts.has(localPort)) {
+      refuse(connection, `${PAGE_IS_OFF} ${REGISTRY_IS_LOCAL}`);
+      return;
+    }
+    this.#service ??= this.#load();
+    this.#service.then(
+      (service) => service.accept(connection, { listener, principal, remoteAddress, restriction }),
       (error: unknown) => {
         this.#options.logger.error('the page cannot be loaded', error);
         connection.destroy();
@@ -84,36 +93,70 @@ export class PageDoor {
     );
   }
 
+  async #load(): Promise<HttpService> {
+    const { HttpService: Service, terminalOf } = await import('./service.ts');
+    if (this.#isClosed) throw new Error('the broker is stopping');
+    const { command, allowedHosts, clusterDirectory } = this.#options;
+    const { view } = this.#broker;
+    // Other brokers, and browsers that check a certificate, use these names.
+    const advertised = view.node.listeners.flatMap((listener) =>
+      listener.securityProtocol === 'PLAINTEXT' ? [] : (listener.advertised?.host ?? []),
+    );
+    return new Service({
+      ...this.#options,
+      broker: this.#broker,
+      allowedHosts: [...allowedHosts, ...advertised],
+      terminal: terminalOf(view, command(), clusterDirectory),
+    });
+  }
+
+  /** Throws KafkaError NETWORK_EXCEPTION when a port is in use. */
+  async openRegistryPorts(): Promise<void> {
+    for (const port of this.#options.registryPorts ?? []) await this.#openRegistryPort(port);
+  }
+
+  async #openRegistryPort({ host, port, isOpen }: RegistryPort): Promise<void> {
+    const open = isOpen ? this.#listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') : undefined;
+    const listener = open ?? this.#bestProtectedListener();
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      if (listener === undefined) socket.destroy();
+      else this.#broker.gateway.adoptSocket(listener.name, socket);
+    });
+    this.#registryServers.push(server);
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', (error: NodeJS.ErrnoException) => {
+        const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.message;
+        const message = `the schema registry cannot listen on ${host}:${port}: ${why}; choose another one with --schema-registry PORT`;
+        reject(new KafkaError('NETWORK_EXCEPTION', message));
+      });
+      server.listen({ host, port }, resolve);
+    });
+    const address = server.address();
+    const bound = typeof address === 'object' && address !== null ? address.port : port;
+    if (open === undefined) this.#publishedPorts.add(bound);
+    const name = host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host;
+    this.registryUrls.push(`${schemeOf(listener)}://${name}:${bound}`);
+  }
+
+  /**
+   * A listener with a login, else one with TLS. The listener between brokers may know other users. It counts only when it is the
+   * only one, or the only protected one and other machines can reach it.
+   */
+  #bestProtectedListener(): ListenerInfo | undefined {
+    const rankOf = ({ name, securityProtocol, boundHost }: ListenerInfo): number => {
+      if (securityProtocol === 'PLAINTEXT') return 4;
+      const rank = securityProtocol === 'SSL' ? 1 : 0;
+      if (name !== this.#broker.view.node.interBrokerListenerName) return rank;
+      return isLoopback(boundHost) ? 5 : 2 + rank;
+    };
+    return this.#listeners.toSorted((a, b) => rankOf(a) - rankOf(b))[0];
+  }
+
   close(): void {
     this.#isClosed = true;
-    void this.#page?.then(
-      (page) => page.close(),
-      () => {},
-    );
+    for (const server of this.#registryServers) server.close();
+    this.#service?.then((service) => service.close()).catch(() => {});
   }
-
-  #load(): Promise<Page> {
-    this.#page ??= import('./index.ts').then(({ Page: LoadedPage }) => {
-      if (this.#isClosed) throw new Error('the broker is stopping');
-      const { version, command, allowedHosts } = this.#options;
-      // Other brokers, and browsers that check a certificate, use these names.
-      const advertised = this.#broker.node.listeners.flatMap((listener) =>
-        listener.securityProtocol === 'PLAINTEXT' ? [] : (listener.advertised?.host ?? []),
-      );
-      return new LoadedPage({
-        ...this.#options,
-        allowedHosts: [...allowedHosts, ...advertised],
-        version: version(),
-        command: command(),
-        broker: this.#broker,
-      });
-    });
-    return this.#page;
-  }
-}
-
-function isFromThisMachine({ remoteAddress, localAddress }: ConnectionInfo): boolean {
-  return isLoopback(remoteAddress) || remoteAddress === localAddress;
 }
 
 function refuse(connection: Duplex, reason: string): void {

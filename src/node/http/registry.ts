@@ -1,17 +1,51 @@
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
-import { type Answer, HttpError } from '../../http/answer.ts';
+import { SCHEMA_LOOKUP, SERIALIZER_ADVICE } from '../../doctor/rules/permissions.ts';
+import { type Answer, type CheckedRequest, HttpError, type RequestHead } from '../../http/answer.ts';
 import { callPage } from '../../http/client.ts';
-import type { CheckedRequest } from '../../http/server.ts';
-import { isSchemaChange } from '../../page/access.ts';
+import { type AccessRule, asksForJson, type Mount } from '../../http/mount.ts';
 import type { PageContext } from '../../page/context.ts';
 import type { RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
 
 const FORWARDED = 'x-ottla-forwarded';
 const PASS_ON_TIMEOUT_MS = 10_000;
+/** The first parts of the registry's addresses. */
+const REGISTRY_PATH =
+  /^\/(?:subjects|schemas|config|mode|compatibility|contexts|associations|exporters|dek-registry|v1\/metadata)(?:\/|$)/;
+/** These POST requests only find and compare schemas. */
+const READING_POST = /^(?:\/contexts\/[^/]+)?\/(?:subjects\/[^/]+\/?$|compatibility\/)/;
 
-/** Answers a request to the schema registry. */
-export async function registryAnswer(message: CheckedRequest, context: PageContext): Promise<Answer> {
+/** True for a request that is not known to only read. */
+function isSchemaChange({ method, path }: RequestHead): boolean {
+  return method !== 'GET' && method !== 'HEAD' && !(method === 'POST' && READING_POST.test(path));
+}
+
+const ACCESS: AccessRule = {
+  name: 'registry',
+  denialOf(request, { name, lacks, remedy }) {
+    // The answer to a change can quote stored schemas, so a change needs READ, too.
+    const isChange = isSchemaChange(request);
+    const missing = isChange ? lacks('TOPIC', SCHEMAS_TOPIC, 'READ', 'WRITE') : lacks('TOPIC', SCHEMAS_TOPIC, 'READ');
+    if (missing.length === 0) return undefined;
+    const text = isChange
+      ? `${name} may not change schemas: that needs READ and WRITE on the topic ${SCHEMAS_TOPIC}. ${remedy('--operation', 'Read', '--operation', 'Write', '--topic', SCHEMAS_TOPIC)}`
+      : `${name} may not read schemas: that needs READ on the topic ${SCHEMAS_TOPIC}. ${SERIALIZER_ADVICE} ${remedy('--operation', 'Read', '--topic', SCHEMAS_TOPIC)}`;
+    return { text, request: isChange ? 'a change of schemas' : SCHEMA_LOOKUP, missing };
+  },
+};
+
+/** The schema registry as a mount. It has a router of its own, in `registry/rest/routes.ts`. */
+export function registry(context: PageContext): Mount {
+  return {
+    // Clients of schema registries ask for `/` to see if somebody is there.
+    owns: (request) => REGISTRY_PATH.test(request.path) || (request.path === '/' && asksForJson(request)),
+    access: ACCESS,
+    handler: { answer: (request) => registryAnswer(request, context) },
+  };
+}
+
+async function registryAnswer(message: CheckedRequest, context: PageContext): Promise<Answer> {
   const { method, path, query, headers } = message;
   if (context.broker === undefined) {
     if (isSchemaChange(message)) {
@@ -21,8 +55,8 @@ export async function registryAnswer(message: CheckedRequest, context: PageConte
     await describeCluster(await context.admin());
   }
   const body = await message.body();
-  const registry = await context.registry();
-  const response = await registry.handle({ method, path, query, body, isForwarded: headers[FORWARDED] !== undefined });
+  const isForwarded = headers[FORWARDED] !== undefined;
+  const response = await (await context.registry()).handle({ method, path, query, body, isForwarded });
   return { content: response.body, contentType: response.contentType, status: response.status };
 }
 

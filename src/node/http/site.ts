@@ -1,29 +1,19 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { silentLogger } from '../../base/logger.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { ALL_ALLOWED, allowedTo } from '../../client/refusals/allowed.ts';
-import { type Answer, HttpError } from '../../http/answer.ts';
-import { ownCommandConfig, terminalOf } from '../../http/guard.ts';
-import { Router } from '../../http/router.ts';
-import type { CheckedRequest } from '../../http/server.ts';
-import { metrics } from '../../metrics/index.ts';
-import { areaOf } from '../../page/access.ts';
-import { clients } from '../../page/clients/clients.ts';
-import { activeController } from '../../page/cluster/active-controller.ts';
-import { cluster } from '../../page/cluster/cluster.ts';
-import type { PageContext, PagePart } from '../../page/context.ts';
-import { doctor } from '../../page/doctor.ts';
-import { groups } from '../../page/groups/groups.ts';
-import { hello } from '../../page/hello.ts';
-import { records } from '../../page/records/index.ts';
-import { topics } from '../../page/topics/topics.ts';
+import { HttpError, type RequestHead } from '../../http/answer.ts';
+import type { Mount } from '../../http/mount.ts';
+import { pageAccess } from '../../page/access.ts';
+import type { PageContext } from '../../page/context.ts';
 import type { SchemaRegistry } from '../../registry/index.ts';
-import { interBrokerAddress, ownEnvironment, ownProperties } from './client-settings.ts';
-import type { PageOptions } from './index.ts';
-import { openRegistry, registryAnswer } from './registry.ts';
+import { innerEnvironment, innerProperties, interBrokerAddress } from './client-settings.ts';
+import { MOUNTS } from './mounts.ts';
+import { openRegistry } from './registry.ts';
+import type { HttpServiceOptions } from './service.ts';
 
-const PARTS: readonly PagePart[] = [clients, cluster, doctor, hello, groups, metrics, records, topics];
 const CLIENT_ID = 'ottla-page';
 /** Another Kafka can be gone, and a cluster can be without a controller. A person wants to know it soon. */
 const TIMEOUT_MS = 8000;
@@ -36,42 +26,47 @@ const NO_ANSWER = 'The cluster did not answer in time. Perhaps no controller lea
 const SILENT_BROKER = 'The broker does not answer.';
 const NO_CONTROLLER = 'No controller leads the cluster, so nothing can be changed. See Doctor.';
 
-/** All that HTTP clients get, except the files of the page: its data, the schema registry, metrics and health. */
+/** Clients of schema registries try addresses that only new registries have. They need this answer to go on without them. */
+const NOT_FOUND = {
+  status: 404,
+  content: JSON.stringify({ error_code: 404, message: 'HTTP 404 Not Found' }),
+  contentType: 'application/vnd.schemaregistry.v1+json',
+};
+
+/** The mounts, with the Kafka clients and the schema registry that they share. */
 export class Site {
   readonly #context: PageContext;
-  readonly #router: Router;
+  readonly #mounts: readonly Mount[];
+  readonly #unknownPaths: Mount;
   readonly #closing: (() => void)[] = [];
   readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
 
-  constructor(options: PageOptions) {
-    const { clock, random, logger, broker } = options;
-    const properties = options.clientProperties ?? (broker === undefined ? [] : ownProperties(broker));
+  constructor(options: HttpServiceOptions) {
+    const { clock, random, logger, broker, terminal } = options;
+    const properties = options.clientProperties ?? (broker === undefined ? [] : innerProperties(broker.view));
     const clientProperties = new Map([['client.id', CLIENT_ID], ...properties]);
     const clientEnvironment = {
       isInBackground: options.isInBackground,
       clock,
       random,
-      logger: { info: () => {}, warn: () => {}, error: () => {} },
-      ...(broker === undefined ? {} : ownEnvironment(broker, CLIENT_ID, clock)),
+      logger: silentLogger,
+      ...(broker === undefined ? {} : innerEnvironment(broker, CLIENT_ID, clock)),
     };
-    const terminal = terminalOf({ ...options, commandConfig: options.commandConfig ?? ownCommandConfig(options) });
     this.#context = {
       clock,
       random,
       logger,
       broker: broker?.view,
       httpOf: (nodeId) => {
-        const address = broker && interBrokerAddress(broker, nodeId);
+        const address = broker && interBrokerAddress(broker.view, nodeId);
         return broker && address && { address, route: broker.gateway.brokerRoute, clock };
       },
       clientProperties,
       clientEnvironment,
-      bootstrapServers: broker?.bootstrapServers ?? terminal.bootstrapServers,
+      bootstrapServers: broker?.view.bootstrapServers ?? terminal.bootstrapServers,
       terminal,
       clusterDirectory: options.clusterDirectory,
-      version: options.version,
-      command: options.command,
       admin: () => this.#sharedClient(),
       reader: () => this.#sharedClient('reader'),
       allowed: async () => (broker === undefined ? allowedTo(await this.#sharedClient()) : ALL_ALLOWED),
@@ -79,21 +74,15 @@ export class Site {
       registry: () => this.#sharedRegistry(),
       onClose: (run) => void this.#closing.push(run),
     };
-    this.#router = new Router(PARTS.flatMap((part) => part(this.#context)));
+    this.#mounts = MOUNTS.map((mount) => mount(this.#context));
+    // An address that no mount owns has the strictest rule.
+    const access = pageAccess(terminal, this.#context.bootstrapServers);
+    this.#unknownPaths = { owns: () => true, access, handler: { answer: () => NOT_FOUND } };
   }
 
   close(): void {
     for (const run of this.#closing) run();
-    for (const created of this.#clients.values()) {
-      void created.then(
-        (client) => client.close(),
-        () => {},
-      );
-    }
-    void this.#registry?.then(
-      (registry) => registry.close(),
-      () => {},
-    );
+    for (const opened of [...this.#clients.values(), this.#registry]) opened?.then((it) => it.close()).catch(() => {});
   }
 
   #sharedClient(use: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
@@ -118,7 +107,7 @@ export class Site {
     const client = await this.#sharedClient();
     const endMs = clock.monotonicMs() + ELECTION_MS;
     // The broker would keep the change, and make it long after the person was told that it failed.
-    while (broker !== undefined && activeController(broker) === undefined) {
+    while (broker !== undefined && broker.activeController() === undefined) {
       if (clock.monotonicMs() > endMs) throw new HttpError(503, NO_CONTROLLER);
       await client.sleep(POLL_MS);
     }
@@ -130,44 +119,28 @@ export class Site {
     return this.#registry;
   }
 
-  /** Answers a request; undefined = there is nothing at its path. */
-  async answer(request: CheckedRequest): Promise<Answer | undefined> {
-    try {
-      return await this.#find(request);
-    } catch (error) {
-      if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
-      if (request.method !== 'GET') throw new HttpError(503, await this.#reasonForNoChange());
-      if (this.#context.broker !== undefined) throw error;
-      throw new HttpError(503, SILENT_BROKER);
-    }
+  mountOf(head: RequestHead): Mount {
+    const mount = this.#mounts.find(({ owns }) => owns(head)) ?? this.#unknownPaths;
+    const answer: Mount['handler']['answer'] = async (request) => {
+      try {
+        return await mount.handler.answer(request);
+      } catch (error) {
+        if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
+        if (request.method !== 'GET') throw new HttpError(503, await this.#reasonForNoChange());
+        throw this.#context.broker === undefined ? new HttpError(503, SILENT_BROKER) : error;
+      }
+    };
+    return { ...mount, handler: { answer } };
   }
 
   /** The reason why the cluster has not made a change in time. */
   async #reasonForNoChange(): Promise<string> {
     const { broker } = this.#context;
-    if (broker !== undefined) {
-      const hasLeader = activeController(broker) !== undefined;
-      return hasLeader ? NO_ANSWER : NO_CONTROLLER;
-    }
+    if (broker !== undefined) return broker.activeController() === undefined ? NO_CONTROLLER : NO_ANSWER;
     const isThere = await describeCluster(await this.#sharedClient()).then(
       () => true,
       () => false,
     );
     return isThere ? NO_ANSWER : SILENT_BROKER;
   }
-
-  async #find(request: CheckedRequest): Promise<Answer | undefined> {
-    // A user of the registry never reaches a route of the page.
-    if (areaOf(request) === 'registry') return registryAnswer(request, this.#context);
-    const found = this.#router.find(request.method, request.path);
-    if (found !== undefined) return found.route.handle({ ...request, params: found.params });
-    return unknownPath(request.path);
-  }
-}
-
-/** Clients of schema registries try addresses that only new registries have. They need this answer to go on without them. */
-function unknownPath(path: string): Answer | undefined {
-  if (path.startsWith('/_/')) return undefined;
-  const content = JSON.stringify({ error_code: 404, message: 'HTTP 404 Not Found' });
-  return { status: 404, content, contentType: 'application/vnd.schemaregistry.v1+json' };
 }

@@ -1,11 +1,10 @@
 /** A data folder remembers its protection, so that a start with forgotten options does not open it to everybody. */
+
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import { listenerSettings } from '../../broker/config/listener-settings.ts';
-import { storageError } from '../../broker/storage/data-dir.ts';
+import { type BrokerServer, listenerSettings, storageError } from '../../broker/index.ts';
 
 export interface Protection {
   /** True when clients log in, with SASL or with a certificate: at some listener, and at all of them. */

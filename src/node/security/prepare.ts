@@ -1,8 +1,10 @@
 /** The protection of a broker that `ottla serve` or `startBroker` starts. An open broker in an open folder loads no more than this. */
+
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import type { BrokerEnvironment } from '../../broker/config/environment.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
+import type { BrokerEnvironment } from '../../broker/index.ts';
+import { listOf } from '../../configs/properties.ts';
 import { isSecured, type SecurityChoice } from '../../security/setup/choice.ts';
 import type { Waiver } from './folder-protection.ts';
 import type { SecuredBroker } from './secure-broker.ts';
@@ -19,8 +21,7 @@ export interface SecurityRequest {
 export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;
 
 export function dataDirsOf(properties: ReadonlyMap<string, string>): string[] {
-  const text = properties.get('log.dirs') ?? properties.get('log.dir') ?? '';
-  return text.split(',').flatMap((directory) => directory.trim() || []);
+  return listOf(properties.get('log.dirs') ?? properties.get('log.dir'));
 }
 
 /** Returns undefined for a broker that has no protection and had none. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR. */
@@ -43,11 +44,11 @@ export async function prepareSecurity(
 
 /** The warning for a started broker that is less protected than its folder was; undefined when there is none. */
 export function protectionWarning(
-  { node, internals }: BrokerServer,
+  { node, hasAcls }: BrokerView,
   secured: SecuredBroker | undefined,
 ): string | undefined {
   if (secured !== undefined) return secured.warning();
   // A folder of Apache Kafka has no record of its protection, but only an authorizer stores ACLs.
-  if (internals.loader.image.security.acls.size === 0) return undefined;
+  if (!hasAcls()) return undefined;
   return `${node.logDirs[0]} has ACLs, but this start has no authorizer, so everybody who reaches the port may do everything`;
 }

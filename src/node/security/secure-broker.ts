@@ -1,12 +1,10 @@
 /** `--user`, `--tls` and `--acls` for a single broker. It is loaded only for a broker that is protected, or was before. */
+
 import { join, resolve } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import type { BrokerServerOptions } from '../../broker/broker-options.ts';
-import type { BrokerServer } from '../../broker/broker-server.ts';
-import { firstListener } from '../../broker/listeners/listener-config.ts';
-import { storageError } from '../../broker/storage/data-dir.ts';
-import { propertiesText } from '../../configs/properties.ts';
+import { type BrokerServer, type BrokerServerOptions, storageError } from '../../broker/index.ts';
+import { listOf, propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
 import { checkChoice, isSecured, makeNodePassword } from '../../security/setup/choice.ts';
 import {
@@ -16,7 +14,7 @@ import {
   OPEN_ACCESS,
   writeClientFiles,
 } from '../../security/setup/client-settings.ts';
-import { hostsOf, listOf, securedProperties } from '../../security/setup/node-properties.ts';
+import { hostsOf, securedProperties } from '../../security/setup/node-properties.ts';
 import {
   checkProtection,
   protectionOf,
@@ -93,8 +91,8 @@ export function secureBroker(
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) remember(stateOf(server, [...names, ...droppedNames]));
   };
-  const accessOf = ({ node }: BrokerServer): Access => {
-    const tls = firstListener(node.listeners).securityProtocol.endsWith('SSL');
+  const accessOf = ({ view }: BrokerServer): Access => {
+    const tls = view.firstListener.securityProtocol.endsWith('SSL');
     return { users, tls, caFile: certificates?.caFile };
   };
   const beforeServing = (server: BrokerServer): void => {
@@ -120,12 +118,12 @@ export function secureBroker(
 
 /** Removes the login from the files for clients. Tools that still use these files would be refused by an open listener. */
 function openClientFiles(
-  { node, bootstrapServers }: BrokerServer,
+  { view: { firstListener, bootstrapServers } }: BrokerServer,
   directory: string,
   { fileSystem }: SecurityEnvironment,
 ): void {
   const isOurs = (path: string): boolean => fileSystem.exists(path) && !isForeignFile(fileSystem, path);
-  if (firstListener(node.listeners).securityProtocol !== 'PLAINTEXT') return;
+  if (firstListener.securityProtocol !== 'PLAINTEXT') return;
   if (!Object.values(clientFilesIn(directory)).every(isOurs)) return;
   writeClientFiles(fileSystem, directory, { ...OPEN_ACCESS, bootstrapServers });
 }
@@ -150,6 +148,9 @@ function checkIsAlone(properties: ReadonlyMap<string, string>): void {
     listOf(properties.get('controller.quorum.voters')).length > 1 ||
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!hasOthers) return;
-  const ways = "use ottla cluster start, or Kafka's own properties (docs/security.md)";
-  throw new KafkaError('INVALID_CONFIG', `--user and --tls protect a single broker, but this node has others; ${ways}`);
+  const remedy = "use ottla cluster start, or Kafka's own properties (docs/security.md)";
+  throw new KafkaError(
+    'INVALID_CONFIG',
+    `--user and --tls protect a single broker, but this node has others; ${remedy}`,
+  );
 }

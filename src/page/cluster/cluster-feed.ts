@@ -3,7 +3,6 @@ import type { EventStream } from '../../http/answer.ts';
 import type { ClusterEvent, ClusterHistory, ClusterView } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
-import { activeController } from './active-controller.ts';
 import { viewOfImage, viewOfKafka } from './cluster-view.ts';
 import type { MetadataHistory } from './history.ts';
 import { withProcesses } from './node-commands.ts';
@@ -66,7 +65,7 @@ export class ClusterFeed {
     const moment = {
       offset: broker.metadataOffset(),
       timeMs: clock.nowMs(),
-      activeController: activeController(broker) ?? -1,
+      activeController: broker.activeController() ?? -1,
       controllerEpoch: leader.epoch,
     };
     return viewOfImage(

@@ -5,8 +5,8 @@ import { Cluster } from '../../cluster/cluster.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import { schemeOf } from '../../http/addresses.ts';
 import { HttpError, type PageRequest } from '../../http/answer.ts';
-import { schemeOf } from '../../http/cross-site.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
 import type { PageContext } from '../context.ts';
 
@@ -27,7 +27,7 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
   const cluster = findCluster(context);
   if (cluster === undefined) return view;
   const slices = new Slices(context.clock);
-  const scheme = schemeOf(context.broker?.node.listeners.find(({ type }) => type === 'broker'));
+  const scheme = schemeOf(context.broker?.firstListener);
   const nodes: ClusterNode[] = [];
   for (const node of view.nodes) {
     const spec = cluster.nodes.find(({ id }) => id === node.id);

@@ -13,7 +13,7 @@ export function processFacts(context: PageContext): ProcessFacts | undefined {
   const hindered = unavailableNodes(cluster);
   const { directory } = cluster.layout;
   const options = directory === defaultFolder('cluster', process.env) ? [] : ['--data-dir', directory];
-  const line = (...words: string[]): string => shellLine(context.command, 'cluster', ...words, ...options);
+  const line = (...words: string[]): string => shellLine(context.terminal.command, 'cluster', ...words, ...options);
   return {
     absent: new Set(cluster.nodes.flatMap(({ id }) => (running.has(id) && !hindered.has(id) ? [] : id))),
     wayBack(ids) {

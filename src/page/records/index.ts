@@ -126,11 +126,11 @@ class RecordRoutes {
   async #describe({ params }: PageRequest): Promise<Answer> {
     const { topic, partition, offset } = placeIn(params);
     const { log, ...found } = await this.#find(topic, partition, offset);
-    const { command, terminal } = this.#context;
+    const { terminal } = this.#context;
     const detail: RecordDetail = {
       ...(await describeRecord(log, found, this.#decoding)),
       ...writerOf(this.#context, topic, partition, offset),
-      command: commandFor(found.record, command, connectOptions(terminal)),
+      command: commandFor(found.record, terminal.command, connectOptions(terminal)),
     };
     return { json: detail };
   }

@@ -1,6 +1,8 @@
 /** Turns `--user`, `--tls` and `--acls` into ordinary properties, which Apache Kafka accepts too. */
+
 import { networkInterfaces } from 'node:os';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { listOf } from '../../configs/properties.ts';
 import type { KeptCertificates } from '../certificates/kept-certificates.ts';
 import { FOLLOWS_SCRAM_OPTION } from '../sasl/jaas.ts';
 import { jaasConfig, NODE_USER, type SecurityChoice, type User } from './choice.ts';
@@ -13,10 +15,6 @@ export const SCRAM_MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 export function protocolName(hasLogin: boolean, hasTls: boolean): string {
   return `${hasLogin ? 'SASL_' : ''}${hasTls ? 'SSL' : 'PLAINTEXT'}`;
-}
-
-export function listOf(text: string | undefined): string[] {
-  return (text ?? '').split(',').flatMap((part) => part.trim() || []);
 }
 
 const nameOf = (listener: string): string => (listener.split('://')[0] ?? '').toUpperCase();

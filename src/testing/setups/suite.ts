@@ -6,8 +6,8 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { messageOf } from '../../base/errors.ts';
+import type { FaultOptions } from '../../node/faults.ts';
 import { type Access, clientVariables } from '../../security/setup/client-settings.ts';
-import type { FaultOptions } from '../faults.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
 import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';

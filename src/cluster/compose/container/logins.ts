@@ -1,8 +1,10 @@
 /** The SASL settings of a listener, from the properties of a service, its JAAS file and the variables of bitnami's image. */
+
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { listOf } from '../../../configs/properties.ts';
 import { jaasConfigText, type LoginModule, parseJaasFile } from '../../../security/sasl/jaas.ts';
 import { jaasConfig, type User } from '../../../security/setup/choice.ts';
-import { listOf, SCRAM_MECHANISMS } from '../../../security/setup/node-properties.ts';
+import { SCRAM_MECHANISMS } from '../../../security/setup/node-properties.ts';
 import type { ScramUser } from '../../../security/setup/scram-users.ts';
 import type { ClientListener } from '../planning/listeners.ts';
 import type { Container } from './container.ts';

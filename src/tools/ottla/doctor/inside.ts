@@ -3,7 +3,6 @@ import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { askPage, type OtherPage, routeOf } from '../../../http/client.ts';
-import { PAGE_IS_OFF } from '../../../http/cross-site.ts';
 import type { Diagnosis } from '../../../page/api.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -30,8 +29,10 @@ export async function insideFindings(
       : [`/_/doctor/groups/${encodeURIComponent(groupId)}`, GROUP_PATIENCE_MS];
   const answers = await Promise.all(pages.map((page) => askPage(page, path, timeoutMs)));
   const diagnoses = answers.map(({ json }) => json).filter(isDiagnosis);
-  const refusal = answers.find(({ status, error }) => [401, 403, 429].includes(status) && error !== PAGE_IS_OFF);
-  if (refusal !== undefined) diagnoses.push({ findings: [notExamined(refusal.error ?? '')], checked: [] });
+  const refused = answers.find(({ status, refusal }) => [401, 403, 429].includes(status) && refusal !== 'restricted');
+  // The broker's own text for a user who is no super user is for a person in a browser.
+  const reason = refused?.refusal === 'not-super-user' ? 'only the users in super.users may see them' : refused?.error;
+  if (refused !== undefined) diagnoses.push({ findings: [notExamined(reason ?? '')], checked: [] });
   else if (groupId === undefined && answers.length > 0 && diagnoses.length === 0)
     diagnoses.push({ findings: [notExamined('no broker answers by HTTP; --no-page switches that off')], checked: [] });
   if (diagnoses.length === 0) return undefined;
@@ -47,8 +48,7 @@ function notExamined(reason: string): Finding {
     severity: 'warning',
     about: {},
     sentence: 'A broker has refused to tell the troubles of its clients, so the doctor has not examined them.',
-    // The first sentence names the user. The others are for a person in a browser.
-    evidence: [reason.includes('super.users') ? 'only the users in super.users may see them' : reason],
+    evidence: [reason],
     command: null,
   };
 }

@@ -1,9 +1,8 @@
 import { resolve } from 'node:path';
-import type { BrokerServer } from '../../../broker/broker-server.ts';
-import { clientAddress, firstListener } from '../../../broker/listeners/listener-config.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
-import { type Access, clientFilesIn } from '../../../security/setup/client-settings.ts';
+import type { StartedNode } from '../../../node/start-node.ts';
+import { clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { defaultAddress } from '../../shared/connection/default-address.ts';
 import {
   exportLine,
@@ -13,7 +12,6 @@ import {
 } from '../../shared/local-nodes/client-access.ts';
 import { noteRunningNode } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import type { ServedPage } from './page.ts';
 import type { ServeOptions } from './properties.ts';
 
 /** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
@@ -38,18 +36,18 @@ async function firstCommands(bootstrapServers: string, settings: SettingsFile, i
 }
 
 /** Registers the running node. Tools then find it without an address, and kafka-server-stop without a process id. */
-function noteNode(broker: BrokerServer, isSecured: boolean, io: ToolIo): void {
+function noteNode({ broker, access }: StartedNode, io: ToolIo): void {
   const { node, clusterId, bootstrapServers: bound } = broker;
   const { nodeId, roles } = node;
   const bootstrapServers = bound.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:');
   const startedAtMs = io.clock.nowMs();
   const dataDir = resolve(node.logDirs[0] ?? '');
   // The nodes of a cluster share the file in the cluster's folder.
-  const directory = isSecured ? dataDir : /^(.+)[\\/]node-\d+[\\/]data$/.exec(dataDir)?.[1];
+  const directory = access !== undefined ? dataDir : /^(.+)[\\/]node-\d+[\\/]data$/.exec(dataDir)?.[1];
   const commandConfig = directory && clientFilesIn(directory).commandConfig;
   const note = { nodeId, roles: [...roles], bootstrapServers, clusterId, startedAtMs, commandConfig };
   const listeners = node.listeners.filter(({ type }) => type === 'broker');
-  const addresses = listeners.map((listener) => clientAddress(listener, (name) => broker.port(name)));
+  const addresses = listeners.map(broker.addressOf);
   const internalAddress = addresses.find((_, i) => listeners[i]?.name === INTERNAL_LISTENER);
   const forget = noteRunningNode(io.env, { ...note, dataDir, addresses, internalAddress });
   process.once('exit', forget);
@@ -59,33 +57,29 @@ function noteNode(broker: BrokerServer, isSecured: boolean, io: ToolIo): void {
  * Announces on stdout that the broker is ready. Example commands for the user go to stderr. From now on tools find the broker,
  * unless it belongs to the program that started it.
  */
-export async function announce(
-  broker: BrokerServer,
-  { page, access }: { readonly page: ServedPage | undefined; readonly access: Access | undefined },
-  options: ServeOptions,
-  io: ToolIo,
-): Promise<void> {
-  if (options.untilStdinEnds !== true) noteNode(broker, access !== undefined, io);
+export async function announce(started: StartedNode, options: ServeOptions, io: ToolIo): Promise<void> {
+  if (options.untilStdinEnds !== true) noteNode(started, io);
+  const { broker, http, access } = started;
   const { nodeId, logDirs } = broker.node;
   const dataDir = logDirs.join(',');
   const { bootstrapServers, clusterId } = broker;
   const acls = broker.node.authorizer !== undefined;
   const wayIn = access && { ...access, directory: logDirs[0] ?? '', bootstrapServers, acls };
   if (options.output === 'json') {
-    const { url, registryUrls: [registryUrl] = [] } = page ?? {};
+    const { url, registryUrls: [registryUrl] = [] } = http ?? {};
     const ready = { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, registryUrl, pid: process.pid };
     io.stdout.write(`${JSON.stringify({ ...ready, security: wayIn && protectionJson(wayIn) })}\n`);
     return;
   }
   io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
   if (wayIn !== undefined) io.stdout.write(`ottla: ${protectionText(wayIn)}\n`);
-  if (page?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${page.url}\n`);
-  else if (page?.localUrl !== undefined && page.registryUrls.length === 0)
+  if (http?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${http.url}\n`);
+  else if (http?.localUrl !== undefined && http.registryUrls.length === 0)
     io.stdout.write(
-      `ottla: schema registry on ${page.localUrl}, only for this machine; --page opens it and the page to all\n`,
+      `ottla: schema registry on ${http.localUrl}, only for this machine; --page opens it and the page to all\n`,
     );
-  for (const url of page?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
-  const { securityProtocol } = firstListener(broker.node.listeners);
+  for (const url of http?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
+  const { securityProtocol } = broker.firstListener;
   const settings = wayIn !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
   const commands = await firstCommands(bootstrapServers, settings, io);
   const lines = wayIn === undefined ? commands : `  ${exportLine(wayIn)}\n${commands}\n${otherClientsText(wayIn)}`;

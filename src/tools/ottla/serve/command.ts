@@ -78,6 +78,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
         .argParser((text, previous: readonly number[] = []) => [...previous, wholeNumber(0, 65_535)(text)])
         .hideHelp(),
     )
+    .addOption(new Option('--cluster-dir <dir>', 'the folder of the cluster that this node belongs to').hideHelp())
     .addOption(new Option('--faults <file>', 'a file with the nodes from which this one is cut off').hideHelp())
     .addOption(
       new Option('--controllers-at <id@host:port:directory-id,...>', 'the present addresses of the controllers')

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
+import { listOf } from '../../../configs/properties.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { SecurityOptions } from '../../shared/options/security-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -32,6 +33,8 @@ export interface ServeOptions extends SecurityOptions {
   readonly schemaRegistry: readonly number[];
   /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
   readonly openSchemaRegistry?: readonly number[];
+  /** The folder of the cluster whose launcher has started this node. */
+  readonly clusterDir?: string;
   /** See FaultFile. */
   readonly faults?: string;
   /** True to stop the broker when its stdin ends, which shows that the process that started it has ended. */
@@ -41,7 +44,7 @@ export interface ServeOptions extends SecurityOptions {
   readonly output: 'text' | 'json';
 }
 
-const DEFAULT_HOST = '127.0.0.1';
+export const DEFAULT_HOST = '127.0.0.1';
 const DEFAULT_PORT = 9092;
 
 /**
@@ -50,7 +53,6 @@ const DEFAULT_PORT = 9092;
  */
 export function brokerProperties(
   options: ServeOptions,
-  temporaryDir: string | undefined,
   io: ToolIo,
 ): { properties: Map<string, string>; hasListeners: boolean } {
   const properties = new Map<string, string>();
@@ -61,9 +63,10 @@ export function brokerProperties(
   ];
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
 
-  const dataDir = temporaryDir ?? (options.dataDir === undefined ? undefined : resolve(io.cwd, options.dataDir));
-  if (dataDir !== undefined) {
-    properties.set('log.dirs', dataDir);
+  if (options.ephemeral === true || options.dataDir !== undefined) {
+    // The node makes the temporary folder itself.
+    if (options.dataDir === undefined) properties.delete('log.dirs');
+    else properties.set('log.dirs', resolve(io.cwd, options.dataDir));
     properties.delete('metadata.log.dir');
   } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
     const folder = defaultFolder('broker', io.env);
@@ -81,17 +84,15 @@ export function brokerProperties(
 
 /** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or a login, and so its protection. */
 function withBrokerAddress(properties: ReadonlyMap<string, string>, address: string): string {
-  const listOf = (name: string): string[] =>
-    (properties.get(name) ?? '').split(',').flatMap((text) => text.trim() || []);
   const nameOf = (listener: string): string => listener.replace(/\s*:.*/s, '').toUpperCase();
-  const controllers = new Set(listOf('controller.listener.names').map(nameOf));
-  const others = listOf('listeners').filter((text) => controllers.has(nameOf(text)));
+  const controllers = new Set(listOf(properties.get('controller.listener.names')).map(nameOf));
+  const others = listOf(properties.get('listeners')).filter((text) => controllers.has(nameOf(text)));
   const first =
-    listOf('listeners')
+    listOf(properties.get('listeners'))
       .map(nameOf)
       .find((name) => !controllers.has(name)) ?? 'PLAINTEXT';
   const protocol =
-    listOf('listener.security.protocol.map')
+    listOf(properties.get('listener.security.protocol.map'))
       .find((pair) => nameOf(pair) === first)
       ?.replace(/.*:/, '') ?? first;
   return [`${/SASL|SSL/i.test(protocol) ? first : 'PLAINTEXT'}://${address}`, ...others].join(',');

@@ -1,8 +1,7 @@
 import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
-import { packageVersion } from '../../../base/package-version.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
-import { isLoopback, schemeOf } from '../../../http/cross-site.ts';
+import { isLoopback, schemeOf } from '../../../http/addresses.ts';
 import { withOwnAdmin } from '../../shared/connection/ottla-session.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
@@ -34,10 +33,12 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
     isLimited: (await allowedTo(admin)).isLimited,
     principal: principalOf(admin),
   }));
-  const { Page } = await import('../../../node/http/index.ts');
+  const { HttpService } = await import('../../../node/http/service.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
   const commandConfig = commandConfigPath(options.commandConfig, io);
-  const page = new Page({
+  const fileOptions =
+    commandConfig === undefined ? [] : ['--command-config', commandConfig && resolvePath(io.cwd, commandConfig)];
+  const page = new HttpService({
     clock: io.clock,
     random: io.random,
     logger: {
@@ -46,11 +47,8 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
       error: (message, cause) => warn(cause === undefined ? message : `${message}: ${cause}`),
     },
     clientProperties: properties,
-    commandConfig: commandConfig && resolvePath(io.cwd, commandConfig),
-    principal,
+    terminal: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
     allowedHosts: options.allowedHost,
-    version: packageVersion(),
-    command: 'ottla',
   });
   const server = createServer((socket) => page.accept(socket));
   const port = await listen(server, options);

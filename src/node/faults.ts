@@ -1,12 +1,9 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { closest } from '../base/text/closest.ts';
-import { ALL_HANDLERS } from '../broker/handlers/all-handlers.ts';
-import type { RegisteredHandler } from '../broker/requests/handler.ts';
+import { ALL_HANDLERS, type RegisteredHandler } from '../broker/index.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { produceRequest } from '../protocol/messages/00-produce.ts';
 import { Reader } from '../protocol/reader.ts';
-import { checkOptions } from './options.ts';
-import { HELPER_CLIENT_ID } from './suite-helpers.ts';
 
 /** Options of an injected fault. */
 export interface FaultOptions {
@@ -23,21 +20,20 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
  * other requests.
  */
 export class Faults {
-  readonly handlers: readonly RegisteredHandler[];
-  readonly #mutable: Mutable<RegisteredHandler>[] = ALL_HANDLERS.map((handler) => ({ ...handler }));
+  readonly handlers: readonly Mutable<RegisteredHandler>[] = ALL_HANDLERS.map((handler) => ({ ...handler }));
+  readonly #sparedClientId: string;
 
-  constructor() {
-    this.handlers = this.#mutable;
+  /** @param sparedClientId a client whose requests never fail */
+  constructor(sparedClientId: string) {
+    this.#sparedClientId = sparedClientId;
   }
 
   /**
    * Answers the next requests of an API with an error. Throws KafkaError INVALID_REQUEST for names that Kafka does not have.
    */
-  add(api: string, errorName: string, options: FaultOptions): void {
-    checkOptions('fail', options, ['times']);
-    const { times = 1 } = options;
+  add(api: string, errorName: string, { times = 1 }: FaultOptions): void {
     const original = CLIENT_HANDLERS.find(({ name }) => name === api);
-    const handler = this.#mutable.find(({ name }) => name === api);
+    const handler = this.handlers.find(({ name }) => name === api);
     if (original === undefined || handler === undefined) {
       throw unknownName(
         'API',
@@ -50,8 +46,8 @@ export class Faults {
     let left = times;
     handler.isPassedOn = false;
     handler.serve = (services, reader, context, sink) => {
-      const isOurs = context.clientId === HELPER_CLIENT_ID;
-      if (isOurs || (api === 'Produce' && wantsNoAnswer(reader, context.apiVersion))) {
+      const isSpared = context.clientId === this.#sparedClientId;
+      if (isSpared || (api === 'Produce' && wantsNoAnswer(reader, context.apiVersion))) {
         original.serve(services, reader, context, sink);
         return;
       }
@@ -63,7 +59,7 @@ export class Faults {
 
   /** Removes all faults. */
   clear(): void {
-    for (const [i, original] of ALL_HANDLERS.entries()) Object.assign(this.#mutable[i] ?? {}, original);
+    for (const [i, original] of ALL_HANDLERS.entries()) Object.assign(this.handlers[i] ?? {}, original);
   }
 }
 

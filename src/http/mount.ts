@@ -1,0 +1,51 @@
+import type { ConnectionView, Denied } from '../broker/broker-view.ts';
+import type { Operation, ResourceType } from '../protocol/acls.ts';
+import type { Answer, CheckedRequest, RequestHead } from './answer.ts';
+
+/** A set of addresses with its access rule and its answers. `node/http/mounts.ts` lists those of a broker. */
+export interface Mount {
+  owns(request: RequestHead): boolean;
+  readonly access: AccessRule | 'everybody';
+  /** A `Router`, or anything else that answers; undefined = there is nothing at this path. */
+  readonly handler: { answer(request: CheckedRequest): Answer | undefined | Promise<Answer | undefined> };
+}
+
+/** The rule for users of a mount. Clients log in as on their listener; super users need no further permission. */
+export interface AccessRule {
+  /** The name in the report of a missing login. A mount for browsers has none, because they try without a login first. */
+  readonly name?: string;
+  /** True when a peer with a {@link Peer.restriction} does not get this request. */
+  isRestricted?(request: RequestHead, peer: Peer): boolean;
+  /** Returns undefined when the user may send the request. */
+  denialOf(request: RequestHead, user: LimitedUser): Denial | undefined;
+}
+
+/** The client of a broker's listener. */
+export interface Peer extends Pick<ConnectionView, 'listener' | 'principal' | 'remoteAddress'> {
+  /** The reason why this client gets only some of the mounts, whoever it is; undefined when it gets all. */
+  readonly restriction: string | undefined;
+}
+
+/** A user who is no super user, on a broker with an authorizer. */
+export interface LimitedUser {
+  /** The principal, such as `User:bob`. */
+  readonly name: string;
+  /** The operations on a resource that the user may not do. */
+  lacks(resourceType: ResourceType, name: string, ...operations: Operation[]): Denied[];
+  /** A sentence with the command that adds an ACL with these options for the user. */
+  remedy(...aclOptions: string[]): string;
+}
+
+export interface Denial {
+  /** The reason with its remedy, for the client. */
+  readonly text: string;
+  /** The name of the request, for the log. */
+  readonly request: string;
+  /** The permissions that would allow the request; empty when it is only for super users. */
+  readonly missing: readonly Denied[];
+}
+
+/** True for a program that asks for JSON. It tells the two meanings of `/` apart: a browser asks for HTML. */
+export function asksForJson({ headers }: RequestHead): boolean {
+  return /schemaregistry|^application\/json/.test(headers.accept ?? '');
+}

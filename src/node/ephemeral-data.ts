@@ -1,0 +1,48 @@
+import { type Logger, silentLogger } from '../base/logger.ts';
+import { FileInUseError } from '../base/system/files/file-lock.ts';
+import { nodeFileSystem } from '../base/system/files/file-system.ts';
+import { leftAlone, removeDataDir } from '../base/system/files/safe-removal.ts';
+import type { BrokerServer } from '../broker/index.ts';
+
+/** One listener serves all nodes of the process, because Node warns of more than ten. */
+const toRemoveAtExit = new Set<EphemeralData>();
+
+function removeAllAtExit(): void {
+  for (const data of toRemoveAtExit) {
+    try {
+      data.broker?.abandon();
+      data.remove(silentLogger);
+    } catch {
+      // The next start of a broker removes the remaining files.
+    }
+  }
+}
+
+/** The data of a node that is removed when the node is closed, or when the process ends before that. */
+export class EphemeralData {
+  path: string | undefined;
+  /** The broker on the folder. Its files are closed first, because Windows removes no folder with an open file. */
+  broker: Pick<BrokerServer, 'abandon'> | undefined;
+  readonly #logger: Logger;
+
+  constructor(path: string | undefined, logger: Logger) {
+    this.path = path;
+    this.#logger = logger;
+    if (toRemoveAtExit.size === 0) process.on('exit', removeAllAtExit);
+    toRemoveAtExit.add(this);
+  }
+
+  /** Removes the broker's files. Other files in the folder are kept, and so is the data of another broker. */
+  remove(logger = this.#logger): void {
+    const { path } = this;
+    try {
+      const left = path && leftAlone(path, removeDataDir(nodeFileSystem, path));
+      if (left) logger.warn(left);
+    } catch (error) {
+      if (!(error instanceof FileInUseError)) throw error;
+      logger.warn(`${path} is not removed: ${error.message}`);
+    }
+    toRemoveAtExit.delete(this);
+    if (toRemoveAtExit.size === 0) process.off('exit', removeAllAtExit);
+  }
+}

@@ -1,0 +1,16 @@
+import type { Mount } from '../../http/mount.ts';
+import { health, metrics } from '../../metrics/index.ts';
+import type { PageContext } from '../../page/context.ts';
+import { pageData } from '../../page/index.ts';
+import { registry } from './registry.ts';
+
+/**
+ * All that a broker serves by HTTP beside the files of the page; docs/http.md lists the routes. The first mount that owns a request
+ * answers it. A mount must start no work before its first request.
+ */
+export const MOUNTS: readonly ((context: PageContext) => Mount)[] = [
+  health, // /healthz, /readyz
+  metrics, // /metrics
+  registry, // /subjects, /schemas, /config and the other paths of Confluent's registry
+  pageData, // /_/
+];

@@ -1,0 +1,97 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Random } from '../../base/random.ts';
+import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
+import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
+import { commandLine, type Terminal } from '../../doctor/words.ts';
+import type { RequestHead } from '../../http/answer.ts';
+import { Guard, type GuardedBroker } from '../../http/guard.ts';
+import type { Mount, Peer } from '../../http/mount.ts';
+import { HttpServer } from '../../http/server.ts';
+import { pageAccess } from '../../page/access.ts';
+import { pageFiles } from '../../page/assets.ts';
+import type { Site } from './site.ts';
+
+export interface HttpServiceOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** The broker in this process; undefined for `ottla ui`, which shows another Kafka. */
+  readonly broker?: GuardedBroker;
+  /** The settings of the clients of another Kafka, with `bootstrap.servers`. */
+  readonly clientProperties?: ReadonlyMap<string, string>;
+  readonly terminal: Terminal;
+  readonly clusterDirectory?: string | undefined;
+  /** True when the service's own Kafka clients must not keep the process running. */
+  readonly isInBackground?: boolean;
+  /** Host names that browsers may use for this server, beside those of this machine. */
+  readonly allowedHosts: readonly string[];
+}
+
+/**
+ * The HTTP server with its guard and the files of the page. The mounts of `mounts.ts` are a larger bundle of their own, which is
+ * loaded while the browser reads the first file.
+ */
+export class HttpService {
+  readonly #options: HttpServiceOptions;
+  readonly #server: HttpServer;
+  readonly #files: Mount;
+  #site: Promise<Site> | undefined;
+
+  constructor(options: HttpServiceOptions) {
+    const { clock, logger, allowedHosts, broker, terminal } = options;
+    this.#options = options;
+    const access = pageAccess(terminal, broker?.view.bootstrapServers ?? terminal.bootstrapServers);
+    // The file goes out first.
+    this.#files = pageFiles(access, () => clock.schedule(0, () => void this.#loadSite().catch(() => {}), true));
+    this.#server = new HttpServer({
+      clock,
+      logger,
+      allowedHosts: new Set(allowedHosts.map((name) => name.toLowerCase())),
+      guard: broker && new Guard(broker, options, (...words) => commandLine(terminal, ...words)),
+      mountOf: (request) => this.#mountOf(request),
+    });
+  }
+
+  /** Serves an HTTP connection. The service of a broker refuses a connection without a `peer`. */
+  accept(connection: Duplex, peer?: Peer): void {
+    this.#server.accept(connection, peer);
+  }
+
+  close(): void {
+    this.#server.close();
+    this.#site?.then((site) => site.close()).catch(() => {});
+  }
+
+  async #mountOf(request: RequestHead): Promise<Mount> {
+    return this.#files.owns(request) ? this.#files : (await this.#loadSite()).mountOf(request);
+  }
+
+  #loadSite(): Promise<Site> {
+    this.#site ??= import('./site.ts').then(({ Site: LoadedSite }) => new LoadedSite(this.#options));
+    return this.#site;
+  }
+}
+
+/** The address and the settings file for the command lines that a broker offers in its answers. */
+export function terminalOf(broker: BrokerView, command: string, clusterDirectory: string | undefined): Terminal {
+  const { node, bootstrapServers, firstListener, isSecured } = broker;
+  // `--user` and `--tls` write this file for a broker or its cluster.
+  const written = join(clusterDirectory ?? node.logDirs[0] ?? '', SECURITY_FILE_NAMES.client);
+  const withFile = (file: string, address = bootstrapServers): Terminal => ({
+    command,
+    bootstrapServers: address,
+    options: ['--command-config', file],
+  });
+  // The file of a compose project works only at the launcher's own listener.
+  if (clusterDirectory !== undefined && node.listeners.some(({ name }) => name === INTERNAL_LISTENER))
+    return withFile(written, `localhost:${broker.port(INTERNAL_LISTENER)}`);
+  if (isSecured && existsSync(written)) return withFile(written);
+  // The user's own properties protect the broker, so the user has to write the file.
+  if (firstListener.securityProtocol !== 'PLAINTEXT') return withFile('client.properties');
+  return { command, bootstrapServers, options: [] };
+}

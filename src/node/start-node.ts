@@ -1,0 +1,89 @@
+/** The one place that assembles a node: its folder, its protection, the broker and its HTTP side. */
+import { type Clock, systemClock } from '../base/clock.ts';
+import { ephemeralFileSystem } from '../base/system/files/file-system.ts';
+import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
+import type { BrokerView } from '../broker/broker-view.ts';
+import { BrokerServer, type BrokerServerOptions, systemEnvironment, tcpListenInBackground } from '../broker/index.ts';
+import type { Access } from '../security/setup/client-settings.ts';
+import { EphemeralData } from './ephemeral-data.ts';
+import { HttpEntry, type HttpOptions } from './http/entry.ts';
+import { prepareSecurity, protectionWarning, type SecurityRequest } from './security/prepare.ts';
+
+export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' | 'beforeServing' | 'onOpened'> {
+  /** The data folder, unless the properties have `log.dirs`. Without a `path` it is a new temporary folder. */
+  readonly folder?: { readonly path?: string | undefined; readonly isEphemeral: boolean } | undefined;
+  readonly security: SecurityRequest;
+  /** Undefined for a node without a page, a schema registry and metrics. */
+  readonly http: HttpOptions | undefined;
+  /** True when the timers and sockets of the node must not keep the process running. */
+  readonly isInBackground?: boolean;
+  /** Called when the folder and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
+  readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'cutOffFrom'>) => void;
+  /** Tells the user that the node is ready. A failure ends the start. */
+  readonly announce?: (node: StartedNode) => Promise<void>;
+}
+
+export interface StartedNode {
+  readonly broker: BrokerView;
+  readonly http: Pick<HttpEntry, 'url' | 'localUrl' | 'registryUrls'> | undefined;
+  /** The settings for clients; undefined unless ottla's own options protect the node. */
+  readonly access: Access | undefined;
+  /** Stops the node cleanly, and removes ephemeral data. */
+  close(): Promise<void>;
+}
+
+const backgroundClock: Clock = {
+  ...systemClock,
+  schedule: (delayMs, run) => systemClock.schedule(delayMs, run, true),
+};
+
+/**
+ * Starts a node. Resolves when it serves clients. Throws what {@link BrokerServer.start} throws, and the system's error when the
+ * temporary folder cannot be made.
+ */
+export async function startNode(options: NodeOptions): Promise<StartedNode> {
+  const { folder, isInBackground = false } = options;
+  const background = isInBackground && { clock: backgroundClock, listen: tcpListenInBackground };
+  const environment = { ...systemEnvironment, ...background, ...options.environment };
+  const { clock, random, logger } = environment;
+  const path = folder?.path ?? (folder && !options.properties.has('log.dirs') ? makeBrokerFolder() : undefined);
+  const properties = path === undefined ? options.properties : new Map([['log.dirs', path], ...options.properties]);
+  const ephemeral = folder?.isEphemeral ? new EphemeralData(path, logger) : undefined;
+  // Data that is all removed at the end needs no syncs.
+  const isAllRemoved = ephemeral && properties.get('log.dirs') === path && !properties.has('metadata.log.dir');
+  let server: BrokerServer | undefined;
+  let http: HttpEntry | undefined;
+  const close = async (): Promise<void> => {
+    http?.close();
+    await server?.close();
+    ephemeral?.remove();
+  };
+  try {
+    const secured = await prepareSecurity(properties, options.security, environment);
+    server = await BrokerServer.start({
+      ...options,
+      properties,
+      ...secured?.options,
+      userChanges: secured?.options.userChanges ?? options.userChanges,
+      environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,
+      onOpened(opened) {
+        if (ephemeral !== undefined) ephemeral.broker = opened;
+        const shared = { clock, random, logger: opened.logger, isInBackground };
+        http = options.http && new HttpEntry(opened, { ...options.http, ...shared });
+        options.onOpened?.(opened);
+      },
+    });
+    const { view: broker } = server;
+    if (ephemeral !== undefined) ephemeral.path = broker.node.logDirs[0];
+    await http?.openRegistryPorts();
+    const node = { broker, http, access: secured?.accessOf(server), close };
+    await options.announce?.(node);
+    // The warning comes last, where the user looks.
+    const warning = protectionWarning(broker, secured);
+    if (warning !== undefined) server.logger.warn(warning);
+    return node;
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
