@@ -2,9 +2,9 @@
 
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
+import { askForDeliveries, explainDeliveries } from '../../src/doctor/share-deliveries.ts';
 import type { Broker } from '../../src/index.ts';
 import type { GroupDetail, GroupsEvent, TopicDetail } from '../../src/page/api.ts';
-import { askForDeliveries, explainDeliveries } from '../../src/page/groups/share-deliveries.ts';
 import type { StreamsGroupHeartbeatResponse } from '../../src/protocol/messages/88-streams-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
 import { coordinatorOf } from '../support/raw-transactions.ts';

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
+import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
 import { commandLine } from '../../doctor/words.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
 import { type Logs, withLags } from '../../inspect/lag.ts';
@@ -9,7 +10,6 @@ import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';
 import { byPartition, type CommitRates, partitionsOf, readGroups, summaryOf } from './group-summary.ts';
-import { askForDeliveries, explainDeliveries } from './share-deliveries.ts';
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(

@@ -15,7 +15,7 @@ export async function readDeliveries(
 ): Promise<ExplainedDeliveries | undefined> {
   const [{ localBrokers }, { askForDeliveries, explainDeliveries }] = await Promise.all([
     import('../../ottla/doctor/inside.ts'),
-    import('../../../page/groups/share-deliveries.ts'),
+    import('../../../doctor/share-deliveries.ts'),
   ]);
   // The offsets are printed even when the cluster cannot be described.
   const found = await askForDeliveries(await localBrokers(client, io).catch(() => []), groupId);

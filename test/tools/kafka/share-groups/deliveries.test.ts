@@ -2,8 +2,8 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.ts';
+import { askForDeliveries, explainDeliveries } from '../../../../src/doctor/share-deliveries.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { askForDeliveries, explainDeliveries } from '../../../../src/page/groups/share-deliveries.ts';
 import { tool } from '../../../../src/tools/kafka/share-groups/command.ts';
 import { noteRunningNode } from '../../../../src/tools/shared/local-nodes/running-nodes.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';

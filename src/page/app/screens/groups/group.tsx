@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { count, counted } from '../../../../base/text/counts.ts';
+import { memberName } from '../../../../doctor/member-name.ts';
 import type {
   Diagnosis,
   GroupDetail,
@@ -10,7 +11,6 @@ import type {
   Hello,
   TimelineEvent,
 } from '../../../api.ts';
-import { memberName } from '../../../groups/member-name.ts';
 import { Ago, Command, Findings, Lost, OtherPages } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { TableHead, useFirst } from '../../parts/table.tsx';

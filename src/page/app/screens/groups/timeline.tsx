@@ -2,8 +2,8 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { counted } from '../../../../base/text/counts.ts';
+import { memberName } from '../../../../doctor/member-name.ts';
 import type { GroupEvent } from '../../../api.ts';
-import { memberName } from '../../../groups/member-name.ts';
 import { useFirst } from '../../parts/table.tsx';
 import { exactTime, time } from '../../times.ts';
 

@@ -1,13 +1,13 @@
 /** The locks of a share group, for the page and for kafka-share-groups. No API of Kafka shows them. */
 
-import { count, counted } from '../../base/text/counts.ts';
-import { durationText } from '../../base/text/durations.ts';
-import { partitionName } from '../../client/types.ts';
-import { nameText } from '../../doctor/words.ts';
-import { askPage, type OtherPage } from '../../http/client.ts';
-import type { ExplainedDeliveries, PartitionDeliveries } from '../api.ts';
-import { byPartition } from './group-summary.ts';
+import { count, counted } from '../base/text/counts.ts';
+import { durationText } from '../base/text/durations.ts';
+import { partitionName } from '../client/types.ts';
+import { askPage, type OtherPage } from '../http/client.ts';
+import type { ExplainedDeliveries, PartitionDeliveries } from '../page/api.ts';
+import { byPartition } from '../page/groups/group-summary.ts';
 import { memberName } from './member-name.ts';
+import { nameText } from './words.ts';
 
 type Members = readonly { readonly memberId: string; readonly clientId: string }[];
 
