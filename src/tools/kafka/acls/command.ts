@@ -1,5 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { openAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { type Tool, ToolExit } from '../../shared/tool.ts';
@@ -36,10 +36,7 @@ function check(line: AclsLine): void {
   if (line.count('bootstrap-server', 'bootstrap-controller') === 0) {
     line.refuseOrAsk('One of --bootstrap-server or --bootstrap-controller must be specified', ['bootstrap-server']);
   }
-  const actions = line.count('add', 'remove', 'list');
-  const exactlyOne = 'Command must include exactly one action: --list, --add, --remove. ';
-  if (actions === 0) line.refuseOrAsk(exactlyOne, ['list', 'add', 'remove']);
-  if (actions > 1) line.refuse(exactlyOne);
+  line.oneAction(['list', 'add', 'remove'], '--list, --add, --remove. ');
   line.forbidWith('list', 'producer', 'consumer', 'allow-host', 'allow-principal', 'deny-host', 'deny-principal');
   line.forbidWith('producer', 'operation', 'deny-principal', 'deny-host');
   line.forbidWith('consumer', 'operation', 'deny-principal', 'deny-host');
@@ -74,21 +71,14 @@ export const tool: Tool = {
     const line = parseCommandLine(SPEC, argv, io);
     check(line);
     try {
-      const admin = await openAdmin(io, {
-        bootstrapServer: line.valueOf('bootstrap-server'),
-        bootstrapController: line.valueOf('bootstrap-controller'),
-        commandConfig: line.valueOf('command-config'),
-      });
-      try {
+      await withAdmin(io, addressOf(line), async (admin) => {
         const { addAcls, listAcls, removeAcls } = await import('./actions.ts');
         const run = { admin, line, io };
         if (line.has('add')) await addAcls(run);
         else if (line.has('remove')) await removeAcls(run);
         else await listAcls(run);
-        return 0;
-      } finally {
-        admin.close();
-      }
+      });
+      return 0;
     } catch (error) {
       if (error instanceof ToolExit) throw error;
       const stdout = `Error while executing ACL command: ${javaMessageOf(error)}\n${javaTrace(error)}\n\n`;

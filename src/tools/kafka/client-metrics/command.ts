@@ -8,7 +8,7 @@ import {
   listConfigResources,
 } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { commandFailed } from '../../shared/java/log-line.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -44,10 +44,7 @@ interface Run {
 }
 
 function check(line: MetricsLine): void {
-  const actions = line.count(...ACTIONS);
-  const exactlyOne = 'Command must include exactly one action: --alter, --delete, --describe or --list.';
-  if (actions === 0) line.refuseOrAsk(exactlyOne, ACTIONS);
-  if (actions > 1) line.refuse(exactlyOne);
+  line.oneAction(ACTIONS, '--alter, --delete, --describe or --list.');
   if (!line.has('bootstrap-server')) throw illegalArgument('--bootstrap-server must be specified.');
   line.forbidWith('delete', 'generate-name', 'interval', 'match', 'metrics');
   line.forbidWith('describe', 'generate-name', 'interval', 'match', 'metrics');
@@ -176,11 +173,7 @@ export const tool: Tool = {
     } catch (error) {
       throw messageAndTrace(error);
     }
-    const address = {
-      bootstrapServer: line.valueOf('bootstrap-server'),
-      commandConfig: line.valueOf('command-config'),
-    };
-    const admin = await openAdmin(io, address).catch((error: unknown) => {
+    const admin = await openAdmin(io, addressOf(line)).catch((error: unknown) => {
       throw messageAndTrace(error);
     });
     try {

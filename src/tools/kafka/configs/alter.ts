@@ -9,7 +9,7 @@ import {
 } from '../../../client/admin/security/scram.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../../configs/client-metrics-configs.ts';
-import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
@@ -223,12 +223,7 @@ async function pointToOtherMechanism(
 
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
 export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): Promise<void> {
-  const address = {
-    bootstrapServer: line.valueOf('bootstrap-server'),
-    bootstrapController: line.valueOf('bootstrap-controller'),
-    commandConfig: line.valueOf('command-config'),
-  };
-  await withAdmin(io, address, async (admin) => {
+  await withAdmin(io, addressOf(line), async (admin) => {
     const added = addedConfigs(line, io);
     const deleted = line.valuesGiven('delete-config').map((name) => name.trim());
     await alterEntities(admin, entities, { added, deleted });

@@ -1,3 +1,4 @@
+import { addressOf } from '../../shared/connection/admin-session.ts';
 import { JavaException, javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
@@ -52,10 +53,7 @@ export const tool: Tool = {
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     try {
-      const entities = checkLine(
-        line,
-        clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config')),
-      );
+      const entities = checkLine(line, clusterNames(io, addressOf(line)));
       if (line.has('alter')) {
         const { alter } = await import('./alter.ts');
         await alter(line, entities, io);

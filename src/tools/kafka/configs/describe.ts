@@ -13,7 +13,7 @@ import { describeClientQuotas } from '../../../client/admin/security/quotas.ts';
 import { describeUserScramCredentials, ScramMechanism } from '../../../client/admin/security/scram.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaClassOf, javaMessageOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { wrongBrokerText } from '../../shared/names/wrong-names.ts';
@@ -203,12 +203,7 @@ async function describeCredentials(
 
 /** Runs `--describe`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
 export async function describe(line: ConfigsLine, entities: Entities, io: ToolIo): Promise<void> {
-  const address = {
-    bootstrapServer: line.valueOf('bootstrap-server'),
-    bootstrapController: line.valueOf('bootstrap-controller'),
-    commandConfig: line.valueOf('command-config'),
-  };
-  await withAdmin(io, address, async (admin) => {
+  await withAdmin(io, addressOf(line), async (admin) => {
     const [type] = entities.types;
     if (isResourceType(type)) {
       await describeResources(admin, type, entities.names[0], line, io);

@@ -178,10 +178,7 @@ function checkAlter(
 
 /** Checks a command line like Kafka does. Throws JavaException, or ToolExit with the usage table. */
 export function checkLine(line: ConfigsLine, choices: ConfigsChoices): Entities {
-  const actions = line.count('alter', 'describe');
-  const exactlyOne = 'Command must include exactly one action: --describe, --alter';
-  if (actions === 0) line.refuseOrAsk(exactlyOne, ['describe', 'alter']);
-  if (actions > 1) line.refuse(exactlyOne);
+  line.oneAction(['describe', 'alter'], '--describe, --alter');
   line.forbidWith('describe', 'add-config', 'delete-config');
   const types = checkTypes(line, typesOf(line), choices);
   const flags = [...givenNameFlags(line), ...givenDefaultFlags(line)];

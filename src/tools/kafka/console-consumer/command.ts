@@ -1,6 +1,6 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/console/console-run.ts';
 import type { RecordSource } from '../../shared/console/message-loop.ts';
 import { formatterOf } from '../../shared/formatters/formatters.ts';
@@ -45,7 +45,7 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const { properties, topic, include, partition, offset } = settings;
   const isForPerson = io.terminal.stderr;
   const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
-  const environment = { clock: io.clock, random: io.random, logger: clientLogger(io) };
+  const environment = clientEnvironment(io);
   if (partition !== undefined && topic !== undefined) {
     const fetcher = await Fetcher.create(properties, { environment });
     if (topic === '') throw illegalArgument('Topic partitions to assign to cannot have null or empty topic');

@@ -1,17 +1,12 @@
 import type { Random } from '../../../base/random.ts';
-import { type Properties, parseKeyValues } from '../../../configs/properties.ts';
-import { javaMessageOf } from '../../shared/java/errors.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { givenProperties, timeoutOf } from '../../shared/console/settings.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { readCommandConfig, readSettingsFile } from '../../shared/options/command-config.ts';
 import type { CommandLine } from '../../shared/options/command-line.ts';
-import type { OptionDeclarations } from '../../shared/options/option-types.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import type { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 
 export type ConsumerLine = CommandLine<typeof CONSOLE_CONSUMER_OPTIONS>;
-type Name = keyof typeof CONSOLE_CONSUMER_OPTIONS | 'consumer-config';
-/** The command line of kafka-console-consumer or kafka-console-share-consumer. */
-export type ConsoleLine = CommandLine<OptionDeclarations>;
 
 /** The checked values of the command line. */
 export interface ConsumerSettings {
@@ -29,19 +24,6 @@ export interface ConsumerSettings {
 
 const RANDOM_GROUPS = 100_000;
 
-function deprecated(line: ConsoleLine, io: ToolIo, oldName: Name, newName: Name): Name {
-  if (!line.has(oldName)) return newName;
-  const notes = line.output === 'json' ? io.stderr : io.stdout;
-  notes.write(`Option --${oldName} is deprecated and will be removed in a future version. Use --${newName} instead.\n`);
-  return oldName;
-}
-
-function refuseBoth(line: ConsoleLine, oldName: Name, newName: Name): void {
-  if (line.has(oldName) && line.has(newName)) {
-    line.refuse(`Options --${oldName} and --${newName} cannot be specified together.`);
-  }
-}
-
 function checkRequired(line: ConsumerLine, io: ToolIo): void {
   const sources = line.count('topic', 'include');
   if (sources !== 1) {
@@ -49,16 +31,9 @@ function checkRequired(line: ConsumerLine, io: ToolIo): void {
     if (sources > 1) line.refuse(message);
     // The list of topics to choose from comes from the broker, so its address is needed first.
     if (!line.has('bootstrap-server')) line.refuseOrAsk(message, ['bootstrap-server']);
-    line.refuseOrAsk(
-      message,
-      ['topic'],
-      clusterNames(
-        io,
-        line.valueOf('bootstrap-server'),
-        line.valueOf('command-config') ?? line.valueOf('consumer.config'),
-      ),
-      { acceptsOthers: true },
-    );
+    const commandConfig = line.valueOf('command-config') ?? line.valueOf('consumer.config');
+    const names = clusterNames(io, { bootstrapServer: line.valueOf('bootstrap-server'), commandConfig });
+    line.refuseOrAsk(message, ['topic'], names, { acceptsOthers: true });
   }
   if (line.integerOf('partition') !== undefined) {
     if (!line.has('topic')) line.refuse('The topic is required when partition is specified.');
@@ -67,32 +42,6 @@ function checkRequired(line: ConsumerLine, io: ToolIo): void {
     }
   } else if (line.has('offset')) line.refuse('The partition is required when offset is specified.');
   line.require('bootstrap-server');
-}
-
-function fileOf(line: ConsoleLine, name: Name, io: ToolIo): Properties {
-  const path = line.has(name) ? line.valueOf(name) : undefined;
-  return path === undefined ? new Map() : readSettingsFile(path, io);
-}
-
-function groupIdOf(
-  line: ConsoleLine,
-  oldFileOption: Name,
-  fromFile: Properties,
-  given: Properties,
-): string | undefined {
-  const ids = new Set(
-    [line.has('group') ? line.valueOf('group') : undefined, fromFile.get('group.id'), given.get('group.id')].filter(
-      (id) => id !== undefined,
-    ),
-  );
-  if (ids.size > 1) {
-    const list = [...ids].map((id) => `'${id}'`).join(', ');
-    line.refuse(
-      "The group ids provided in different places (directly using '--group', via '--consumer-property', or via " +
-        `'--${oldFileOption}') do not match. Detected group ids: ${list}`,
-    );
-  }
-  return [...ids][0];
 }
 
 // An explicit property takes precedence, but --from-beginning does not allow a different one.
@@ -105,23 +54,6 @@ function setOffsetReset(line: ConsumerLine, properties: Properties): void {
     const both = `--from-beginning and 'auto.offset.reset=${given}'`;
     throw new ToolExit(1, { stderr: `Can't simultaneously specify ${both}, please remove one option\n` });
   }
-}
-
-/**
- * The settings from the file, the properties, `--group` and `--bootstrap-server`.
- * @param oldFileOption the deprecated name of `--command-config`
- */
-export function givenProperties(line: ConsoleLine, io: ToolIo, oldFileOption: Name): Properties {
-  refuseBoth(line, 'consumer-property', 'command-property');
-  refuseBoth(line, oldFileOption, 'command-config');
-  const propertyName = deprecated(line, io, 'consumer-property', 'command-property');
-  const configName = deprecated(line, io, oldFileOption, 'command-config');
-  const fromFile = readCommandConfig(line.valueOf(configName), io);
-  const given = parseKeyValues(line.valuesOf(propertyName));
-  const groupId = groupIdOf(line, oldFileOption, fromFile, given);
-  const properties: Properties = new Map([...fromFile, ...given]);
-  if (groupId !== undefined) properties.set('group.id', groupId);
-  return properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
 }
 
 function consumerProperties(line: ConsumerLine, io: ToolIo): Properties {
@@ -154,28 +86,6 @@ function offsetOf(line: ConsumerLine): number | 'earliest' | 'latest' {
   return line.refuse(
     `The provided offset value '${text}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.`,
   );
-}
-
-/** A negative `--timeout-ms` means no timeout. */
-export function timeoutOf(timeoutMs: number | undefined): number | undefined {
-  return timeoutMs === undefined || timeoutMs < 0 ? undefined : timeoutMs;
-}
-
-export function formatterProperties(line: ConsoleLine, io: ToolIo): Properties {
-  refuseBoth(line, 'property', 'formatter-property');
-  const name = deprecated(line, io, 'property', 'formatter-property');
-  let properties: Properties;
-  try {
-    properties = fileOf(line, 'formatter-config', io);
-  } catch (error) {
-    return line.refuse(javaMessageOf(error));
-  }
-  for (const option of ['key-deserializer', 'value-deserializer'] as const) {
-    const className = line.valueOf(option);
-    if (className !== undefined && className !== '') properties.set(option.replace('-', '.'), className);
-  }
-  for (const [property, value] of parseKeyValues(line.valuesOf(name))) properties.set(property, value);
-  return properties;
 }
 
 /** Reads the command line with the same checks as Kafka's tool, in the same order. Throws ToolExit, JoptError and file errors. */

@@ -1,7 +1,7 @@
 import { messageOf } from '../../../base/errors.ts';
 import { Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
 import { constructionFailure, illegalArgument, JavaException, javaTrace } from '../../shared/java/errors.ts';
 import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
@@ -64,7 +64,7 @@ async function produceWithProgress(progress: Progress, line: ProducerLine, io: T
   const sync = line.has('sync');
   const reader = readerOf(line, io);
   const producer = await Producer.create(producerProperties(line, io), {
-    environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+    environment: clientEnvironment(io),
     // Records that are lost because of a signal are counted but not listed.
     onBatch: (result) => report.batchDone(result, !sync && !producer.client.isClosed),
   });

@@ -23,9 +23,8 @@ export function checkLine(line: ProducerLine, io: ToolIo): void {
     line.refuseOrAsk('Missing required argument "[topic]"', ['bootstrap-server']);
   }
   const commandConfig = line.valueOf('command-config') ?? line.valueOf('producer.config');
-  line.requireOrChoose(['topic'], clusterNames(io, line.valueOf('bootstrap-server'), commandConfig), {
-    acceptsOthers: true,
-  });
+  const names = clusterNames(io, { bootstrapServer: line.valueOf('bootstrap-server'), commandConfig });
+  line.requireOrChoose(['topic'], names, { acceptsOthers: true });
   for (const [current, old] of RENAMED) {
     if (line.has(current) && line.has(old)) {
       line.refuse(`Options --${current} and --${old} cannot be specified together.`);

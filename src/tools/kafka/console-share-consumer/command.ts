@@ -1,14 +1,15 @@
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { addressOf } from '../../shared/connection/admin-session.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { type ConsoleRun, EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/console/console-run.ts';
+import { givenProperties, timeoutOf } from '../../shared/console/settings.ts';
 import type { MessageFormatter } from '../../shared/formatters/formatter.ts';
 import { formatterOf } from '../../shared/formatters/formatters.ts';
 import { constructionFailure, illegalArgument } from '../../shared/java/errors.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
-import { givenProperties, timeoutOf } from '../console-consumer/settings.ts';
 import { ShareNotes } from './notes.ts';
 import { CONSOLE_SHARE_CONSUMER_OPTIONS } from './options.ts';
 
@@ -38,7 +39,7 @@ const LAST_OUTPUT_MS = 500;
 
 function propertiesOf(line: Line, io: ToolIo): Properties {
   if (!line.has('topic')) {
-    const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+    const names = clusterNames(io, addressOf(line));
     const missing = line.has('bootstrap-server') ? 'topic' : 'bootstrap-server';
     line.refuseOrAsk('--topic is a required argument', [missing], names, { acceptsOthers: true });
   }
@@ -90,7 +91,7 @@ async function open(line: Line, properties: Properties, formatter: MessageFormat
   const timeoutMs = timeoutOf(line.integerOf('timeout-ms'));
   if (io.terminal.stderr) void noteMissingTopic(topic, properties, io);
   const consumer = await ShareConsumer.create(properties, [topic], {
-    environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+    environment: clientEnvironment(io),
     onAssigned: (partitions) => notes.assigned(partitions),
     onAcknowledged: (result) => notes.acknowledged(result),
   }).catch((error: unknown) => {

@@ -1,18 +1,18 @@
 import type { Timer } from '../../../base/clock.ts';
-import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
 import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
-import { partitionsText } from '../../ottla/consume/introduction.ts';
+
 import type { RecordOrigin } from '../../shared/formatters/formatter.ts';
 import { siblingTool } from '../../shared/groups/sibling-tools.ts';
 import { wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText } from '../../shared/records/open-transactions.ts';
 import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
 import type { ToolIo } from '../../shared/tool.ts';
+import { partitionsText } from '../../shared/topics/partitions.ts';
 
 /** The time without records after which a person is told why none come. */
 const PATIENCE_MS = 1500;

@@ -1,22 +1,25 @@
+import { addressOf } from '../../shared/connection/admin-session.ts';
 import type { GroupsContext } from '../../shared/groups/context.ts';
-import { deleteConsumerGroups, deleteOffsets } from '../../shared/groups/delete.ts';
+import { deleteOffsets } from '../../shared/groups/delete.ts';
 import {
   checkDeleteOffsets,
   checkDescribe,
   checkOneScenario,
+  requireGroups,
   runGroupsCommand,
   SCENARIOS,
   scenarioOf,
 } from '../../shared/groups/group-command.ts';
-import { resetOffsets } from '../../shared/groups/reset.ts';
+import { noGroupsSentence } from '../../shared/groups/list.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { deleteConsumerGroups, resetOffsets } from './changes.ts';
 import { describeOffsets, describeStates } from './describe.ts';
-import { listGroupIds, noGroupsSentence, printGroups } from './list.ts';
+import { listGroupIds, printGroups } from './list.ts';
 import { describeMembers } from './members.ts';
 import { CONSUMER_GROUPS_OPTIONS } from './options.ts';
 
@@ -46,7 +49,7 @@ const NO_EXECUTE_WARNING =
 
 /** The names that the user can choose from: the groups of the cluster, and the topics of the given group. */
 function namesFor(line: Line, io: ToolIo) {
-  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  const names = clusterNames(io, addressOf(line));
   const [group, ...more] = line.valuesGiven('group');
   const topicsOfGroup = async () => {
     const topics = group === undefined || more.length > 0 ? [] : await names.topicsOf(group);
@@ -56,19 +59,9 @@ function namesFor(line: Line, io: ToolIo) {
   return { group: () => names.group(['classic', 'consumer']), topic: topicsOfGroup };
 }
 
-function takesOneOf(line: Line, action: string, io: ToolIo): void {
-  if (line.has('group') || line.has('all-groups')) return;
-  const message = `Option [${action}] takes one of these options: [all-groups], [group]`;
-  const deletes = action === 'delete' ? 'group' : undefined;
-  line.refuseOrAsk(message, ['group', 'all-groups'], namesFor(line, io), {
-    deletes,
-    acceptsOthers: action === 'reset-offsets',
-  });
-}
-
 function checkDelete(line: Line, io: ToolIo): void {
   if (line.has('delete')) {
-    takesOneOf(line, 'delete', io);
+    requireGroups(line, 'delete', namesFor(line, io), { deletes: 'group' });
     if (line.has('topic')) {
       line.refuse('The consumer does not support topic-specific offset deletion from a consumer group.');
     }
@@ -87,7 +80,7 @@ function checkReset(line: Line, io: ToolIo): void {
     line.refuse('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
   }
   if (isPlanOnly(line) && !canAsk(io)) io.stderr.write(NO_EXECUTE_WARNING);
-  takesOneOf(line, 'reset-offsets', io);
+  requireGroups(line, 'reset-offsets', namesFor(line, io), { acceptsOthers: true });
   checkOneScenario(line);
 }
 
@@ -100,10 +93,7 @@ function checkLine(line: Line, io: ToolIo): void {
   line.forbidWith('group', 'all-groups');
   line.forbidWith('group', 'list');
   line.forbidWith('topic', 'list', 'describe');
-  const actions = line.count(...ACTIONS);
-  const message = `Command must include exactly one action: ${ACTIONS.map((action) => `--${action}`).join(', ')}`;
-  if (actions === 0) line.refuseOrAsk(message, ACTIONS);
-  if (actions > 1) line.refuse(message);
+  line.oneAction(ACTIONS, ACTIONS.map((action) => `--${action}`).join(', '));
 }
 
 async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {

@@ -1,15 +1,14 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { safeLine } from '../../../base/text/escape.ts';
-import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import type { GroupDescription } from '../../../client/admin/groups/list-groups.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { ifAnswered } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
-import { columnWidth, futureException, type GroupsContext, MISSING, printError } from '../../shared/groups/context.ts';
+import { type Column, printColumns, printGroupTable } from '../../shared/groups/columns.ts';
+import { type GroupsContext, MISSING, printError } from '../../shared/groups/context.ts';
+import { describeGroups, statesAsJson } from '../../shared/groups/describe.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../../shared/groups/offsets.ts';
-import { illegalArgument } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
-import { type Cell, draw, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
+import { draw } from '../../shared/terminal/terminal.ts';
 import { printParagraph } from '../../shared/tool.ts';
 import { comparePartitions } from '../../shared/topics/partitions.ts';
 
@@ -21,31 +20,6 @@ interface OffsetRow extends TopicPartition {
   readonly consumerId: string;
   readonly host: string;
   readonly clientId: string;
-}
-
-/** Describes groups, sorted by group ID. Throws the first failure like the futures of Kafka's admin client do. */
-export async function describeGroups(
-  context: GroupsContext,
-  groupIds: readonly string[],
-  describe = describeConsumerGroups,
-): Promise<GroupDescription[]> {
-  const { client, timeoutMs } = context;
-  const results = await describe(client, groupIds, { timeoutMs }).catch((error: unknown) => {
-    throw futureException(error);
-  });
-  const groups: GroupDescription[] = [];
-  for (const result of results.values()) {
-    if (result instanceof KafkaError) throw futureException(result);
-    if (describe === describeConsumerGroups) requireConsumerGroup(result, futureException);
-    groups.push(result);
-  }
-  return groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-}
-
-/** Throws like Kafka's admin client for the group of another protocol, such as that of Kafka Connect's workers. */
-export function requireConsumerGroup({ groupId, protocolType }: GroupDescription, wrap: (error: Error) => Error): void {
-  if (protocolType !== 'consumer' && protocolType !== '')
-    throw wrap(illegalArgument(`GroupId ${groupId} is not a consumer group (${protocolType}).`));
 }
 
 const REBALANCING = ['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling'];
@@ -108,9 +82,26 @@ function asJson(row: OffsetRow): unknown {
   };
 }
 
-function cell(value: number | string | undefined): string {
-  return value === undefined ? MISSING : String(value);
-}
+const OFFSET_COLUMNS: readonly Column<OffsetRow>[] = [
+  { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
+  { piped: ['PARTITION', 10], shown: 'Partition', cell: (row) => row.partition },
+  {
+    piped: ['LEADER-EPOCH', 15],
+    shown: { title: 'Epoch', leaveOut: 3 },
+    isVerbose: true,
+    cell: (row) => row.leaderEpoch,
+  },
+  { piped: ['CURRENT-OFFSET', 15, 'fixed'], shown: 'Committed', cell: (row) => row.currentOffset },
+  { piped: ['LOG-END-OFFSET', 15, 'fixed'], shown: 'Log end', cell: (row) => row.logEndOffset },
+  { piped: ['LAG', 15, 'fixed'], shown: 'Lag', cell: lagOf, isHighlighted: (row) => (lagOf(row) ?? 0) !== 0 },
+  {
+    piped: ['CONSUMER-ID', 15],
+    shown: { title: 'Consumer', leaveOut: 4, shorten: 'middle' },
+    cell: (row) => row.consumerId,
+  },
+  { piped: ['HOST', 15], shown: { title: 'Host', leaveOut: 1 }, cell: (row) => row.host },
+  { piped: ['CLIENT-ID', 0], shown: { title: 'Client', leaveOut: 2 }, cell: (row) => row.clientId },
+];
 
 /** Runs `--describe` and `--describe --offsets`. */
 export async function describeOffsets(
@@ -143,10 +134,15 @@ export async function describeOffsets(
   }
   for (const { group, rows } of described) {
     if (!noteState(context, group) || rows.length === 0) continue;
-    if (context.io.terminal.stdout) {
-      await printOffsetTable(context, group, rows, verbose);
-      if (described.length <= MAX_EXPLAINED) await explain(context, group.groupId);
-    } else printOffsetRows(context, group.groupId, rows, verbose);
+    const isTerminal = context.io.terminal.stdout;
+    await printGroupTable(
+      context.io,
+      group,
+      OFFSET_COLUMNS,
+      isTerminal ? rows.toSorted(comparePartitions) : rows,
+      verbose,
+    );
+    if (isTerminal && described.length <= MAX_EXPLAINED) await explain(context, group.groupId);
   }
 }
 
@@ -170,87 +166,6 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
   if (finding !== undefined && finding.severity !== 'note') draw(io, `\n${await findingText(finding, io)}`);
 }
 
-async function printOffsetTable(
-  { io }: GroupsContext,
-  { groupId, state }: GroupDescription,
-  rows: readonly OffsetRow[],
-  verbose: boolean,
-): Promise<void> {
-  const chalk = await loadChalk();
-  const lagText = (lag: number | undefined): Cell =>
-    lag === undefined || lag === 0 ? cell(lag) : { text: String(lag), colour: 'yellow' };
-  const table = await terminalTable(
-    [
-      'Topic',
-      'Partition',
-      ...(verbose ? [{ title: 'Epoch', leaveOut: 3 }] : []),
-      'Committed',
-      'Log end',
-      'Lag',
-      { title: 'Consumer', leaveOut: 4, shorten: 'middle' },
-      { title: 'Host', leaveOut: 1 },
-      { title: 'Client', leaveOut: 2 },
-    ],
-    rows
-      .toSorted(comparePartitions)
-      .map((row) => [
-        row.topic,
-        String(row.partition),
-        ...(verbose ? [cell(row.leaderEpoch)] : []),
-        cell(row.currentOffset),
-        cell(row.logEndOffset),
-        lagText(lagOf(row)),
-        row.consumerId,
-        row.host,
-        row.clientId,
-      ]),
-    io.columns,
-  );
-  draw(io, `\n${chalk.bold(safeLine(groupId))}  (${state})\n${table}`);
-}
-
-function printOffsetRows({ io }: GroupsContext, groupId: string, rows: readonly OffsetRow[], verbose: boolean): void {
-  const groupWidth = columnWidth(15, [groupId]);
-  const topicWidth = columnWidth(
-    15,
-    rows.map((row) => row.topic),
-  );
-  const consumerWidth = columnWidth(
-    15,
-    rows.map((row) => row.consumerId),
-  );
-  const hostWidth = columnWidth(
-    15,
-    rows.map((row) => row.host),
-  );
-  const widths = [groupWidth, topicWidth, 10, ...(verbose ? [15] : []), 15, 15, 15, consumerWidth, hostWidth, 0];
-  const print = (cells: readonly string[]) => {
-    io.stdout.write(`\n${cells.map((text, i) => text.padEnd(widths[i] ?? 0)).join(' ')}`);
-  };
-  const epochHeader = verbose ? ['LEADER-EPOCH'] : [];
-  const offsetHeaders = ['CURRENT-OFFSET', 'LOG-END-OFFSET', 'LAG'];
-  print(['GROUP', 'TOPIC', 'PARTITION', ...epochHeader, ...offsetHeaders, 'CONSUMER-ID', 'HOST', 'CLIENT-ID']);
-  for (const row of rows) {
-    const epoch = verbose ? [cell(row.leaderEpoch)] : [];
-    const offsets = [cell(row.currentOffset), cell(row.logEndOffset), cell(lagOf(row))];
-    const owner = [row.consumerId, row.host, row.clientId];
-    print([groupId, row.topic, String(row.partition), ...epoch, ...offsets, ...owner]);
-  }
-  io.stdout.write('\n');
-}
-
-export function statesAsJson(groups: readonly GroupDescription[]): unknown {
-  return groups.map((group) => ({
-    group: group.groupId,
-    coordinator: group.coordinator,
-    assignmentStrategy: group.partitionAssignor,
-    state: group.state,
-    groupEpoch: group.groupEpoch,
-    targetAssignmentEpoch: group.targetAssignmentEpoch,
-    members: group.members.length,
-  }));
-}
-
 /** Runs `--describe --state`. */
 export async function describeStates(
   context: GroupsContext,
@@ -258,52 +173,35 @@ export async function describeStates(
   verbose: boolean,
 ): Promise<void> {
   const groups = await describeGroups(context, groupIds);
-  if (context.json) {
-    printJson(context.io, statesAsJson(groups));
-    return;
-  }
+  const { io } = context;
+  if (context.json) return printJson(io, statesAsJson(groups));
   const shown = groups.filter((group) => noteState(context, group));
-  if (context.io.terminal.stdout) await printStateTable(context, shown, verbose);
-  else for (const group of shown) printState(context, group, verbose);
+  if (!io.terminal.stdout) for (const group of shown) await printColumns(io, stateColumns('  '), [group], verbose);
+  else if (shown.length > 0) await printColumns(io, stateColumns(' '), shown, verbose);
 }
 
-async function printStateTable(
-  { io }: GroupsContext,
-  groups: readonly GroupDescription[],
-  verbose: boolean,
-): Promise<void> {
-  const epochs = verbose ? ['Epoch', { title: 'Target epoch', leaveOut: 3 }] : [];
-  const rows = groups.map(({ groupId, coordinator, partitionAssignor, state, members, ...group }) => [
-    groupId,
-    `${coordinator.host}:${coordinator.port} (${coordinator.id})`,
-    partitionAssignor === '' ? MISSING : partitionAssignor,
-    state,
-    ...(verbose ? [cell(group.groupEpoch), cell(group.targetAssignmentEpoch)] : []),
-    String(members.length),
-  ]);
-  const head = [
-    'Group',
-    { title: 'Coordinator', leaveOut: 1 },
-    { title: 'Assignor', leaveOut: 2 },
-    'State',
-    ...epochs,
-    'Members',
+/** @param gap the blanks between the coordinator's address and its id */
+function stateColumns(gap: string): Column<GroupDescription>[] {
+  return [
+    { piped: ['GROUP', 15], shown: 'Group', cell: (group) => group.groupId },
+    {
+      piped: ['COORDINATOR (ID)', 25],
+      shown: { title: 'Coordinator', leaveOut: 1 },
+      cell: ({ coordinator: { host, port, id } }) => `${host}:${port}${gap}(${id})`,
+    },
+    {
+      piped: ['ASSIGNMENT-STRATEGY', 20, 'fixed'],
+      shown: { title: 'Assignor', leaveOut: 2 },
+      cell: (group) => group.partitionAssignor || MISSING,
+    },
+    { piped: ['STATE', 20], shown: 'State', cell: (group) => group.state },
+    { piped: ['GROUP-EPOCH', 15], shown: 'Epoch', isVerbose: true, cell: (group) => group.groupEpoch },
+    {
+      piped: ['TARGET-ASSIGNMENT-EPOCH', 25],
+      shown: { title: 'Target epoch', leaveOut: 3 },
+      isVerbose: true,
+      cell: (group) => group.targetAssignmentEpoch,
+    },
+    { piped: ['#MEMBERS', 0], shown: 'Members', cell: (group) => group.members.length },
   ];
-  if (rows.length > 0) draw(io, await terminalTable(head, rows, io.columns));
-}
-
-function printState({ io }: GroupsContext, group: GroupDescription, verbose: boolean): void {
-  const { host, port, id } = group.coordinator;
-  const coordinator = `${host}:${port}  (${id})`;
-  const epochWidths = verbose ? [15, 25] : [];
-  const widths = [columnWidth(15, [group.groupId]), columnWidth(25, [coordinator]), 20, 20, ...epochWidths, 0];
-  const print = (cells: readonly string[]) => {
-    io.stdout.write(`\n${cells.map((text, i) => text.padEnd(widths[i] ?? 0)).join(' ')}`);
-  };
-  const epochHeaders = verbose ? ['GROUP-EPOCH', 'TARGET-ASSIGNMENT-EPOCH'] : [];
-  print(['GROUP', 'COORDINATOR (ID)', 'ASSIGNMENT-STRATEGY', 'STATE', ...epochHeaders, '#MEMBERS']);
-  const strategy = group.partitionAssignor === '' ? MISSING : group.partitionAssignor;
-  const epochs = verbose ? [cell(group.groupEpoch), cell(group.targetAssignmentEpoch)] : [];
-  print([group.groupId, coordinator, strategy, group.state, ...epochs, String(group.members.length)]);
-  io.stdout.write('\n');
 }

@@ -1,12 +1,12 @@
-import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { ClientError, hasReason } from '../../../network/errors.ts';
+import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { columnWidth, futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
+import { listedGroups, noGroupsSentence, parseNames, parseStates } from '../../shared/groups/list.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
 
 // The states in the order in which Kafka prints them.
-const STATES = [
+export const STATES = [
   'Empty',
   'Dead',
   'Stable',
@@ -16,24 +16,6 @@ const STATES = [
   'Assigning',
 ] as const;
 const TYPES = ['Consumer', 'Classic'] as const;
-
-/** Parses the names in a filter of `--list`. Throws the error from `refuse` for an unknown name. */
-function parseNames(input: string, names: readonly string[], refuse: () => Error): string[] {
-  const parts = input.split(',');
-  while (parts.length > 1 && parts.at(-1) === '') parts.pop();
-  return parts.map((part) => {
-    const lowerCaseName = part.trim().toLowerCase();
-    const name = names.find((candidate) => candidate.toLowerCase() === lowerCaseName);
-    if (name === undefined) throw refuse();
-    return name;
-  });
-}
-
-/** Converts a `--state` list such as `stable,empty` to Kafka's names of the states. */
-export function parseStates(input: string, states: readonly string[] = STATES): string[] {
-  const message = `Invalid state list '${input}'. Valid states are: ${states.join(', ')}`;
-  return parseNames(input, states, () => illegalArgument(message));
-}
 
 /** Converts a `--type` list to Kafka's names of the types. */
 export function parseTypes(input: string): string[] {
@@ -55,26 +37,7 @@ async function consumerGroups(
   });
 }
 
-/** The groups of all brokers. Throws when a broker does not answer. */
-export async function listedGroups(
-  { client, timeoutMs }: GroupsContext,
-  filters: { states: readonly string[]; types: readonly string[]; protocolTypes?: readonly string[] },
-): Promise<readonly GroupListing[]> {
-  try {
-    const { groups, errors } = await listGroups(client, { timeoutMs, ...filters });
-    if (errors[0] !== undefined) throw errors[0];
-    return groups;
-  } catch (error) {
-    throw hasReason(error, 'no-broker-to-list') ? NO_BROKERS : error;
-  }
-}
-
 // Java's client first looks for all brokers. If that fails, this is its only message.
-const NO_BROKERS = new ClientError(
-  'org.apache.kafka.common.KafkaException',
-  'BROKER_NOT_AVAILABLE',
-  'Failed to find brokers to send ListGroups',
-);
 
 /** The IDs of all consumer groups, of both protocols. */
 export async function listGroupIds(context: GroupsContext): Promise<string[]> {
@@ -83,12 +46,6 @@ export async function listGroupIds(context: GroupsContext): Promise<string[]> {
   } catch (error) {
     throw runtimeException(error);
   }
-}
-
-/** The sentence for a person when the list of the groups of a kind is empty. */
-export async function noGroupsSentence({ client }: GroupsContext, kind: string): Promise<string> {
-  const { orHidden } = await import('../../shared/refusals/hidden-topics.ts');
-  return `There are no ${kind} groups${await orHidden(client)}.`;
 }
 
 /** Runs `--list`. A filter is undefined when its option was not given, and empty when the option had no value. */
@@ -100,7 +57,7 @@ export async function printGroups(context: GroupsContext, stateFilter?: string, 
     return;
   }
   const types = typeFilter === undefined || typeFilter === '' ? [] : parseTypes(typeFilter);
-  const states = stateFilter === undefined || stateFilter === '' ? [] : parseStates(stateFilter);
+  const states = stateFilter === undefined || stateFilter === '' ? [] : parseStates(stateFilter, STATES);
   const groups = await consumerGroups(context, { states, types });
   if (context.json) {
     printJson(
@@ -120,10 +77,7 @@ export async function printGroups(context: GroupsContext, stateFilter?: string, 
     await writeTable(io, ['Group', { title: 'Type', leaveOut: 1 }, { title: 'State', leaveOut: 2 }], rows, none);
     return;
   }
-  const idWidth = columnWidth(
-    15,
-    groups.map((group) => group.groupId),
-  );
+  const idWidth = columnWidth(15, groups, (group) => group.groupId);
   const row = (group: string, type: string, state: string) => {
     const typeCell = typeFilter === undefined ? '' : ` ${type.padEnd(20)}`;
     const stateCell = stateFilter === undefined ? '' : ` ${state.padEnd(20)}`;

@@ -1,34 +1,13 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import type { GroupDescription, GroupMember } from '../../../client/admin/groups/list-groups.ts';
-import type { TopicPartition } from '../../../client/types.ts';
 import { columnWidth, type GroupsContext, MISSING } from '../../shared/groups/context.ts';
+import { assignmentText, describeGroups, membersAsJson } from '../../shared/groups/describe.ts';
 import { printJson } from '../../shared/json-output.ts';
 import type { TableColumn } from '../../shared/terminal/table-width.ts';
 import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
-import { describeGroups, noteState } from './describe.ts';
-
-/** Formats an assignment as `topic:0,1;other:2`, or as `-` when it is empty. */
-export function assignmentText(partitions: readonly TopicPartition[]): string {
-  const byTopic = new Map<string, number[]>();
-  for (const { topic, partition } of partitions) {
-    getOrInsert(byTopic, topic, () => []).push(partition);
-  }
-  if (byTopic.size === 0) return MISSING;
-  const texts = [...byTopic].map(([topic, numbers]) => `${topic}:${numbers.sort((a, b) => a - b).join(',')}`);
-  return texts.sort().join(';');
-}
+import { noteState } from './describe.ts';
 
 function currentEpoch(member: GroupMember): string {
   return member.memberEpoch < 0 ? MISSING : String(member.memberEpoch);
-}
-
-export function membersAsJson(groups: readonly GroupDescription[]): unknown {
-  return groups.map(({ groupId, state, targetAssignmentEpoch, members }) => ({
-    group: groupId,
-    state,
-    targetEpoch: targetAssignmentEpoch,
-    members,
-  }));
 }
 
 /** Runs `--describe --members`. */
@@ -38,10 +17,7 @@ export async function describeMembers(
   verbose: boolean,
 ): Promise<void> {
   const groups = await describeGroups(context, groupIds);
-  if (context.json) {
-    printJson(context.io, membersAsJson(groups));
-    return;
-  }
+  if (context.json) return printJson(context.io, membersAsJson(groups));
   for (const group of groups) {
     noteState(context, group);
     await printMembers(context, group, verbose);
@@ -63,19 +39,14 @@ const NARROW: Readonly<Record<string, Omit<TableColumn, 'title'>>> = {
 // The header is printed even when there are no members.
 async function printMembers({ io }: GroupsContext, group: GroupDescription, verbose: boolean): Promise<void> {
   const { members } = group;
-  const widthOf = (minimum: number, text: (member: GroupMember) => string) => columnWidth(minimum, members.map(text));
   const hasInstanceIds = members.some((member) => member.groupInstanceId !== null);
   const isMigrating =
     members.some((member) => member.upgraded === true) && members.some((member) => member.upgraded === false);
   const columns: { header: string; width: number; text: (member: GroupMember) => string }[] = [];
   const column = (header: string, minimum: number, text: (member: GroupMember) => string) => {
-    columns.push({ header, width: widthOf(minimum, text), text });
+    columns.push({ header, width: columnWidth(minimum, members, text), text });
   };
-  columns.push({
-    header: 'GROUP',
-    width: members.length === 0 ? 15 : columnWidth(15, [group.groupId]),
-    text: () => group.groupId,
-  });
+  column('GROUP', 15, () => group.groupId);
   column('CONSUMER-ID', 15, (member) => member.memberId);
   if (hasInstanceIds) column('GROUP-INSTANCE-ID', 17, (member) => member.groupInstanceId ?? '');
   column('HOST', 15, (member) => member.host);

@@ -1,7 +1,7 @@
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { CLOSE_MS } from '../../shared/end-request.ts';
 import { javaMessageOf, javaTrace } from '../../shared/java/errors.ts';
 import { javaRegex } from '../../shared/java/regex.ts';
@@ -134,7 +134,7 @@ class PerfRun {
         : { topics: [topic] };
     const startMs = clock.nowMs();
     const consumer = await GroupConsumer.create(propertiesOf(this.#line, this.#io), request, {
-      environment: { clock, random: this.#io.random, logger: clientLogger(this.#io) },
+      environment: clientEnvironment(this.#io),
       listener: {
         partitionsAssigned: (added) => this.#joins.assigned(added),
         partitionsRevoked: (revoked) => this.#joins.revoked(revoked),

@@ -1,4 +1,4 @@
-import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -25,10 +25,7 @@ const SPEC: CommandLineSpec<typeof DELEGATION_TOKENS_OPTIONS> = {
 };
 
 function check(line: TokensLine, io: ToolIo): void {
-  const actions = line.count('create', 'renew', 'expire', 'describe');
-  const exactlyOne = 'Command must include exactly one action: --create, --renew, --expire or --describe';
-  if (actions === 0) line.refuseOrAsk(exactlyOne, ['describe', 'create', 'renew', 'expire']);
-  if (actions > 1) line.refuse(exactlyOne);
+  line.oneAction(['describe', 'create', 'renew', 'expire'], '--create, --renew, --expire or --describe');
   line.require('bootstrap-server');
   if (commandConfigPath(undefined, io) === undefined) line.require('command-config');
   if (line.has('create')) line.require('max-life-time-period');
@@ -49,11 +46,7 @@ export const tool: Tool = {
     check(line, io);
     try {
       const { runAction } = await import('./actions.ts');
-      const address = {
-        bootstrapServer: line.valueOf('bootstrap-server'),
-        commandConfig: line.valueOf('command-config'),
-      };
-      await withAdmin(io, address, (admin) => runAction({ admin, line, io }));
+      await withAdmin(io, addressOf(line), (admin) => runAction({ admin, line, io }));
       return 0;
     } catch (error) {
       throw messageAndTrace(error);

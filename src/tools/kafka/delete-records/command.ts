@@ -2,7 +2,7 @@ import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
 import { partitionName } from '../../../client/index.ts';
-import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { chooseAddress } from '../../shared/connection/default-address.ts';
 import { JavaException, javaToString } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
@@ -54,11 +54,7 @@ function readDeletions(line: DeleteRecordsLine, io: ToolIo): Deletion[] {
 }
 
 async function run(line: DeleteRecordsLine, io: ToolIo): Promise<number> {
-  const address = {
-    bootstrapServer: line.valueOf('bootstrap-server'),
-    commandConfig: line.valueOf('command-config'),
-  };
-  return withAdmin(io, address, async (admin) => {
+  return withAdmin(io, addressOf(line), async (admin) => {
     const deletions = line.has('offset-json-file')
       ? readDeletions(line, io)
       : await import('./questions.ts').then(({ askForDeletions }) => askForDeletions(admin, io));

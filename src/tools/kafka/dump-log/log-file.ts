@@ -2,6 +2,7 @@ import { basename, resolve } from 'node:path';
 import { codecName } from '../../../records/compression.ts';
 import * as batch from '../../../records/record-batch.ts';
 import { RecordCursor } from '../../../records/record-cursor.ts';
+import type { MessageParser } from '../../shared/formatters/coordinator-parser.ts';
 import { JavaException, numberFormat } from '../../shared/java/errors.ts';
 import { NO_PROGRESS, startProgress } from '../../shared/terminal/progress.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -10,7 +11,6 @@ import { batchesOf, openForReading } from './batch-reader.ts';
 import { controlText } from './control-text.ts';
 import type { DumpOptions } from './dump.ts';
 import type { Findings } from './findings.ts';
-import type { MessageParser } from './parsers.ts';
 
 const INT_MAX = 0x7fffffff;
 const BYTES_PER_KIB = 1024;

@@ -2,19 +2,14 @@ import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { decodeMetadataRecord, metadataRecordSchema, printedRecordType } from '../../../metadata/metadata-record.ts';
 import type { RecordCursor } from '../../../records/record-cursor.ts';
-import { coordinatorParser } from '../../shared/formatters/coordinator-parser.ts';
+import {
+  coordinatorParser,
+  type MessageParser,
+  type ParsedRecord,
+} from '../../shared/formatters/coordinator-parser.ts';
 import { schemaJson } from '../../shared/formatters/schema-json.ts';
 import { JavaException } from '../../shared/java/errors.ts';
 import type { DumpLine } from './command.ts';
-
-/** The printed parts of a record; undefined parts are left out. */
-export interface ParsedRecord {
-  readonly key?: string | undefined;
-  readonly value?: string | undefined;
-}
-
-/** Converts the record under a cursor to text. */
-export type MessageParser = (cursor: RecordCursor) => ParsedRecord;
 
 type Decoder = (bytes: Buffer) => string;
 

@@ -4,7 +4,7 @@ import { createTopics } from '../../../client/admin/topics/list-topics.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 const POLL_TIMEOUT_MS = 60_000;
@@ -44,7 +44,7 @@ export class LatencyRun {
 
   async run(): Promise<void> {
     const { properties, acks } = this.#settings;
-    const environment = { clock: this.#io.clock, random: this.#io.random, logger: clientLogger(this.#io) };
+    const environment = clientEnvironment(this.#io);
     const consumerProperties = new Map([...properties, ['auto.offset.reset', 'latest'], ['fetch.max.wait.ms', '0']]);
     const fetcher = await Fetcher.create(consumerProperties, { environment });
     try {

@@ -1,5 +1,5 @@
 import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { pointToTools } from '../../shared/groups/sibling-tools.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { commandFailed } from '../../shared/java/log-line.ts';
@@ -33,7 +33,7 @@ const LEAST_WIDTH = 20;
 const MAX_WAIT_MS = 30_000;
 
 function check(line: GroupsLine): void {
-  if (!line.has('list')) line.refuseOrAsk('Command must include exactly one action: --list.', ['list']);
+  line.oneAction(['list'], '--list.');
   const type = line.valueOf('group-type');
   if (type !== undefined && !Object.hasOwn(TYPE_NAMES, type.toLowerCase())) {
     throw messageAndTrace(illegalArgument('--group-type must be a valid group type.'));
@@ -84,11 +84,7 @@ export const tool: Tool = {
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     check(line);
-    const address = {
-      bootstrapServer: line.valueOf('bootstrap-server'),
-      commandConfig: line.valueOf('command-config'),
-    };
-    const admin = await openAdmin(io, address).catch((error: unknown) => {
+    const admin = await openAdmin(io, addressOf(line)).catch((error: unknown) => {
       throw messageAndTrace(error);
     });
     try {

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { ElectionType, electLeaders } from '../../../client/admin/topics/partitions.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
-import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { executionException, JavaException, javaToString } from '../../shared/java/errors.ts';
 import { arrayIn, objectOf, operationFailed, partitionIn, readJsonFile, repeated } from '../../shared/json-file.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -41,7 +41,7 @@ function failed(message: string): JavaException {
 }
 
 function asking(line: ElectionLine, io: ToolIo) {
-  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  const names = clusterNames(io, addressOf(line));
   const choices = {
     topic: names.topic,
     'election-type': async () => ['preferred', 'unclean'],

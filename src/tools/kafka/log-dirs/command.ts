@@ -3,7 +3,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeCluster, describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/cluster.ts';
 import { partitionName } from '../../../client/index.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { executionException, numberFormat } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
@@ -122,11 +122,7 @@ async function print(
 }
 
 async function describe(line: LogDirsLine, io: ToolIo): Promise<number> {
-  const address = {
-    bootstrapServer: line.valueOf('bootstrap-server'),
-    commandConfig: line.valueOf('command-config'),
-  };
-  return withAdmin(io, address, async (admin) => {
+  return withAdmin(io, addressOf(line), async (admin) => {
     const { nodes } = await describeCluster(admin);
     const existing = nodes.map(({ id }) => id).sort((a, b) => a - b);
     const requested = brokerIds(line);

@@ -2,7 +2,7 @@ import { sleep } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { metricsTable } from '../../shared/java/padded-table.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
 import { Throttle } from '../../shared/records/throttle.ts';
@@ -158,7 +158,7 @@ export const tool: Tool = {
     }
     let run: PerfRun;
     const producer = await Producer.create(settings.properties, {
-      environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+      environment: clientEnvironment(io),
       onBatch: (result) => run.batchDone(result),
     });
     try {

@@ -1,4 +1,4 @@
-import { openAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { type Tool, ToolExit } from '../../shared/tool.ts';
@@ -54,12 +54,7 @@ const PERMITTED: Readonly<Record<Action, readonly Name[]>> = {
 };
 
 function check(line: ReassignLine): Action {
-  const [action, ...more] = ACTIONS.filter((name) => line.has(name));
-  if (action === undefined || more.length > 0) {
-    const message = 'Command must include exactly one action: --generate, --execute, --verify, --cancel, --list';
-    if (action !== undefined) line.refuse(message);
-    line.refuseOrAsk(message, ACTIONS);
-  }
+  const action = line.oneAction(ACTIONS, '--generate, --execute, --verify, --cancel, --list');
   if (line.count('bootstrap-server', 'bootstrap-controller') > 1) {
     line.refuse("Please don't specify both --bootstrap-server and --bootstrap-controller");
   }
@@ -83,18 +78,11 @@ export const tool: Tool = {
     const line = parseCommandLine(SPEC, argv, io);
     const action = check(line);
     try {
-      const admin = await openAdmin(io, {
-        bootstrapServer: line.valueOf('bootstrap-server'),
-        bootstrapController: line.valueOf('bootstrap-controller'),
-        commandConfig: line.valueOf('command-config'),
-      });
-      try {
+      await withAdmin(io, addressOf(line), async (admin) => {
         const { ACTION_RUNS } = await import('./actions.ts');
         await ACTION_RUNS[action]({ admin, line, io });
-        return 0;
-      } finally {
-        admin.close();
-      }
+      });
+      return 0;
     } catch (error) {
       if (error instanceof ToolExit) throw error;
       throw new ToolExit(1, {

@@ -1,6 +1,6 @@
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
 import { messageAndTrace } from '../../shared/connection/admin-session.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { CLOSE_MS, EndRequest } from '../../shared/end-request.ts';
 import { constructionFailure, illegalArgument } from '../../shared/java/errors.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
@@ -86,7 +86,7 @@ class SharePerfRun {
     if (count <= 0) throw illegalArgument('--threads must be greater than 0.');
     const properties = commonProperties(line, this.#io).set('fetch.max.bytes', String(line.integerOf('fetch-size')));
     const name = properties.get('client.id') ?? 'perf-share-consumer-client';
-    const environment = { clock: this.#io.clock, random: this.#io.random, logger: clientLogger(this.#io) };
+    const environment = clientEnvironment(this.#io);
     for (let number = 1; number <= count && !this.#isClosed; number++) {
       const clientId = count === 1 ? name : `${name}-${number}`;
       const own = new Map(properties).set('client.id', clientId);

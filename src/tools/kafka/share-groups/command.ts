@@ -1,7 +1,12 @@
+import { addressOf } from '../../shared/connection/admin-session.ts';
 import type { GroupsContext } from '../../shared/groups/context.ts';
-import { checkDeleteOffsets, checkDescribe, runGroupsCommand } from '../../shared/groups/group-command.ts';
+import {
+  checkDeleteOffsets,
+  checkDescribe,
+  readScenario,
+  runGroupsCommand,
+} from '../../shared/groups/group-command.ts';
 import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list.ts';
-import type { ResetScenario } from '../../shared/groups/reset.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
@@ -34,7 +39,7 @@ const SCENARIOS = ['to-offset', 'to-datetime', 'to-earliest', 'to-latest', 'to-c
 
 /** The names that a person can choose from. */
 function namesFor(line: Line, io: ToolIo) {
-  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  const names = clusterNames(io, addressOf(line));
   return { group: () => names.group(['share']), topic: names.topic };
 }
 
@@ -75,16 +80,7 @@ function checkLine(line: Line, io: ToolIo): void {
   if (line.has('reset-offsets')) checkReset(line, io);
   line.forbidWith('group', 'all-groups', 'list');
   line.forbidWith('topic', 'list', 'describe');
-  const actions = line.count(...ACTIONS);
-  const message = `Command must include exactly one action: ${ACTIONS.map((action) => `--${action}`).join(', ')}.`;
-  if (actions === 0) line.refuseOrAsk(message, ACTIONS);
-  if (actions > 1) line.refuse(message);
-}
-
-function scenarioOf(line: Line): ResetScenario {
-  const kind = SCENARIOS.find((name) => line.has(name)) ?? 'to-current';
-  if (kind === 'to-offset') return { kind, offset: line.longOf(kind) ?? 0 };
-  return kind === 'to-datetime' || kind === 'from-file' ? { kind, text: line.valuesOf(kind)[0] ?? '' } : { kind };
+  line.oneAction(ACTIONS, `${ACTIONS.map((action) => `--${action}`).join(', ')}.`);
 }
 
 async function describe(context: GroupsContext, line: Line): Promise<void> {
@@ -109,7 +105,7 @@ function runAction(context: GroupsContext, line: Line): Promise<void> {
   return resetOffsets(context, {
     group,
     topics: line.valuesOf('topic'),
-    scenario: scenarioOf(line),
+    scenario: readScenario(line, SCENARIOS.find((name) => line.has(name)) ?? 'to-current'),
     execute: line.has('execute'),
     exportCsv: line.has('export'),
     asksBack: line.count('dry-run', 'execute', 'export') === 0,

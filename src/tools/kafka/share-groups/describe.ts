@@ -7,17 +7,15 @@ import {
   type ShareOffset,
 } from '../../../client/admin/groups/share-groups.ts';
 import type { ExplainedDeliveries } from '../../../page/api.ts';
-import { type Column, printColumns } from '../../shared/groups/columns.ts';
+import { type Column, printColumns, printGroupTable } from '../../shared/groups/columns.ts';
 import { type GroupsContext, printError } from '../../shared/groups/context.ts';
+import { assignmentText, describeGroups, membersAsJson, statesAsJson } from '../../shared/groups/describe.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { LOOKUP } from '../../shared/names/wrong-names.ts';
 import { openTransactionsText } from '../../shared/records/open-transactions.ts';
-import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { printParagraph } from '../../shared/tool.ts';
 import { comparePartitions } from '../../shared/topics/partitions.ts';
-import { describeGroups, statesAsJson } from '../consumer-groups/describe.ts';
-import { assignmentText, membersAsJson } from '../consumer-groups/members.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
 const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [
@@ -58,18 +56,6 @@ const STATE_COLUMNS: readonly Column<GroupDescription>[] = [
   },
   { piped: ['#MEMBERS', 0], shown: 'Members', cell: (group) => group.members.length },
 ];
-
-/** Prints the table of one group. A pipe gets the group in each row, a terminal gets it as a heading. */
-async function printGroupTable<T>(
-  io: ToolIo,
-  { groupId, state }: GroupDescription,
-  columns: readonly Column<T>[],
-  rows: readonly T[],
-  verbose: boolean,
-): Promise<void> {
-  if (io.terminal.stdout) draw(io, `\n${(await loadChalk()).bold(safeLine(groupId))}  (${state})\n`);
-  await printColumns(io, [{ piped: ['GROUP', 15], cell: () => groupId }, ...columns], rows, verbose);
-}
 
 function noteState(io: ToolIo, { groupId, state }: GroupDescription): void {
   if (state === 'Dead') printError(io, `Share group '${groupId}' does not exist.`);

@@ -1,6 +1,14 @@
+import { addressOf } from '../../shared/connection/admin-session.ts';
 import { futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
 import { deleteOffsets } from '../../shared/groups/delete.ts';
-import { checkOneScenario, runGroupsCommand, SCENARIOS, scenarioOf } from '../../shared/groups/group-command.ts';
+import {
+  checkDescribe,
+  checkOneScenario,
+  requireGroups,
+  runGroupsCommand,
+  SCENARIOS,
+  scenarioOf,
+} from '../../shared/groups/group-command.ts';
 import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
@@ -30,28 +38,12 @@ const SCOPES = ['input-topic', 'all-input-topics'] as const;
 
 /** The names that a person can choose from. */
 function namesFor(line: Line, io: ToolIo) {
-  const names = clusterNames(io, line.valueOf('bootstrap-server'), line.valueOf('command-config'));
+  const names = clusterNames(io, addressOf(line));
   return { group: () => names.group(['streams']), 'input-topic': names.topic };
 }
 
-function requireGroups(line: Line, io: ToolIo, action: (typeof ACTIONS)[number]): void {
-  if (line.count('group', 'all-groups') > 0) return;
-  const message = `Option [${action}] takes one of these options: [all-groups], [group]`;
-  line.refuseOrAsk(message, ['group', 'all-groups'], namesFor(line, io), {
-    deletes: action === 'delete' ? 'group' : undefined,
-  });
-}
-
-function checkDescribe(line: Line, io: ToolIo): void {
-  requireGroups(line, io, 'describe');
-  if (line.count(...VIEWS) > 1) {
-    line.refuse('Option [describe] takes at most one of these options: [members], [offsets], [state], [topology]');
-  }
-  if (line.valueOf('state') !== undefined) line.refuse('Option [describe] does not take a value for [state]');
-}
-
 function checkDelete(line: Line, io: ToolIo): void {
-  requireGroups(line, io, 'delete');
+  requireGroups(line, 'delete', namesFor(line, io), { deletes: 'group' });
   if (line.count(...SCOPES) > 0) {
     line.refuse('Kafka Streams does not support topic-specific offset deletion from a streams group.');
   }
@@ -74,7 +66,7 @@ function checkReset(line: Line, io: ToolIo): void {
   if (modes > 1) line.refuse('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
   // A person sees the plan and is then asked.
   if (modes === 0 && !canAsk(io)) line.refuse('Option [reset-offsets] takes the option: [execute] or [dry-run]');
-  requireGroups(line, io, 'reset-offsets');
+  requireGroups(line, 'reset-offsets', namesFor(line, io));
   checkOneScenario(line);
 }
 
@@ -93,7 +85,7 @@ function checkInternalTopics(line: Line): void {
 /** Makes the checks of Kafka's tool in the same order. */
 function checkLine(line: Line, io: ToolIo): void {
   line.require('bootstrap-server');
-  if (line.has('describe')) checkDescribe(line, io);
+  if (line.has('describe')) checkDescribe(line, namesFor(line, io), VIEWS);
   if (line.has('delete')) checkDelete(line, io);
   if (line.has('delete-offsets')) checkDeleteOffsets(line);
   if (line.has('reset-offsets')) checkReset(line, io);
@@ -104,11 +96,7 @@ function checkLine(line: Line, io: ToolIo): void {
   line.forbidWith('list', 'members', 'offsets', 'topology');
   line.forbidWith('group', 'all-groups', 'list');
   line.forbidWith('input-topic', 'list', 'describe');
-  const actions = line.count(...ACTIONS);
-  const message =
-    'Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.';
-  if (actions === 0) line.refuseOrAsk(message, ACTIONS);
-  if (actions > 1) line.refuse(message);
+  line.oneAction(ACTIONS, '--list, --describe, --delete, --reset-offsets, or --delete-offsets.');
 }
 
 async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {

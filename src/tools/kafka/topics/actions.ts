@@ -13,7 +13,7 @@ import {
   type TopicListing,
 } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient, Results } from '../../../client/index.ts';
-import { messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { commandFailed } from '../../shared/java/log-line.ts';
 import { uuidFromJavaText } from '../../shared/java/uuid.ts';
@@ -201,15 +201,9 @@ const RUN: Readonly<Record<TopicsAction, (run: Run) => Promise<void>>> = {
 
 /** Runs the action. An error is printed on stdout and logged on stderr, like in Kafka's tool. */
 export async function runAction(action: TopicsAction, line: TopicsLine, io: ToolIo): Promise<number> {
-  let admin: KafkaClient;
-  try {
-    admin = await openAdmin(io, {
-      bootstrapServer: line.valueOf('bootstrap-server'),
-      commandConfig: line.valueOf('command-config'),
-    });
-  } catch (error) {
+  const admin = await openAdmin(io, addressOf(line)).catch((error: unknown) => {
     throw messageAndTrace(error);
-  }
+  });
   try {
     await RUN[action]({ line, admin, io });
     return 0;

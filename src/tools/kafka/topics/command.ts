@@ -64,10 +64,7 @@ function checkForbidden(line: TopicsLine): void {
 }
 
 function checkLine(line: TopicsLine, io: ToolIo): TopicsAction {
-  const actions = line.count(...ACTIONS);
-  const exactlyOne = 'Command must include exactly one action: --list, --describe, --create, --alter or --delete';
-  if (actions === 0) line.refuseOrAsk(exactlyOne, ACTIONS);
-  if (actions > 1) line.refuse(exactlyOne);
+  line.oneAction(ACTIONS, '--list, --describe, --create, --alter or --delete');
   if (line.has('delete-config')) {
     io.stderr.write(
       'delete-config option is no longer supported and deprecated since version 4.0. ' +

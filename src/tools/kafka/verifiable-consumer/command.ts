@@ -1,7 +1,7 @@
 import { messageOf } from '../../../base/errors.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import type { TopicPartition } from '../../../client/types.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
 import { javaTrace } from '../../shared/java/errors.ts';
 import { logLine } from '../../shared/java/log-line.ts';
@@ -154,7 +154,7 @@ export const tool: Tool = {
       properties,
       { topics: [args.valueOf('topic') ?? ''] },
       {
-        environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+        environment: clientEnvironment(io),
         listener: {
           partitionsAssigned: (added) => run.printPartitions('partitions_assigned', added),
           partitionsRevoked: (revoked) => run.printPartitions('partitions_revoked', revoked),

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
 import { printEvent } from '../../shared/json-output.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
@@ -145,7 +145,7 @@ export const tool: Tool = {
     const args = parseArgparse(SPEC, argv, io);
     const run = new VerifiableRun(args, io);
     const producer = await Producer.create(propertiesOf(args, io), {
-      environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+      environment: clientEnvironment(io),
       onBatch: (result) => run.batchDone(result),
     });
     const endRequest = new EndRequest(

@@ -4,7 +4,7 @@ import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts'
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { openAdminWith } from '../../shared/connection/admin-session.ts';
-import { clientLogger } from '../../shared/connection/client-logger.ts';
+import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
 import { executionException, illegalArgument, javaMessageOf, javaTrace } from '../../shared/java/errors.ts';
 import { logLine } from '../../shared/java/log-line.ts';
@@ -103,7 +103,7 @@ export const tool: Tool = {
     try {
       await setOffsetReset(admin, args, io).finally(() => admin.close());
       consumer = await ShareConsumer.create(properties, [args.valueOf('topic') ?? ''], {
-        environment: { clock: io.clock, random: io.random, logger: clientLogger(io) },
+        environment: clientEnvironment(io),
         onAcknowledged: (result) => reporter.acknowledged(result),
       });
       await reporter.run(consumer);

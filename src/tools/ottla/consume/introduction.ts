@@ -1,7 +1,8 @@
-import { counted, plural } from '../../../base/text/counts.ts';
+import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { TopicPartition } from '../../../client/index.ts';
 import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
+import { partitionsText } from '../../shared/topics/partitions.ts';
 import type { ConsumeOptions } from './options.ts';
 
 /** Above this number of records, the introduction suggests a way to see fewer. */
@@ -46,15 +47,4 @@ export function ownedText(group: string, owned: readonly TopicPartition[]): stri
     return `${safeLine(group)}: no partition is left for this reader; it takes over when another one leaves\n`;
   }
   return `${safeLine(group)}: this reader has ${partitionsText(owned)}\n`;
-}
-
-/** Formats partitions as `partitions 0, 1 of orders`. */
-export function partitionsText(owned: readonly TopicPartition[]): string {
-  const byTopic = new Map<string, number[]>();
-  for (const { topic, partition } of owned) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
-  const texts = [...byTopic].map(([topic, partitions]) => {
-    const sorted = partitions.sort((a, b) => a - b);
-    return `${plural(sorted.length, 'partition')} ${sorted.join(', ')} of ${topic}`;
-  });
-  return texts.join(', ');
 }

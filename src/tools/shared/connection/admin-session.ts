@@ -3,8 +3,10 @@ import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
 import { readCommandConfig } from '../options/command-config.ts';
+import type { CommandLine } from '../options/command-line.ts';
+import type { OptionDeclarations } from '../options/option-types.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
-import { clientLogger } from './client-logger.ts';
+import { clientEnvironment } from './client-logger.ts';
 
 /** The address and the settings of an admin client. */
 export interface AdminAddress {
@@ -14,6 +16,15 @@ export interface AdminAddress {
   readonly commandConfig?: string | undefined;
   /** Settings that take precedence over the file. */
   readonly properties?: Properties | undefined;
+}
+
+/** Reads the usual options for the address. A tool need not have all of them. */
+export function addressOf(line: CommandLine<OptionDeclarations>): AdminAddress {
+  return {
+    bootstrapServer: line.valueOf('bootstrap-server'),
+    bootstrapController: line.valueOf('bootstrap-controller'),
+    commandConfig: line.valueOf('command-config'),
+  };
 }
 
 /**
@@ -36,11 +47,7 @@ export async function openAdmin(io: ToolIo, address: AdminAddress): Promise<Kafk
 /** Does the same as {@link openAdmin} with settings that are complete. */
 export async function openAdminWith(io: ToolIo, properties: Properties): Promise<KafkaClient> {
   try {
-    return await KafkaClient.create('admin', properties, {
-      clock: io.clock,
-      random: io.random,
-      logger: clientLogger(io),
-    });
+    return await KafkaClient.create('admin', properties, clientEnvironment(io));
   } catch (error) {
     throw new JavaException('org.apache.kafka.common.KafkaException', 'Failed to create new KafkaAdminClient', {
       cause: error,

@@ -1,5 +1,5 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import type { ClientLogger, Exchange, LogEvent } from '../../../client/environment.ts';
+import type { ClientEnvironment, ClientLogger, Exchange, LogEvent } from '../../../client/environment.ts';
 import { logLine } from '../java/log-line.ts';
 import { addAdvice } from '../refusals/advice.ts';
 import { permissionAdvice } from '../refusals/missing-permissions.ts';
@@ -46,6 +46,11 @@ export function clientLogger(io: ToolIo): ClientLogger {
   if (!io.terminal.stderr) return logger;
   const watch = new BrokerWatch(io);
   return { ...logger, nodeNews: watch.hear, closed: watch.end, answered: adviser(io) };
+}
+
+/** The environment of a client of one of Kafka's tools. */
+export function clientEnvironment(io: ToolIo): ClientEnvironment {
+  return { clock: io.clock, random: io.random, logger: clientLogger(io) };
 }
 
 /** Requests that tools send on their own. They do without the answer, so a refusal needs no advice. */

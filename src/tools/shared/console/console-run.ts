@@ -1,12 +1,12 @@
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import type { ConsoleLine } from '../../kafka/console-consumer/settings.ts';
 import { CLOSE_MS, EndRequest } from '../end-request.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
 import { javaTrace, reasonOf } from '../java/errors.ts';
 import { JoptError } from '../options/jopt-error.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { type ConsumeOptions, logError, MessageLoop, type RecordSource } from './message-loop.ts';
+import type { ConsoleLine } from './settings.ts';
 
 export const EMPTY_TOPIC = 'Topic collection to subscribe to cannot contain null or empty topic';
 const UNKNOWN_ERROR = 'Unknown error when running consumer: ';

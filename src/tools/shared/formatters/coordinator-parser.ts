@@ -9,7 +9,6 @@ import { includesVersion } from '../../../protocol/versions.ts';
 import type { RecordCursor } from '../../../records/record-cursor.ts';
 import * as shareStateRecords from '../../../share/state/record-schemas.ts';
 import * as transactionRecords from '../../../transactions/record-schemas.ts';
-import type { MessageParser, ParsedRecord } from '../../kafka/dump-log/parsers.ts';
 import { JavaException } from '../java/errors.ts';
 import { type ReadableSchema, schemaJson } from './schema-json.ts';
 import { WideReader } from './wide-reader.ts';
@@ -121,3 +120,12 @@ export function coordinatorParser(log: CoordinatorLog): MessageParser {
   const types = recordTypes(log);
   return (cursor) => parse(types, cursor);
 }
+
+/** The printed parts of a record; undefined parts are left out. */
+export interface ParsedRecord {
+  readonly key?: string | undefined;
+  readonly value?: string | undefined;
+}
+
+/** Converts the record under a cursor to text. */
+export type MessageParser = (cursor: RecordCursor) => ParsedRecord;

@@ -1,4 +1,4 @@
-import { type ConsoleLine, formatterProperties } from '../../kafka/console-consumer/settings.ts';
+import { type ConsoleLine, formatterProperties } from '../console/settings.ts';
 import { logLine } from '../java/log-line.ts';
 import type { ToolIo } from '../tool.ts';
 import { DefaultMessageFormatter, type MessageFormatter, NoOpMessageFormatter, type ReportError } from './formatter.ts';

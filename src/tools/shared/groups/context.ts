@@ -1,11 +1,11 @@
 import type { KafkaClient } from '../../../client/client.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
 import { JoptError } from '../options/jopt-error.ts';
 import { plainError } from '../plain-error.ts';
 import { sayFailure, type ToolIo } from '../tool.ts';
 
-/** The data that every action of kafka-consumer-groups needs. */
+/** The data that every action of a tool for groups needs. */
 export interface GroupsContext {
   readonly client: KafkaClient;
   readonly io: ToolIo;
@@ -25,11 +25,6 @@ export function throwableText(error: unknown): string {
   return `${className}: ${javaMessageOf(error)}`;
 }
 
-/** Formats a failure with its causes, like the start of a Java stack trace. */
-function traceText(error: unknown): string {
-  return javaTrace(error, throwableText(error));
-}
-
 /** Wraps a failure in a java.lang.RuntimeException. */
 export function runtimeException(error: unknown): JavaException {
   return new JavaException('java.lang.RuntimeException', throwableText(error), { cause: error });
@@ -37,21 +32,17 @@ export function runtimeException(error: unknown): JavaException {
 
 /** Wraps a failure like the futures of Kafka's admin client do. */
 export function futureException(error: unknown): JavaException {
-  return new JavaException(EXECUTION_EXCEPTION, throwableText(error), { cause: error });
+  return new JavaException('java.util.concurrent.ExecutionException', throwableText(error), { cause: error });
 }
-
-const EXECUTION_EXCEPTION = executionException(new Error()).className;
 
 /** Prints an empty line and `Error: …` on stdout, and the failure with its causes on stderr. A terminal gets one sentence. */
 export function printError(io: ToolIo, message: string, error?: unknown): void {
   if (!(io.terminal.stdout && io.terminal.stderr)) io.stdout.write(`\nError: ${message}\n`);
   if (io.terminal.stderr) sayFailure(io, error === undefined ? plainError(message) : reasonOf(error));
-  else if (error !== undefined) io.stderr.write(`${traceText(error)}\n`);
+  else if (error !== undefined) io.stderr.write(`${javaTrace(error, throwableText(error))}\n`);
 }
 
-/** The length of the longest text, but at least `minimum`. */
-export function columnWidth(minimum: number, texts: Iterable<string>): number {
-  let width = minimum;
-  for (const text of texts) width = Math.max(width, text.length);
-  return width;
+/** The length of the longest text of the rows, but at least `minimum`. */
+export function columnWidth<T>(minimum: number, rows: readonly T[], textOf: (row: T) => string): number {
+  return rows.reduce((width, row) => Math.max(width, textOf(row).length), minimum);
 }

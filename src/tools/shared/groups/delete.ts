@@ -1,6 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
-import { deleteGroups } from '../../../client/admin/groups/list-groups.ts';
 import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
@@ -14,13 +13,6 @@ import { parseTopicPartitions } from './reset.ts';
 import type { GroupKind } from './sibling-tools.ts';
 
 export const quoted = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
-
-/** Runs `--delete`. */
-export async function deleteConsumerGroups(context: GroupsContext, groupIds: readonly string[]): Promise<void> {
-  const { client, timeoutMs } = context;
-  const results = await deleteGroups(client, groupIds, { timeoutMs, callName: 'deleteConsumerGroups' });
-  await printDeletions(context, 'consumer', results);
-}
 
 /** Tells a person why a group was not deleted. */
 async function refusalText({ client }: GroupsContext, kind: GroupKind, group: string, error: Error): Promise<string> {
@@ -123,10 +115,7 @@ function report({ io, json }: GroupsContext, group: string, error: KafkaError | 
   else if (PARTITION_ERRORS.includes(error.errorName)) {
     printError(io, 'Encountered some partition-level error, see the follow-up details.');
   } else printError(io, `Encountered some unknown error: ${error.errorName}`);
-  const topicWidth = columnWidth(
-    15,
-    outcomes.map(({ topic }) => topic),
-  );
+  const topicWidth = columnWidth(15, outcomes, ({ topic }) => topic);
   const row = (topic: string, partition: string, status: string) => {
     io.stdout.write(`\n${topic.padEnd(topicWidth)} ${partition.padEnd(10)} ${status.padEnd(15)}`);
   };

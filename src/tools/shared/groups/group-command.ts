@@ -6,47 +6,44 @@ import { JavaException, javaClassOf, javaMessageOf } from '../java/errors.ts';
 import { readCommandConfig } from '../options/command-config.ts';
 import type { Choices, CommandLine } from '../options/command-line.ts';
 import type { OptionDeclaration } from '../options/option-types.ts';
-import { ToolExit, type ToolIo } from '../tool.ts';
+import { type HowToAsk, ToolExit, type ToolIo } from '../tool.ts';
 import { type GroupsContext, printError, runtimeException } from './context.ts';
 import type { ResetScenario } from './reset.ts';
 import { type GroupKind, pointToTools } from './sibling-tools.ts';
 
-/** The options that the tools for all kinds of groups have. */
-type Options = Record<
-  | 'bootstrap-server'
-  | 'command-config'
-  | 'timeout'
-  | 'group'
-  | 'all-groups'
-  | 'topic'
-  | 'members'
-  | 'offsets'
-  | 'state',
-  OptionDeclaration
->;
-type GroupsLine = CommandLine<Options>;
+type Names = Choices<Record<'group' | 'topic', OptionDeclaration>>;
 type ClientLine = LineWith<'bootstrap-server' | 'command-config' | 'timeout' | 'group'>;
 
 /** A hint is not worth a longer wait. */
 const HINT_TIMEOUT_MS = 500;
 
-/** Checks the options of `--describe`. */
-export function checkDescribe(line: GroupsLine, names: Choices<Options>): void {
-  if (line.count('group', 'all-groups') === 0) {
-    line.refuseOrAsk(
-      'Option [describe] takes one of these options: [all-groups], [group]',
-      ['group', 'all-groups'],
-      names,
-    );
-  }
-  if (line.count('members', 'offsets', 'state') > 1) {
-    line.refuse('Option [describe] takes at most one of these options: [members], [offsets], [state]');
+/** Refuses a command line that names no group for `action`, or asks a person for one. */
+export function requireGroups(
+  line: LineWith<'group' | 'all-groups'>,
+  action: string,
+  names: Names,
+  how: HowToAsk = {},
+): void {
+  if (line.count('group', 'all-groups') > 0) return;
+  const message = `Option [${action}] takes one of these options: [all-groups], [group]`;
+  line.refuseOrAsk(message, ['group', 'all-groups'], names, how);
+}
+
+/** Checks the options of `--describe`. `views` are the options that choose what is shown. */
+export function checkDescribe(
+  line: LineWith<string>,
+  names: Names,
+  views: readonly string[] = ['members', 'offsets', 'state'],
+): void {
+  requireGroups(line, 'describe', names);
+  if (line.count(...views) > 1) {
+    line.refuse(`Option [describe] takes at most one of these options: [${views.join('], [')}]`);
   }
   if (line.valueOf('state') !== undefined) line.refuse('Option [describe] does not take a value for [state]');
 }
 
 /** Checks the options of `--delete-offsets`. */
-export function checkDeleteOffsets(line: GroupsLine, names: Choices<Options>): void {
+export function checkDeleteOffsets(line: LineWith<'group' | 'topic'>, names: Names): void {
   if (line.has('group') && line.has('topic')) return;
   const missing = line.has('group') ? 'topic' : 'group';
   const message = 'Option [delete-offsets] takes the following options: [group], [topic]';
@@ -83,7 +80,7 @@ export function scenarioOf(line: LineWith<ScenarioName>): ResetScenario | undefi
 }
 
 /** Reads the value of a scenario's option. */
-export function readScenario(line: LineWith<Exclude<ScenarioName, 'to-current'>>, kind: ScenarioName): ResetScenario {
+export function readScenario(line: LineWith<string>, kind: ScenarioName): ResetScenario {
   switch (kind) {
     case 'to-offset':
       return { kind, offset: line.longOf(kind) ?? 0 };

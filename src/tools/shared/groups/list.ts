@@ -1,5 +1,7 @@
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
-import { listedGroups, noGroupsSentence, parseStates } from '../../kafka/consumer-groups/list.ts';
+import { listGroups } from '../../../client/admin/groups/list-groups.ts';
+import { ClientError, hasReason } from '../../../network/errors.ts';
+import { illegalArgument } from '../java/errors.ts';
 import { printJson } from '../json-output.ts';
 import { writeTable } from '../terminal/terminal.ts';
 import { printLine } from '../tool.ts';
@@ -53,11 +55,52 @@ export async function printGroupsOfKind(
   } else if (stateFilter === undefined) {
     for (const [group] of rows) printLine(io, `${group}`);
   } else {
-    const width = columnWidth(
-      15,
-      rows.map(([group]) => group),
-    );
+    const width = columnWidth(15, rows, ([group]) => group);
     for (const [group, state] of [['GROUP', 'STATE'] as const, ...rows])
       printLine(io, `${group.padEnd(width)} ${state}`);
   }
+}
+
+/** Parses the names in a filter of `--list`. Throws the error from `refuse` for an unknown name. */
+export function parseNames(input: string, names: readonly string[], refuse: () => Error): string[] {
+  const parts = input.split(',');
+  while (parts.length > 1 && parts.at(-1) === '') parts.pop();
+  return parts.map((part) => {
+    const lowerCaseName = part.trim().toLowerCase();
+    const name = names.find((candidate) => candidate.toLowerCase() === lowerCaseName);
+    if (name === undefined) throw refuse();
+    return name;
+  });
+}
+
+/** Converts a `--state` list such as `stable,empty` to Kafka's names of the states. */
+export function parseStates(input: string, states: readonly string[]): string[] {
+  const message = `Invalid state list '${input}'. Valid states are: ${states.join(', ')}`;
+  return parseNames(input, states, () => illegalArgument(message));
+}
+
+/** The groups of all brokers. Throws when a broker does not answer. */
+export async function listedGroups(
+  { client, timeoutMs }: GroupsContext,
+  filters: { states: readonly string[]; types: readonly string[]; protocolTypes?: readonly string[] },
+): Promise<readonly GroupListing[]> {
+  try {
+    const { groups, errors } = await listGroups(client, { timeoutMs, ...filters });
+    if (errors[0] !== undefined) throw errors[0];
+    return groups;
+  } catch (error) {
+    throw hasReason(error, 'no-broker-to-list') ? NO_BROKERS : error;
+  }
+}
+
+const NO_BROKERS = new ClientError(
+  'org.apache.kafka.common.KafkaException',
+  'BROKER_NOT_AVAILABLE',
+  'Failed to find brokers to send ListGroups',
+);
+
+/** The sentence for a person when the list of the groups of a kind is empty. */
+export async function noGroupsSentence({ client }: GroupsContext, kind: string): Promise<string> {
+  const { orHidden } = await import('../refusals/hidden-topics.ts');
+  return `There are no ${kind} groups${await orHidden(client)}.`;
 }

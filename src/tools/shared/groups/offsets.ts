@@ -1,3 +1,4 @@
+import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { listConsumerGroupOffsets, type OffsetAndMetadata } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/list-topics.ts';
@@ -99,18 +100,14 @@ export function partitionNames(topics: readonly TopicDescription[]): { all: Set<
   return { all, withLeader };
 }
 
-function isUnknownTopic(error: unknown): boolean {
-  if (error instanceof KafkaError) return error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
-  return error instanceof Error && isUnknownTopic(error.cause);
-}
-
 /** Replaces a failure for a person if one of the topics does not exist, because the broker's text does not name it. */
 export async function withTopicName(
   { client, io }: GroupsContext,
   topics: readonly string[],
   error: unknown,
 ): Promise<unknown> {
-  if (!isWatched(io) || !isUnknownTopic(error)) return error;
+  const refusal = causesOf(error).find((cause) => cause instanceof KafkaError);
+  if (!isWatched(io) || refusal?.errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return error;
   for (const topic of new Set(topics)) {
     const text = await wrongTopicText(client, topic);
     if (text !== undefined) return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);

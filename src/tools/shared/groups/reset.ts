@@ -2,22 +2,19 @@ import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { alterConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
-import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/list-groups.ts';
 import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
-import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
+import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
-import { requireConsumerGroup } from '../../kafka/consumer-groups/describe.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { readToolFile } from '../json-file.ts';
 import { printJson } from '../json-output.ts';
 import { warnOfFile } from '../options/command-config.ts';
-import { type Progress, withProgress } from '../terminal/progress.ts';
 import { askYesNo, draw, terminalTable } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { comparePartitions, inPartitionHashOrder } from '../topics/partitions.ts';
-import { columnWidth, futureException, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
+import { columnWidth, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf, withTopicName } from './offsets.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
@@ -76,24 +73,6 @@ export interface GroupPlan {
   readonly offsets: readonly PlannedOffset[];
 }
 
-/** Runs `--reset-offsets`: plans the new offsets, sets them unless it is a dry run, and prints the plan. */
-export async function resetOffsets(context: GroupsContext, request: ResetRequest): Promise<void> {
-  const { client, timeoutMs, io } = context;
-  const described = await describeConsumerGroups(client, request.groups, { timeoutMs });
-  const plans: GroupPlan[] = [];
-  await withProgress(io, { what: 'Planning', unit: 'groups', total: described.size }, async (progress) => {
-    for (const [group, description] of described) {
-      const before = io.terminal.stdout && !context.json ? await currentOffsets(context, group) : new Map();
-      plans.push({ group, before, offsets: await planOf(context, request, group, description, progress) });
-      progress.advanceTo(plans.length);
-    }
-  });
-  await printPlans(context, request, plans);
-  if (!request.asksBack || plans.every(({ offsets }) => offsets.length === 0)) return;
-  await askBeforeReset(io);
-  for (const { group, offsets } of plans) if (offsets.length > 0) await setOffsets(context, group, offsets);
-}
-
 /** Asks a person who has seen the plan. The answer no ends the tool. */
 export async function askBeforeReset(io: ToolIo): Promise<void> {
   if (!(await askYesNo(io, 'Set these offsets?'))) throw new ToolExit(1, { reason: 'no offsets were changed' });
@@ -103,26 +82,6 @@ export async function currentOffsets(context: GroupsContext, group: string): Pro
   return new Map(
     [...(await committedOffsets(context, group))].map(([name, { committed }]) => [name, committed.offset]),
   );
-}
-
-async function planOf(
-  context: GroupsContext,
-  request: ResetRequest,
-  group: string,
-  description: Result<GroupDescription>,
-  progress: Progress,
-): Promise<readonly PlannedOffset[]> {
-  if (description instanceof KafkaError && description.errorName !== 'GROUP_ID_NOT_FOUND') {
-    throw runtimeException(futureException(description));
-  }
-  if (!(description instanceof KafkaError))
-    requireConsumerGroup(description, (error) => runtimeException(futureException(error)));
-  const state = description instanceof KafkaError ? 'Dead' : description.state;
-  if (state === 'Empty' || state === 'Dead') return resetGroup(context, request, group);
-  const must = `Assignments can only be reset if the group '${group}' is inactive`;
-  progress.makeRoom();
-  printError(context.io, `${must}, but the current state is ${state}.`);
-  return [];
 }
 
 /** Prints the new offsets as a table, as CSV or as JSON. */
@@ -154,18 +113,8 @@ export async function printPlans(
     if (rows.length > 0) draw(io, await terminalTable(head, rows, io.columns));
     return;
   }
-  const groupWidth =
-    fixedWidths?.group ??
-    columnWidth(
-      15,
-      plans.map((plan) => plan.group),
-    );
-  const topicWidth =
-    fixedWidths?.topic ??
-    columnWidth(
-      15,
-      offsets.map((planned) => planned.topic),
-    );
+  const groupWidth = fixedWidths?.group ?? columnWidth(15, plans, (plan) => plan.group);
+  const topicWidth = fixedWidths?.topic ?? columnWidth(15, offsets, (planned) => planned.topic);
   const row = (group: string, topic: string, partition: string, offset: string) => {
     io.stdout.write(
       `\n${group.padEnd(groupWidth)} ${topic.padEnd(topicWidth)} ${partition.padEnd(10)} ${offset.padEnd(fixedWidths?.offset ?? 0)}`,
@@ -181,21 +130,6 @@ function inKafkaOrder(plans: readonly GroupPlan[]): PlannedOffset[] {
   return inHashMapOrder(plans, ({ group }) => group).flatMap(({ offsets }) => inPartitionHashOrder(offsets));
 }
 
-async function resetGroup(context: GroupsContext, request: ResetRequest, group: string): Promise<PlannedOffset[]> {
-  const partitions = await scopeOf(context, request, group);
-  await checkPartitions(context, partitions);
-  const scenario = request.scenario ?? request.refuseOrAsk(NO_SCENARIO, 'scenario');
-  const planned = await planOffsets(context, {
-    scenario,
-    group,
-    groupOptions: request.groupOptions,
-    partitions,
-    currentOffsets: () => currentOffsets(context, group),
-  });
-  if (request.execute) await setOffsets(context, group, planned);
-  return planned;
-}
-
 export async function setOffsets(
   { client, timeoutMs }: GroupsContext,
   group: string,
@@ -207,15 +141,6 @@ export async function setOffsets(
   if (error === undefined) return;
   const text = `Failed altering group offsets for the following partitions: [${failed.map(([name]) => name).join(', ')}]`;
   throw error.errorName.endsWith('_AUTHORIZATION_FAILED') ? new KafkaError(error.errorName, text) : error;
-}
-
-async function scopeOf(context: GroupsContext, request: ResetRequest, group: string): Promise<TopicPartition[]> {
-  if (request.allTopics) return [...(await committedOffsets(context, group)).values()];
-  if (request.topics.length > 0) return partitionsOfTopics(context, request.topics);
-  if (request.scenario?.kind !== 'from-file') {
-    request.refuseOrAsk('One of the reset scopes should be defined: --all-topics, --topic.', 'scope');
-  }
-  return [];
 }
 
 /** The partitions that the values of `--topic` mean. */

@@ -2,7 +2,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { listConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { withAdmin } from '../connection/admin-session.ts';
+import { type AdminAddress, withAdmin } from '../connection/admin-session.ts';
 import type { ToolIo } from '../tool.ts';
 
 /** Client settings for looking up names: a person waits for the answer, and a healthy cluster answers sooner. */
@@ -23,7 +23,7 @@ export interface ClusterNames {
 }
 
 /** Reads names from a cluster. When the cluster does not answer, the tool fails. */
-export function clusterNames(io: ToolIo, bootstrapServer: string | undefined, commandConfig?: string): ClusterNames {
+export function clusterNames(io: ToolIo, { bootstrapServer, commandConfig }: AdminAddress): ClusterNames {
   const address = { bootstrapServer, commandConfig, properties: QUICK };
   return {
     topic: async () => {

@@ -127,6 +127,15 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     return new MissingOption(exit, options, how);
   }
 
+  /** Returns the one of `actions` that is given. A person at a terminal is asked when there is none. `list` ends Kafka's message. */
+  oneAction<Action extends OptionName<D>>(actions: readonly Action[], list: string): Action {
+    const [action, ...more] = actions.filter((name) => this.has(name));
+    const message = `Command must include exactly one action: ${list}`;
+    if (action === undefined) this.refuseOrAsk(message, actions);
+    if (more.length > 0) this.refuse(message);
+    return action;
+  }
+
   /** Refuses a command line without all of `names`. A person at a terminal is asked for a missing value. */
   require(...names: OptionName<D>[]): void {
     this.requireOrChoose(names, {});

@@ -1,9 +1,10 @@
 /** Goal: plans and times of --reset-offsets are read and written as Kafka's tool does it. */
 
 import { describe, expect, test } from 'vitest';
-import { parseStates, parseTypes } from '../../../../src/tools/kafka/consumer-groups/list.ts';
-import { assignmentText } from '../../../../src/tools/kafka/consumer-groups/members.ts';
+import { parseTypes, STATES } from '../../../../src/tools/kafka/consumer-groups/list.ts';
 import { csvLine, parsePlan } from '../../../../src/tools/shared/groups/csv.ts';
+import { assignmentText } from '../../../../src/tools/shared/groups/describe.ts';
+import { parseStates } from '../../../../src/tools/shared/groups/list.ts';
 import { parseTopicPartitions } from '../../../../src/tools/shared/groups/reset.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError } from '../../../../src/tools/shared/groups/times.ts';
 import { JavaException } from '../../../../src/tools/shared/java/errors.ts';
@@ -134,9 +135,9 @@ describe('names', () => {
   });
 
   test('the filters of --list ignore case', () => {
-    expect(parseStates('stable, EMPTY,')).toEqual(['Stable', 'Empty']);
+    expect(parseStates('stable, EMPTY,', STATES)).toEqual(['Stable', 'Empty']);
     expect(parseTypes('classic,Consumer')).toEqual(['Classic', 'Consumer']);
-    expect(() => parseStates('nonsense')).toThrow("Invalid state list 'nonsense'. Valid states are: Empty, ");
+    expect(() => parseStates('nonsense', STATES)).toThrow("Invalid state list 'nonsense'. Valid states are: Empty, ");
     expect(() => parseTypes('Nonsense')).toThrow("Invalid types list 'nonsense'. Valid types are: Consumer, Classic");
   });
 
