@@ -1,4 +1,5 @@
 import type { Timer } from '../../../base/clock.ts';
+import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
