@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
 import { randomUuid } from '../base/random.ts';
+import type { Uuid } from '../base/uuid.ts';
 import { disabledFeaturesAdvice } from '../configs/features.ts';
 import { Loggers } from '../configs/loggers.ts';
 import { DiskReserves } from '../log/directories/disk-reserve.ts';
@@ -8,21 +9,21 @@ import { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import { MetadataLoader } from '../metadata/metadata-loader.ts';
 import type { ScramUsers } from '../security/sasl/scram.ts';
 import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
-import type { BrokerServerOptions } from './broker-options.ts';
 import type { BrokerView } from './broker-view.ts';
 import { buildDispatcher } from './build-dispatcher.ts';
-import { systemEnvironment } from './config/environment.ts';
+import { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
-import { newQuorum } from './kraft/open-metadata-log.ts';
+import { type InitialController, newQuorum } from './kraft/open-metadata-log.ts';
 import { Listeners } from './listeners/listeners.ts';
 import { NodeLife } from './node-life.ts';
 import { buildParts, type NodeParts } from './node-parts.ts';
 import { brokerView, httpGateway } from './outside.ts';
-import { createInitialTopics } from './peers/topic-creation.ts';
+import { createInitialTopics, type TopicDefinition } from './peers/topic-creation.ts';
+import type { RegisteredHandler } from './requests/handler.ts';
 import { type NodeSecurity, openSecurity } from './security/node-security.ts';
 import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
@@ -31,6 +32,37 @@ const COMMIT_CHECK_MS = 5;
 const MAX_COMMIT_CHECKS = 20;
 const DISK_CHECK_MS = 5;
 const MAX_DISK_WAIT_MS = 500;
+
+export interface BrokerServerOptions {
+  /** Broker properties with Kafka's names, as in server.properties. */
+  readonly properties: ReadonlyMap<string, string>;
+  /** The cluster id of a new folder; an existing folder must have this id. Default: random for a new folder. */
+  readonly clusterId?: string | undefined;
+  /** The directory id, like `clusterId`. Default: random, or the id in the initial controllers. */
+  readonly directoryId?: Uuid | undefined;
+  /** The first voters of a new folder's quorum; this node must be one of them. An existing folder knows its voters. */
+  readonly initialControllers?: readonly InitialController[] | undefined;
+  /** Topics that are created before the broker is ready. Existing topics are not changed. */
+  readonly topics?: readonly TopicDefinition[];
+  /** The value of KAFKA_OPTS, which may name a JAAS file. */
+  readonly javaOptions?: string | undefined;
+  readonly environment?: Partial<BrokerEnvironment>;
+  /** The request handlers. Default: all. */
+  readonly handlers?: readonly RegisteredHandler[];
+  /**
+   * Called when the broker's folder and ports are open. From now on it can be closed or cut off, even while it waits
+   * for a quorum.
+   */
+  readonly onOpened?: (broker: BrokerServer) => void;
+  /** Users who are stored or removed before the first client is served. */
+  readonly userChanges?: UserChanges | undefined;
+  /** Called when the folder is locked, before any listener is open. A failure ends the start. */
+  readonly beforeOpening?: (broker: BrokerServer) => void;
+  /** Called when the node has the metadata and the users, before clients are served. A failure ends the start. */
+  readonly beforeServing?: (broker: BrokerServer) => void;
+  /** Called when the broker has failed, e.g. because of its metadata log. It serves no more requests. */
+  readonly onFatal?: (error: unknown) => void;
+}
 
 /**
  * A node with the role of a broker, a controller, or both. Opens its data folders, joins or observes the metadata

@@ -1,6 +1,6 @@
 import { randomUuid } from '../../base/random.ts';
 import type { NodeContext } from '../config/node-context.ts';
-import { ActiveControllerChannel } from '../peers/controller-channel.ts';
+import { ControllerChannel } from '../peers/controller-channel.ts';
 import { BrokerLifecycle } from './broker-lifecycle.ts';
 import { ControllerHost } from './controller-host.ts';
 import { ControllerRegistrar } from './controller-registrar.ts';
@@ -37,7 +37,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     onFatal,
   });
   const { controller } = controllerHost;
-  const channel = new ActiveControllerChannel({
+  const channel = new ControllerChannel({
     nodeId,
     clock,
     network,
@@ -82,7 +82,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
 
 export type KraftParts = ReturnType<typeof buildKraft>;
 
-function buildRegistrar(context: NodeContext, channel: ActiveControllerChannel, portOf: KraftOptions['portOf']) {
+function buildRegistrar(context: NodeContext, channel: ControllerChannel, portOf: KraftOptions['portOf']) {
   const { node, image, clock, random, logger } = context;
   const incarnationId = randomUuid(random);
   const registration = () => controllerRegistration(node, incarnationId, portOf);

@@ -7,29 +7,10 @@ import type { RaftDestination } from '../../raft/raft-types.ts';
 import * as calls from './controller-calls.ts';
 
 /** A method that sends one type of request to the active controller. */
-export type ControllerMethod<C> =
+type ControllerMethod<C> =
   C extends calls.ControllerCall<infer Q, infer P>
     ? (request: Q, reply: Callback<P>, timeoutMs?: number) => void
     : never;
-
-/**
- * Sends requests to the active controller, in this process or on another node.
- *
- * Every method calls `reply` exactly once, now or later. A request is retried when a controller is not active, cannot be
- * reached or does not answer. The reply is REQUEST_TIMED_OUT after `timeoutMs` (default: no timeout), or another error of the
- * whole request. Errors of topics and partitions are in the response. A request may be executed twice; all of these allow that.
- */
-export interface ControllerChannel {
-  readonly registerBroker: ControllerMethod<typeof calls.registerBroker>;
-  readonly heartbeat: ControllerMethod<typeof calls.heartbeat>;
-  readonly registerController: ControllerMethod<typeof calls.registerController>;
-  /** Sends version 3: the ISR is in newIsrWithEpochs, and newIsr is empty. */
-  readonly alterPartition: ControllerMethod<typeof calls.alterPartition>;
-  readonly allocateProducerIds: ControllerMethod<typeof calls.allocateProducerIds>;
-  readonly assignReplicasToDirs: ControllerMethod<typeof calls.assignReplicasToDirs>;
-  /** Creates internal topics, and topics that clients create with a metadata request. */
-  readonly createTopics: ControllerMethod<typeof calls.createTopics>;
-}
 
 export interface ControllerChannelOptions {
   readonly nodeId: number;
@@ -52,21 +33,31 @@ interface Call {
   readonly fail: (error: KafkaError) => void;
 }
 
-/** Implements {@link ControllerChannel}. Each type of request has its own connection, so that none waits for another. */
-export class ActiveControllerChannel implements ControllerChannel {
+/**
+ * Sends requests to the active controller, in this process or on another node.
+ *
+ * Every method calls `reply` exactly once, now or later. A request is retried when a controller is not active, cannot be
+ * reached or does not answer. The reply is REQUEST_TIMED_OUT after `timeoutMs` (default: no timeout), or another error of the
+ * whole request. Errors of topics and partitions are in the response. A request may be executed twice; all of these allow that.
+ *
+ * Each type of request has its own connection, so that none waits for another.
+ */
+export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
   readonly #links: NodeLink[] = [];
   readonly #waiting = new Set<Call>();
   #retryTimer: Timer | undefined;
   #isClosed = false;
 
-  readonly registerBroker: ControllerChannel['registerBroker'];
-  readonly heartbeat: ControllerChannel['heartbeat'];
-  readonly registerController: ControllerChannel['registerController'];
-  readonly alterPartition: ControllerChannel['alterPartition'];
-  readonly allocateProducerIds: ControllerChannel['allocateProducerIds'];
-  readonly assignReplicasToDirs: ControllerChannel['assignReplicasToDirs'];
-  readonly createTopics: ControllerChannel['createTopics'];
+  readonly registerBroker: ControllerMethod<typeof calls.registerBroker>;
+  readonly heartbeat: ControllerMethod<typeof calls.heartbeat>;
+  readonly registerController: ControllerMethod<typeof calls.registerController>;
+  /** Sends version 3: the ISR is in newIsrWithEpochs, and newIsr is empty. */
+  readonly alterPartition: ControllerMethod<typeof calls.alterPartition>;
+  readonly allocateProducerIds: ControllerMethod<typeof calls.allocateProducerIds>;
+  readonly assignReplicasToDirs: ControllerMethod<typeof calls.assignReplicasToDirs>;
+  /** Creates internal topics, and topics that clients create with a metadata request. */
+  readonly createTopics: ControllerMethod<typeof calls.createTopics>;
 
   constructor(options: ControllerChannelOptions) {
     this.#options = options;
@@ -99,7 +90,7 @@ export class ActiveControllerChannel implements ControllerChannel {
     return link;
   }
 
-  /** Sends a request to the active controller, in this process or on another node; see {@link ControllerChannel}. */
+  /** Sends a request to the active controller, in this process or on another node, with retries. */
   ask<T extends object>(question: Question<T>): void {
     const { clock } = this.#options;
     const deadlineMs = question.timeoutMs === undefined ? Infinity : clock.monotonicMs() + question.timeoutMs;

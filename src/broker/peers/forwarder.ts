@@ -13,7 +13,7 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../pr
 import { Writer } from '../../protocol/writer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { ActiveControllerChannel, Question } from './controller-channel.ts';
+import type { ControllerChannel, Question } from './controller-channel.ts';
 
 const SIZE_BYTES = 4;
 const PRINCIPAL_VERSION = 0;
@@ -67,12 +67,12 @@ export interface PassedOn<Q extends Fields, P extends Fields, R extends object> 
  * and address (KIP-590). Tries again when the controller is no longer active.
  */
 export class Forwarder {
-  readonly #channel: ActiveControllerChannel;
+  readonly #channel: ControllerChannel;
   readonly #link: NodeLink;
   readonly #timeoutMs: number;
 
   /** @param timeoutMs `request.timeout.ms` */
-  constructor(channel: ActiveControllerChannel, timeoutMs: number) {
+  constructor(channel: ControllerChannel, timeoutMs: number) {
     this.#channel = channel;
     this.#link = channel.link();
     this.#timeoutMs = timeoutMs;

@@ -1,6 +1,6 @@
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { ActiveControllerChannel } from './controller-channel.ts';
+import type { ControllerChannel } from './controller-channel.ts';
 
 /** A range of producer ids that the controller assigned to this broker. */
 export interface ProducerIdBlock {
@@ -75,11 +75,7 @@ export class ProducerIds {
 }
 
 /** Makes the producer ids of a broker, which asks the active controller for its blocks. */
-export function producerIdsFrom(
-  channel: ActiveControllerChannel,
-  brokerId: number,
-  brokerEpoch: () => number,
-): ProducerIds {
+export function producerIdsFrom(channel: ControllerChannel, brokerId: number, brokerEpoch: () => number): ProducerIds {
   return new ProducerIds((reply) => {
     channel.allocateProducerIds(
       { brokerId, brokerEpoch: brokerEpoch() },

@@ -19,7 +19,7 @@ import { type ScramUser, storeScramUsers } from '../../security/setup/scram-user
 import type { UserChanges } from '../../security/setup/user-changes.ts';
 import type { FromNode } from '../config/node-context.ts';
 import { type ControllerCall, controllerCall } from '../peers/controller-calls.ts';
-import type { ActiveControllerChannel } from '../peers/controller-channel.ts';
+import type { ControllerChannel } from '../peers/controller-channel.ts';
 import { encodePrincipal } from '../peers/forwarder.ts';
 
 const POLL_MS = 5;
@@ -65,7 +65,7 @@ function hasCredential(known: ScramUsers, name: string): boolean {
 export async function storeUserChanges(
   changes: UserChanges,
   { loader, clock, random, logger, config }: FromNode<'loader' | 'clock' | 'random' | 'logger' | 'config'>,
-  { channel, raft }: { readonly channel: ActiveControllerChannel; readonly raft: RaftNode },
+  { channel, raft }: { readonly channel: ControllerChannel; readonly raft: RaftNode },
   isStopped: () => boolean,
 ): Promise<void> {
   const known = (): ScramUsers => loader.image.security;

@@ -6,7 +6,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { systemRandom } from '../../../src/base/random.ts';
-import { ActiveControllerChannel } from '../../../src/broker/peers/controller-channel.ts';
+import { ControllerChannel } from '../../../src/broker/peers/controller-channel.ts';
 import { BrokerConfig } from '../../../src/metadata/configs/broker-config.ts';
 import { ControllerApi } from '../../../src/metadata/controller/controller-api.ts';
 import { tcpConnector } from '../../../src/network/connector.ts';
@@ -50,7 +50,7 @@ function idleController(): ControllerApi {
 
 let leader: NodeAddress | undefined;
 let network: NodeNetwork;
-let channel: ActiveControllerChannel;
+let channel: ControllerChannel;
 const fakes: FakeBroker[] = [];
 const addresses = new Map<number, { host: string; port: number }>();
 
@@ -63,7 +63,7 @@ beforeEach(() => {
     addressesOf: (nodeId) => [...(addresses.has(nodeId) ? [addresses.get(nodeId)] : [])].flatMap((one) => one ?? []),
   });
   const controller = idleController();
-  channel = new ActiveControllerChannel({
+  channel = new ControllerChannel({
     nodeId: NODE_ID,
     clock: systemClock,
     network,

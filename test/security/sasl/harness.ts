@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type Clock, systemClock, type Timer } from '../../../src/base/clock.ts';
-import type { BrokerServerOptions } from '../../../src/broker/broker-options.ts';
+import type { BrokerServerOptions } from '../../../src/broker/broker-server.ts';
 import { BrokerServer } from '../../../src/broker/broker-server.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 
