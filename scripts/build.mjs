@@ -301,7 +301,7 @@ await build({
   target: 'node12.20',
   supported: { 'node-colon-prefix-require': true },
   banner: { js: nodeCheck((text) => `console.error(${text}); process.exit(1);`) },
-  define: { OWN_TOOLS: JSON.stringify(ownTools) },
+  define: { DIRECT_TOOLS: JSON.stringify(ownTools) },
 });
 
 // bin/ottla is in git. The launchers are CommonJS (bin/package.json), because Node does not load files with the ending .sh as

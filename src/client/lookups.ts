@@ -5,15 +5,56 @@ import { metadataRequest, metadataResponse } from '../protocol/messages/03-metad
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts';
 import type { KafkaClient } from './client.ts';
 import type { Places } from './keyed-call.ts';
+import { type KeyedCall, keyedCall } from './keyed-call.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from './metadata.ts';
 import type { TopicPartition } from './types.ts';
+import { partitionName, type Results } from './types.ts';
 
 export const FIRST_VERSION_WITH_KEY_TYPE = 1;
 export const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const IGNORED_UNTIL_TIMEOUT = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'LEADER_NOT_AVAILABLE', 'BROKER_NOT_AVAILABLE']);
 
+/** A {@link KeyedCall} whose keys and lookup follow from the kind of its items. */
+interface CallForItems<Item, V> extends Pick<KeyedCall<Item, V>, 'name' | 'api' | 'timeoutMs'> {
+  readonly attempt: (connection: Connection, items: Item[], timeoutMs: number) => Promise<Results<string, V>>;
+}
+
+/** Runs a call at the leaders of partitions, or at the broker `brokerId`. The keys of the results are `topic-partition`. */
+export function callLeaders<P extends TopicPartition, V>(
+  client: KafkaClient,
+  partitions: readonly P[],
+  { attempt, brokerId, ...call }: CallForItems<P, V> & { readonly brokerId?: number | undefined },
+): Promise<Results<string, V>> {
+  return keyedCall<P, V>(client, {
+    ...call,
+    lookupApi: 'METADATA',
+    keys: new Map(partitions.map((item) => [partitionName(item.topic, item.partition), item])),
+    lookup:
+      brokerId === undefined
+        ? lookUpLeaders(client)
+        : async (keys) => new Map([...keys.keys()].map((id) => [id, brokerId])),
+    attempt: (connection, keys, timeoutMs) => attempt(connection, [...keys.values()], timeoutMs),
+  });
+}
+
+/** Runs a call at the coordinators of groups or of transactional ids. */
+export function callCoordinators<V>(
+  client: KafkaClient,
+  type: keyof typeof CoordinatorType,
+  ids: readonly string[],
+  { attempt, ...call }: CallForItems<string, V>,
+): Promise<Results<string, V>> {
+  return keyedCall<string, V>(client, {
+    ...call,
+    lookupApi: 'FIND_COORDINATOR',
+    keys: new Map(ids.map((id) => [id, id])),
+    lookup: lookUpCoordinators(CoordinatorType[type]),
+    attempt: (connection, keys, timeoutMs) => attempt(connection, [...keys.keys()], timeoutMs),
+  });
+}
+
 /** Finds the leaders of partitions with Metadata. An unknown topic is requested again until the timeout, as in Kafka. */
-export function lookUpLeaders(client: KafkaClient) {
+function lookUpLeaders(client: KafkaClient) {
   return async (
     keys: ReadonlyMap<string, TopicPartition>,
     connection: Connection,
@@ -55,8 +96,8 @@ function lookupError(error: KafkaError, key: string): KafkaError {
 }
 
 /** Finds the coordinators of groups or transactional ids, with one request if the broker supports that (KIP-699). */
-export function lookUpCoordinators(keyType: number) {
-  return async (keys: ReadonlyMap<string, string>, connection: Connection, timeoutMs: number): Promise<Places> => {
+function lookUpCoordinators(keyType: number) {
+  return async (keys: ReadonlyMap<string, unknown>, connection: Connection, timeoutMs: number): Promise<Places> => {
     const version = connection.versions.choose(findCoordinatorRequest);
     const places: Places = new Map();
     const addPlace = (key: string, nodeId: number, error: KafkaError | undefined): void => {

@@ -1,7 +1,8 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
-import { describeTopics, listTopics } from '../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { alterPartitionReassignments, listPartitionReassignments } from '../client/admin/topics/partitions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';

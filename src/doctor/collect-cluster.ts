@@ -1,5 +1,6 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster, describeLogDirs } from '../client/admin/cluster/cluster.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import type { KafkaClient } from '../client/index.ts';

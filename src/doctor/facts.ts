@@ -1,4 +1,4 @@
-import type { GroupMember } from '../client/admin/groups/list-groups.ts';
+import type { GroupMember } from '../client/admin/groups/describe-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';

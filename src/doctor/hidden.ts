@@ -1,8 +1,9 @@
 /** Kafka leaves out what a user may not see. The doctor must not take that for health, or for a topic that does not exist. */
+
 import { KafkaError } from '../base/kafka-error.ts';
 import { counted } from '../base/text/counts.ts';
-import { describeLogDirs } from '../client/admin/cluster/cluster.ts';
-import { describeConsumerGroups } from '../client/admin/groups/list-groups.ts';
+import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
+import { describeConsumerGroups } from '../client/admin/groups/describe-groups.ts';
 import { describeAcls } from '../client/admin/security/acls.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../client/index.ts';

@@ -1,9 +1,12 @@
 import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../client/admin/configs.ts';
-import { deleteGroups, listGroups } from '../client/admin/groups/list-groups.ts';
-import { deleteTopics, describeTopics, listTopics } from '../client/admin/topics/list-topics.ts';
+import { deleteGroups } from '../client/admin/groups/group-changes.ts';
+import { listGroups } from '../client/admin/groups/list-groups.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { deleteRecords } from '../client/admin/topics/offsets.ts';
+import { deleteTopics } from '../client/admin/topics/topic-changes.ts';
 import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';

@@ -1,5 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeTopics } from '../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { Fetcher } from '../client/consumer/fetcher.ts';
 import { allSucceeded } from '../client/results.ts';

@@ -3,7 +3,7 @@ import { loadBundleFrom } from './load-bundle.ts';
 /** The entry of dist/launch.cjs, which every launcher in bin/ loads. */
 
 /** The tools that Kafka does not have; the build fills this in. `ottla` loads their bundles directly. */
-declare const OWN_TOOLS: readonly string[];
+declare const DIRECT_TOOLS: readonly string[];
 
 /** The exports of a command's bundle. The bundle `ottla` has `runTool`; the others are named after the tools' folders. */
 interface Command {
@@ -24,6 +24,6 @@ export async function launch(bundle: string): Promise<void> {
   const argv = process.argv.slice(2);
   const [first = '', ...rest] = argv;
   if (bundle !== 'ottla') process.exitCode = await load(bundle).run(argv);
-  else if (OWN_TOOLS.includes(first)) process.exitCode = await load(first).run(rest);
+  else if (DIRECT_TOOLS.includes(first)) process.exitCode = await load(first).run(rest);
   else process.exitCode = await load(bundle).runTool('ottla', argv);
 }

@@ -1,4 +1,5 @@
 import type { Timer } from '../base/clock.ts';
+import { sleep } from '../base/clock.ts';
 import { safeText } from '../base/text/escape.ts';
 import { ioWith } from './shared/io-with.ts';
 import { LiveView } from './shared/terminal/live-view.ts';
@@ -78,7 +79,7 @@ export async function watch(io: ToolIo, run: (io: ToolIo) => Promise<number>): P
       if (isOver) break;
       notice = '';
       await view.show(render);
-      await Promise.race([new Promise<void>((resolve) => io.clock.schedule(PAUSE_MS, resolve)), interrupted]);
+      await Promise.race([sleep(io.clock, PAUSE_MS), interrupted]);
     }
   } finally {
     noticeTimer?.cancel();

@@ -1,9 +1,12 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
+import { describeConsumerGroups } from '../../src/client/admin/groups/describe-groups.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
-import { describeConsumerGroups, listGroups } from '../../src/client/admin/groups/list-groups.ts';
-import { createTopics, deleteTopics, describeTopics, listTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { listGroups } from '../../src/client/admin/groups/list-groups.ts';
+import { describeTopics } from '../../src/client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { deleteRecords, listOffsets, OffsetSpec } from '../../src/client/admin/topics/offsets.ts';
+import { createTopics, deleteTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../src/client/client.ts';
 import { ApiKey } from '../../src/protocol/api-keys.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';

@@ -287,7 +287,7 @@ describe('a call', () => {
   test('to an unknown broker waits for it until the timeout', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const { describeLogDirs } = await import('../../src/client/admin/cluster/cluster.ts');
+    const { describeLogDirs } = await import('../../src/client/admin/cluster/log-dirs.ts');
     const results = await describeLogDirs(client, [9], { timeoutMs: 120 });
     expect(results.get(9)).toMatchObject({ message: 'Timed out waiting for a node assignment. Call: describeLogDirs' });
   });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
-import { describeTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../src/client/admin/topics/describe-topics.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../src/index.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';

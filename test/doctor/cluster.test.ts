@@ -1,6 +1,7 @@
 /** Goal: the doctor names the broker that is missing, and what does not work without it. */
+
 import { expect, test } from 'vitest';
-import { createTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { clusters, THREE_COMBINED } from '../broker/cluster-harness.ts';
 import { findingOf, practice } from './harness.ts';
 

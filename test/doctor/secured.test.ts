@@ -1,7 +1,8 @@
 /** Goal: the doctor says in plain words why it is not let in, and never calls healthy what its user may not see. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
-import { createTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import type { Diagnosis } from '../../src/page/api.ts';

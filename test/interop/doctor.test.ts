@@ -1,7 +1,8 @@
 /** Goal: the doctor examines Apache Kafka, too, and names the transaction that holds back consumers. */
+
 import { afterEach, describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
-import { createTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { findingOf, practice } from '../doctor/harness.ts';
 import {
   apacheKafka,

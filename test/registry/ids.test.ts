@@ -2,6 +2,7 @@
  * Goal: an id that was answered keeps its schema, whatever compaction removes and whoever names the topic first. The simulation
  * (test/simulation/registry) checks the same under faults.
  */
+
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import {
@@ -10,8 +11,9 @@ import {
   describeConfigs,
   incrementalAlterConfigs,
 } from '../../src/client/admin/configs.ts';
-import { createTopics, describeTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../src/client/admin/topics/describe-topics.ts';
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
+import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { SchemasTopic } from '../../src/registry/store/schemas-topic.ts';
 import { SchemaState } from '../../src/registry/store/state.ts';

@@ -2,9 +2,12 @@
  * Goal: the state is in the topic `_schemas`: it survives a restart, Confluent's registry can hand it over, and several nodes that
  * write at once never give an id twice.
  */
+
 import { afterEach, describe, expect, test } from 'vitest';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
-import { deleteTopics, describeTopics, listTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../src/client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
+import { deleteTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import type { RegistryRequest, SchemaRegistry } from '../../src/registry/index.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';

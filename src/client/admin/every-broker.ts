@@ -4,7 +4,7 @@ import type { KafkaClient } from '../client.ts';
 const CHECK_INTERVAL_MS = 500;
 
 /**
- * Asks every broker about the things that it coordinates. Returns the answers by broker id. When a broker leaves the cluster
+ * Asks every broker about the groups or transactions that it coordinates. Returns the answers by broker id. When a broker leaves the cluster
  * before it has answered, others take over its part, so all are asked again. Kafka's Admin client waits for the timeout.
  */
 export async function askEveryBroker<T>(

@@ -1,8 +1,7 @@
 import { errorOf, finalError, namedError } from '../../network/errors.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import type { KafkaClient } from '../client.ts';
-import { keyedCall } from '../keyed-call.ts';
-import { lookUpLeaders } from '../lookups.ts';
+import { callLeaders } from '../lookups.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
 import { partitionsByTopic } from './by-topic.ts';
 
@@ -23,19 +22,13 @@ export function describeProducers(
   options: CallOptions & { readonly brokerId?: number | undefined } = {},
 ): Promise<Results<string, ProducerState[]>> {
   const { brokerId } = options;
-  const keys = new Map(partitions.map((query) => [partitionName(query.topic, query.partition), query]));
-  return keyedCall(client, {
+  return callLeaders(client, partitions, {
     name: 'describeProducers',
     api: 'DESCRIBE_PRODUCERS',
-    lookupApi: 'METADATA',
-    keys,
     timeoutMs: options.timeoutMs,
-    lookup:
-      brokerId === undefined
-        ? lookUpLeaders(client)
-        : async (unplacedKeys) => new Map([...unplacedKeys.keys()].map((id) => [id, brokerId])),
+    brokerId,
     attempt: async (connection, brokerPartitions, timeoutMs) => {
-      const topics = partitionsByTopic([...brokerPartitions.values()]);
+      const topics = partitionsByTopic(brokerPartitions);
       const body = { topics: topics.map(([name, partitionIndexes]) => ({ name, partitionIndexes })) };
       const options = { timeoutMs };
       const response = await connection.send(describeProducersRequest, describeProducersResponse, body, options);

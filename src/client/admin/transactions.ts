@@ -1,5 +1,4 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Connection } from '../../network/connection.ts';
 import { errorOf, namedError } from '../../network/errors.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
@@ -9,8 +8,7 @@ import {
 } from '../../protocol/messages/65-describe-transactions.ts';
 import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
 import type { KafkaClient } from '../client.ts';
-import { keyedCall } from '../keyed-call.ts';
-import { CoordinatorType, lookUpCoordinators, lookUpLeaders } from '../lookups.ts';
+import { callCoordinators, callLeaders } from '../lookups.ts';
 import { type CallOptions, partitionName, type Result, type Results, type TopicPartition } from '../types.ts';
 import { askEveryBroker } from './every-broker.ts';
 
@@ -81,54 +79,38 @@ export interface TransactionDescription {
   readonly topicPartitions: readonly TopicPartition[];
 }
 
-function byCoordinator<V>(
-  client: KafkaClient,
-  name: string,
-  api: string,
-  transactionalIds: readonly string[],
-  options: CallOptions,
-  attempt: (connection: Connection, ids: readonly string[], timeoutMs: number) => Promise<Results<string, V>>,
-): Promise<Results<string, V>> {
-  return keyedCall<string, V>(client, {
-    name,
-    api,
-    lookupApi: 'FIND_COORDINATOR',
-    keys: new Map(transactionalIds.map((id) => [id, id])),
-    timeoutMs: options.timeoutMs,
-    lookup: lookUpCoordinators(CoordinatorType.TRANSACTION),
-    attempt: (connection, ids, timeoutMs) => attempt(connection, [...ids.keys()], timeoutMs),
-  });
-}
-
 /** Describes transactions; results by transactional id. */
 export function describeTransactions(
   client: KafkaClient,
   transactionalIds: readonly string[],
   options: CallOptions = {},
 ): Promise<Results<string, TransactionDescription>> {
-  const api = 'DESCRIBE_TRANSACTIONS';
-  return byCoordinator(client, 'describeTransactions', api, transactionalIds, options, async (...args) => {
-    const [connection, ids, timeoutMs] = args;
-    const body = { transactionalIds: ids };
-    const response = await connection.send(describeTransactionsRequest, describeTransactionsResponse, body, {
-      timeoutMs,
-    });
-    return new Map(
-      response.transactionStates.map((transaction) => {
-        const description: TransactionDescription = {
-          coordinatorId: connection.node.id,
-          state: transaction.transactionState,
-          producerId: transaction.producerId,
-          producerEpoch: transaction.producerEpoch,
-          transactionTimeoutMs: transaction.transactionTimeoutMs,
-          transactionStartTimeMs: transaction.transactionStartTimeMs,
-          topicPartitions: transaction.topics.flatMap(({ topic, partitions }) =>
-            partitions.map((partition) => ({ topic, partition })),
-          ),
-        };
-        return [transaction.transactionalId, errorOf(transaction.errorCode) ?? description];
-      }),
-    );
+  return callCoordinators(client, 'TRANSACTION', transactionalIds, {
+    name: 'describeTransactions',
+    api: 'DESCRIBE_TRANSACTIONS',
+    timeoutMs: options.timeoutMs,
+    attempt: async (connection, ids, timeoutMs) => {
+      const body = { transactionalIds: ids };
+      const response = await connection.send(describeTransactionsRequest, describeTransactionsResponse, body, {
+        timeoutMs,
+      });
+      return new Map(
+        response.transactionStates.map((transaction) => {
+          const description: TransactionDescription = {
+            coordinatorId: connection.node.id,
+            state: transaction.transactionState,
+            producerId: transaction.producerId,
+            producerEpoch: transaction.producerEpoch,
+            transactionTimeoutMs: transaction.transactionTimeoutMs,
+            transactionStartTimeMs: transaction.transactionStartTimeMs,
+            topicPartitions: transaction.topics.flatMap(({ topic, partitions }) =>
+              partitions.map((partition) => ({ topic, partition })),
+            ),
+          };
+          return [transaction.transactionalId, errorOf(transaction.errorCode) ?? description];
+        }),
+      );
+    },
   });
 }
 
@@ -142,14 +124,11 @@ type AbortSpec = TopicPartition & {
 export async function abortTransaction(client: KafkaClient, spec: AbortSpec, options: CallOptions = {}): Promise<void> {
   const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = spec;
   const name = partitionName(topic, partition);
-  const results = await keyedCall<AbortSpec, undefined>(client, {
+  const results = await callLeaders(client, [spec], {
     name: 'abortTransaction',
     api: 'WRITE_TXN_MARKERS',
-    lookupApi: 'METADATA',
-    keys: new Map([[name, spec]]),
     timeoutMs: options.timeoutMs,
-    lookup: lookUpLeaders(client),
-    attempt: async (connection, _keys, timeoutMs) => {
+    attempt: async (connection, _partitions, timeoutMs) => {
       const marker = {
         producerId,
         producerEpoch,
@@ -179,14 +158,11 @@ export function fenceProducers(
   transactionalIds: readonly string[],
   options: CallOptions = {},
 ): Promise<Results<string, FencedProducer>> {
-  const name = 'fenceProducer';
-  return byCoordinator(
-    client,
-    name,
-    'INIT_PRODUCER_ID',
-    transactionalIds,
-    options,
-    async (connection, ids, timeoutMs) => {
+  return callCoordinators(client, 'TRANSACTION', transactionalIds, {
+    name: 'fenceProducer',
+    api: 'INIT_PRODUCER_ID',
+    timeoutMs: options.timeoutMs,
+    attempt: async (connection, ids, timeoutMs) => {
       const results: Results<string, FencedProducer> = new Map();
       for (const transactionalId of ids) {
         const body = { transactionalId, transactionTimeoutMs: timeoutMs };
@@ -197,5 +173,5 @@ export function fenceProducers(
       }
       return results;
     },
-  );
+  });
 }

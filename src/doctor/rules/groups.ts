@@ -2,7 +2,7 @@ import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { count, counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
-import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
+import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { totalLag } from '../../inspect/lag.ts';
 import type { ExaminedGroup, Facts } from '../facts.ts';

@@ -1,6 +1,6 @@
 import { count, counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import type { GroupMember } from '../../client/admin/groups/list-groups.ts';
+import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
 import { totalLag } from '../../inspect/lag.ts';
 import { type Facts, MIN_PAUSE_MS, nextRecords, recordsWithoutCommit } from '../facts.ts';

@@ -1,7 +1,8 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { plural } from '../../base/text/counts.ts';
+import { describeConsumerGroups, type GroupDescription } from '../../client/admin/groups/describe-groups.ts';
+import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
-import { deleteGroups, describeConsumerGroups, type GroupDescription } from '../../client/admin/groups/list-groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { OffsetChange, OffsetReset, RecordSummary } from '../api.ts';

@@ -1,7 +1,8 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
-import { createPartitions, createTopics, deleteTopics, describeTopics } from '../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import { deleteRecords } from '../../client/admin/topics/offsets.ts';
+import { createPartitions, createTopics, deleteTopics } from '../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { HttpError } from '../../http/answer.ts';
 

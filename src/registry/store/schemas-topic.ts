@@ -1,7 +1,7 @@
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
-import { createTopics } from '../../client/admin/topics/list-topics.ts';
+import { createTopics } from '../../client/admin/topics/topic-changes.ts';
 import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';

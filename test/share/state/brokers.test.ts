@@ -1,7 +1,8 @@
 /** Goal: real brokers keep share groups and their state through the loss of a broker, pruning and a restart. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { SHARE_STATE_TOPIC } from '../../../src/base/internal-topics.ts';
-import { deleteGroups } from '../../../src/client/admin/groups/list-groups.ts';
+import { deleteGroups } from '../../../src/client/admin/groups/group-changes.ts';
 import { alterShareGroupOffsets, listShareGroupOffsets } from '../../../src/client/admin/groups/share-groups.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import type { FetchResponse } from '../../../src/protocol/messages/01-fetch.ts';

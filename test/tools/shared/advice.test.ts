@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { setVariableLine } from '../../../src/base/system/shell-word.ts';
 import { BrokerServer } from '../../../src/broker/broker-server.ts';
-import { createTopics } from '../../../src/client/admin/topics/list-topics.ts';
+import { createTopics } from '../../../src/client/admin/topics/topic-changes.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { noteRunningNode } from '../../../src/tools/shared/local-nodes/running-nodes.ts';
 import { loadTool } from '../../../src/tools/tools.ts';

@@ -12,8 +12,6 @@ import {
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
 
-export * from './log-dirs.ts';
-
 export interface ClusterDescription {
   readonly clusterId: string;
   /** null when the controller is not known. */

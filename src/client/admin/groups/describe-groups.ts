@@ -15,8 +15,7 @@ import {
 import type { ShareGroupDescribeResponse } from '../../../protocol/messages/77-share-group-describe.ts';
 import { Reader } from '../../../protocol/reader.ts';
 import type { KafkaClient } from '../../client.ts';
-import { keyedCall } from '../../keyed-call.ts';
-import { CoordinatorType, lookUpCoordinators } from '../../lookups.ts';
+import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Result, Results, TopicPartition } from '../../types.ts';
 
 export interface GroupMember {
@@ -53,33 +52,8 @@ export interface GroupDescription {
 
 type DescribeOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
 type Descriptions = Results<string, GroupDescription>;
-type Attempt<T = GroupDescription> = (
-  connection: Connection,
-  groupIds: readonly string[],
-  timeoutMs: number,
-) => Promise<Results<string, T>>;
 
 const NOT_ASKED_FOR = -0x80000000;
-
-/** Runs `attempt` at the coordinators of groups. */
-export function describeBy<T = GroupDescription>(
-  client: KafkaClient,
-  name: string,
-  api: string,
-  groupIds: readonly string[],
-  options: DescribeOptions,
-  attempt: Attempt<NoInfer<T>>,
-): Promise<Results<string, T>> {
-  return keyedCall<string, T>(client, {
-    name,
-    api,
-    lookupApi: 'FIND_COORDINATOR',
-    keys: new Map(groupIds.map((groupId) => [groupId, groupId])),
-    timeoutMs: options.timeoutMs,
-    lookup: lookUpCoordinators(CoordinatorType.GROUP),
-    attempt: (connection, ids, timeoutMs) => attempt(connection, [...ids.keys()], timeoutMs),
-  });
-}
 
 /** Describes consumer groups of both protocols: with ConsumerGroupDescribe, or DescribeGroups for classic groups. */
 export function describeConsumerGroups(
@@ -88,24 +62,28 @@ export function describeConsumerGroups(
   options: DescribeOptions = {},
 ): Promise<Descriptions> {
   const classic = new Set<string>();
-  return describeBy(client, 'describeConsumerGroups', 'CONSUMER_GROUP_DESCRIBE', groupIds, options, async (...args) => {
-    const [connection, ids, timeoutMs] = args;
-    const canAsk = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
-    const modern = canAsk ? ids.filter((groupId) => !classic.has(groupId)) : [];
-    const results: Descriptions =
-      modern.length > 0 ? await describeModern(connection, modern, timeoutMs, options) : new Map();
-    const isClassic = (groupId: string): boolean => {
-      const result = results.get(groupId);
-      return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_INSTEAD.has(result.errorName));
-    };
-    const rest = ids.filter(isClassic);
-    for (const groupId of rest) classic.add(groupId);
-    if (rest.length === 0) return results;
-    for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, options)) {
-      // The first refusal is the clearer one: "not a consumer group" instead of "not a classic group".
-      if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
-    }
-    return results;
+  return callCoordinators<GroupDescription>(client, 'GROUP', groupIds, {
+    name: 'describeConsumerGroups',
+    api: 'CONSUMER_GROUP_DESCRIBE',
+    timeoutMs: options.timeoutMs,
+    attempt: async (connection, ids, timeoutMs) => {
+      const canAsk = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
+      const modern = canAsk ? ids.filter((groupId) => !classic.has(groupId)) : [];
+      const results: Descriptions =
+        modern.length > 0 ? await describeModern(connection, modern, timeoutMs, options) : new Map();
+      const isClassic = (groupId: string): boolean => {
+        const result = results.get(groupId);
+        return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_INSTEAD.has(result.errorName));
+      };
+      const rest = ids.filter(isClassic);
+      for (const groupId of rest) classic.add(groupId);
+      if (rest.length === 0) return results;
+      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, options)) {
+        // The first refusal is the clearer one: "not a consumer group" instead of "not a classic group".
+        if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
+      }
+      return results;
+    },
   });
 }
 

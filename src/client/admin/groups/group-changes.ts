@@ -2,8 +2,7 @@ import { errorOf } from '../../../network/errors.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/messages/13-leave-group.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../../protocol/messages/42-delete-groups.ts';
 import type { KafkaClient } from '../../client.ts';
-import { keyedCall } from '../../keyed-call.ts';
-import { CoordinatorType, lookUpCoordinators } from '../../lookups.ts';
+import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Results } from '../../types.ts';
 import type { GroupMember } from './describe-groups.ts';
 import { groupCall } from './group-call.ts';
@@ -14,15 +13,12 @@ export function deleteGroups(
   groupIds: readonly string[],
   options: CallOptions & { readonly callName?: string } = {},
 ): Promise<Results<string, undefined>> {
-  return keyedCall<string, undefined>(client, {
+  return callCoordinators(client, 'GROUP', groupIds, {
     name: options.callName ?? 'deleteConsumerGroups',
     api: 'DELETE_GROUPS',
-    lookupApi: 'FIND_COORDINATOR',
-    keys: new Map(groupIds.map((groupId) => [groupId, groupId])),
     timeoutMs: options.timeoutMs,
-    lookup: lookUpCoordinators(CoordinatorType.GROUP),
-    attempt: async (connection, groups, timeoutMs) => {
-      const body = { groupsNames: [...groups.keys()] };
+    attempt: async (connection, groupsNames, timeoutMs) => {
+      const body = { groupsNames };
       const response = await connection.send(deleteGroupsRequest, deleteGroupsResponse, body, { timeoutMs });
       return new Map(
         response.results.map((result) => [result.groupId, errorOf(result.errorCode, result.errorMessage)]),

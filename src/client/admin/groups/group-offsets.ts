@@ -4,8 +4,7 @@ import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/mes
 import { offsetFetchRequest, offsetFetchResponse } from '../../../protocol/messages/09-offset-fetch.ts';
 import { offsetDeleteRequest, offsetDeleteResponse } from '../../../protocol/messages/47-offset-delete.ts';
 import type { KafkaClient } from '../../client.ts';
-import { keyedCall } from '../../keyed-call.ts';
-import { CoordinatorType, lookUpCoordinators } from '../../lookups.ts';
+import { callCoordinators } from '../../lookups.ts';
 import { type CallOptions, partitionName, type Result, type Results, type TopicPartition } from '../../types.ts';
 import { byTopic, partitionsByTopic } from '../by-topic.ts';
 import { groupCall } from './group-call.ts';
@@ -37,25 +36,18 @@ export function listConsumerGroupOffsets(
   groups: ReadonlyMap<string, readonly TopicPartition[] | undefined>,
   options: FetchOptions = {},
 ): Promise<Results<string, GroupOffsets>> {
-  const lookup = lookUpCoordinators(CoordinatorType.GROUP);
-  return keyedCall<readonly TopicPartition[] | undefined, GroupOffsets>(client, {
+  return callCoordinators(client, 'GROUP', [...groups.keys()], {
     name: 'listConsumerGroupOffsets',
     api: 'OFFSET_FETCH',
-    lookupApi: 'FIND_COORDINATOR',
-    keys: groups,
     timeoutMs: options.timeoutMs,
-    lookup: (keys, connection, timeoutMs) => lookup(namesOf(keys), connection, timeoutMs),
-    attempt: (connection, brokerGroups, timeoutMs) => {
+    attempt: (connection, ids, timeoutMs) => {
+      const brokerGroups = new Map(ids.map((id) => [id, groups.get(id)]));
       const version = connection.versions.choose(offsetFetchRequest, { maxVersion: LAST_VERSION_WITH_NAMES });
       return version < FIRST_VERSION_WITH_SEVERAL_GROUPS
         ? fetchOneByOne(connection, brokerGroups, timeoutMs, options)
         : fetchBatched(connection, brokerGroups, timeoutMs, options);
     },
   });
-}
-
-function namesOf(keys: ReadonlyMap<string, unknown>): Map<string, string> {
-  return new Map([...keys.keys()].map((name) => [name, name]));
 }
 
 function topicsToFetch(partitions: readonly TopicPartition[] | undefined) {

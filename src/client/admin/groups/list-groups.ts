@@ -6,9 +6,6 @@ import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
 import { askEveryBroker } from '../every-broker.ts';
 
-export * from './describe-groups.ts';
-export * from './group-changes.ts';
-
 const FIRST_VERSION_WITH_TYPES_FILTER = 5;
 
 export interface GroupListing {

@@ -17,9 +17,10 @@ import {
   deleteShareGroupOffsetsResponse,
 } from '../../../protocol/messages/92-delete-share-group-offsets.ts';
 import type { KafkaClient } from '../../client.ts';
+import { callCoordinators } from '../../lookups.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
 import { byTopic } from '../by-topic.ts';
-import { describeBy, type GroupDescription, modernDescription } from './describe-groups.ts';
+import { type GroupDescription, modernDescription } from './describe-groups.ts';
 import { groupCall } from './group-call.ts';
 
 /** Describes share groups (KIP-932); results by group id. */
@@ -28,16 +29,22 @@ export function describeShareGroups(
   groupIds: readonly string[],
   options: CallOptions = {},
 ): Promise<Results<string, GroupDescription>> {
-  return describeBy(client, 'describeShareGroups', 'SHARE_GROUP_DESCRIBE', groupIds, options, async (...args) => {
-    const [connection, ids, timeoutMs] = args;
-    const body = { groupIds: ids, includeAuthorizedOperations: false };
-    const response = await connection.send(shareGroupDescribeRequest, shareGroupDescribeResponse, body, { timeoutMs });
-    return new Map(
-      response.groups.map((group) => [
-        group.groupId,
-        errorOf(group.errorCode, group.errorMessage) ?? modernDescription('share', group, connection.node),
-      ]),
-    );
+  return callCoordinators<GroupDescription>(client, 'GROUP', groupIds, {
+    name: 'describeShareGroups',
+    api: 'SHARE_GROUP_DESCRIBE',
+    timeoutMs: options.timeoutMs,
+    attempt: async (connection, ids, timeoutMs) => {
+      const body = { groupIds: ids, includeAuthorizedOperations: false };
+      const response = await connection.send(shareGroupDescribeRequest, shareGroupDescribeResponse, body, {
+        timeoutMs,
+      });
+      return new Map(
+        response.groups.map((group) => [
+          group.groupId,
+          errorOf(group.errorCode, group.errorMessage) ?? modernDescription('share', group, connection.node),
+        ]),
+      );
+    },
   });
 }
 

@@ -6,8 +6,8 @@ import {
   streamsGroupDescribeResponse,
 } from '../../../protocol/messages/89-streams-group-describe.ts';
 import type { KafkaClient } from '../../client.ts';
+import { callCoordinators } from '../../lookups.ts';
 import type { CallOptions, Results, TopicPartition } from '../../types.ts';
-import { describeBy } from './describe-groups.ts';
 
 export type StreamsGroupDescription = StreamsGroupDescribeResponse['groups'][number] & { readonly coordinator: Node };
 export type Subtopology = NonNullable<NonNullable<StreamsGroupDescription['topology']>['subtopologies']>[number];
@@ -19,13 +19,11 @@ export function describeStreamsGroups(
   options: CallOptions & { readonly includeTopologyDescription?: boolean } = {},
 ): Promise<Results<string, StreamsGroupDescription>> {
   const { includeTopologyDescription = false } = options;
-  return describeBy<StreamsGroupDescription>(
-    client,
-    'describeStreamsGroups',
-    'STREAMS_GROUP_DESCRIBE',
-    groupIds,
-    options,
-    async (connection, ids, timeoutMs) => {
+  return callCoordinators<StreamsGroupDescription>(client, 'GROUP', groupIds, {
+    name: 'describeStreamsGroups',
+    api: 'STREAMS_GROUP_DESCRIBE',
+    timeoutMs: options.timeoutMs,
+    attempt: async (connection, ids, timeoutMs) => {
       const body = { groupIds: ids, includeTopologyDescription };
       const { groups } = await connection.send(streamsGroupDescribeRequest, streamsGroupDescribeResponse, body, {
         timeoutMs,
@@ -37,7 +35,7 @@ export function describeStreamsGroups(
         ]),
       );
     },
-  );
+  });
 }
 
 export function subtopologiesOf(group: StreamsGroupDescription): readonly Subtopology[] {

@@ -4,9 +4,6 @@ import type { KafkaClient } from '../../client.ts';
 import { FIRST_VERSION_WITH_NULL_TOPICS } from '../../metadata.ts';
 import type { CallOptions, Uuid } from '../../types.ts';
 
-export * from './describe-topics.ts';
-export * from './topic-changes.ts';
-
 export interface TopicListing {
   readonly name: string;
   readonly topicId: Uuid;

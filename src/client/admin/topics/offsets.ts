@@ -2,12 +2,9 @@ import { errorOf } from '../../../network/errors.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../../protocol/messages/21-delete-records.ts';
 import type { KafkaClient } from '../../client.ts';
-import { keyedCall } from '../../keyed-call.ts';
-import { lookUpLeaders } from '../../lookups.ts';
+import { callLeaders } from '../../lookups.ts';
 import { type CallOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
 import { byTopic } from '../by-topic.ts';
-
-export * from '../producers.ts';
 
 /** Special timestamps of ListOffsets; any other number is a time in ms. */
 export const OffsetSpec = {
@@ -49,16 +46,12 @@ export function listOffsets(
   partitions: readonly OffsetQuery[],
   options: CallOptions & { readonly readCommitted?: boolean } = {},
 ): Promise<Results<string, OffsetAndTimestamp>> {
-  const keys = new Map(partitions.map((query) => [partitionName(query.topic, query.partition), query]));
-  return keyedCall(client, {
+  return callLeaders(client, partitions, {
     name: 'listOffsets',
     api: 'LIST_OFFSETS',
-    lookupApi: 'METADATA',
-    keys,
     timeoutMs: options.timeoutMs,
-    lookup: lookUpLeaders(client),
     attempt: async (connection, brokerPartitions, timeoutMs) => {
-      const topics = [...byTopic([...brokerPartitions.values()])].map(([name, group]) => ({
+      const topics = [...byTopic(brokerPartitions)].map(([name, group]) => ({
         name,
         partitions: group.map(({ partition, timestamp }) => ({ partitionIndex: partition, timestamp })),
       }));
@@ -73,7 +66,7 @@ export function listOffsets(
           topics,
           timeoutMs,
         }),
-        { timeoutMs, minVersion: minVersionFor(brokerPartitions.values()) },
+        { timeoutMs, minVersion: minVersionFor(brokerPartitions) },
       );
       const results: Results<string, OffsetAndTimestamp> = new Map();
       for (const topic of response.topics) {
@@ -93,16 +86,12 @@ export function deleteRecords(
   partitions: readonly (TopicPartition & { readonly beforeOffset: number })[],
   options: CallOptions = {},
 ): Promise<Results<string, number>> {
-  const keys = new Map(partitions.map((query) => [partitionName(query.topic, query.partition), query]));
-  return keyedCall(client, {
+  return callLeaders(client, partitions, {
     name: 'deleteRecords',
     api: 'DELETE_RECORDS',
-    lookupApi: 'METADATA',
-    keys,
     timeoutMs: options.timeoutMs,
-    lookup: lookUpLeaders(client),
     attempt: async (connection, brokerPartitions, timeoutMs) => {
-      const topics = [...byTopic([...brokerPartitions.values()])].map(([name, group]) => ({
+      const topics = [...byTopic(brokerPartitions)].map(([name, group]) => ({
         name,
         partitions: group.map(({ partition, beforeOffset }) => ({ partitionIndex: partition, offset: beforeOffset })),
       }));

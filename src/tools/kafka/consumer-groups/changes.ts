@@ -1,9 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import {
-  deleteGroups,
-  describeConsumerGroups,
-  type GroupDescription,
-} from '../../../client/admin/groups/list-groups.ts';
+import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
+import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
 import type { Result, TopicPartition } from '../../../client/types.ts';
 import { futureException, type GroupsContext, printError, runtimeException } from '../../shared/groups/context.ts';
 import type { PlannedOffset } from '../../shared/groups/csv.ts';

@@ -1,4 +1,4 @@
-import type { GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { ifAnswered } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';

@@ -1,4 +1,4 @@
-import type { GroupDescription, GroupMember } from '../../../client/admin/groups/list-groups.ts';
+import type { GroupDescription, GroupMember } from '../../../client/admin/groups/describe-groups.ts';
 import { columnWidth, type GroupsContext, MISSING } from '../../shared/groups/context.ts';
 import { assignmentText, describeGroups, membersAsJson } from '../../shared/groups/describe.ts';
 import { printJson } from '../../shared/json-output.ts';

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsets, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
 import { askBeforeDeletion, askName, askText, numberProblem } from '../../shared/terminal/terminal.ts';

@@ -1,4 +1,5 @@
 import { basename, resolve } from 'node:path';
+import { sleep } from '../../../base/clock.ts';
 import { codecName } from '../../../records/compression.ts';
 import * as batch from '../../../records/record-batch.ts';
 import { RecordCursor } from '../../../records/record-cursor.ts';
@@ -104,7 +105,7 @@ export async function dumpLog(
         shownBytes = validBytes;
         progress.advanceTo(Math.floor(validBytes / BYTES_PER_KIB));
         // Writing to a file never waits, so the event loop needs a turn here to draw the progress.
-        await new Promise<void>((resolve) => io.clock.schedule(0, resolve));
+        await sleep(io.clock, 0);
       }
       if (!options.printsRecords) continue;
       for (cursor.open(bytes, 0); cursor.next(); lastOffset = cursor.offset) {

@@ -1,6 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type Random, seededRandom } from '../../../base/random.ts';
-import { createTopics } from '../../../client/admin/topics/list-topics.ts';
+import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
 import type { Properties } from '../../../configs/properties.ts';

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsets } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';

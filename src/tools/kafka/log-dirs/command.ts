@@ -1,6 +1,7 @@
 import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeCluster, describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/cluster.ts';
+import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
+import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import { partitionName } from '../../../client/index.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';

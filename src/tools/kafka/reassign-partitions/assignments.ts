@@ -1,6 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeLogDirs } from '../../../client/admin/cluster/cluster.ts';
-import { describeTopics, type TopicDescription } from '../../../client/admin/topics/list-topics.ts';
+import { describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
+import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';

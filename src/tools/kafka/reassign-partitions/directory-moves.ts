@@ -1,6 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { plural } from '../../../base/text/counts.ts';
-import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/cluster/cluster.ts';
+import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { executionException } from '../../shared/java/errors.ts';

@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { counted } from '../../../base/text/counts.ts';
-import { describeCluster, describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/cluster.ts';
+import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
+import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { partitionName } from '../../../client/index.ts';
 import { tellProgress } from '../../shared/terminal/progress.ts';

@@ -1,6 +1,7 @@
 import { logDate } from '../../../base/java/log-date.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeTopics, listTopics, type TopicDescription } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsets } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas } from '../../../client/consumer/replica-fetch.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';

@@ -1,3 +1,4 @@
+import { sleep } from '../../../base/clock.ts';
 import { findProcess } from '../../../base/system/processes/process-identity.ts';
 import { askToStop } from '../../../base/system/processes/signals.ts';
 import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
@@ -69,9 +70,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       io.stderr.write(`kafka-server-stop: still running after ${TIMEOUT_MS / 1000} s: process ${pids.join(', ')}\n`);
       return 1;
     }
-    await new Promise<void>((resolve) => {
-      io.clock.schedule(POLL_MS, resolve);
-    });
+    await sleep(io.clock, POLL_MS);
   }
   return 0;
 }

@@ -1,7 +1,7 @@
 import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { deleteGroups } from '../../../client/admin/groups/list-groups.ts';
+import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,

@@ -1,5 +1,5 @@
 import { count, counted } from '../../../base/text/counts.ts';
-import type { GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { partitionName } from '../../../client/types.ts';
 import type { ExplainedDeliveries } from '../../../page/api.ts';
 import type { GroupsContext } from '../../shared/groups/context.ts';
@@ -14,7 +14,7 @@ export async function readDeliveries(
   { groupId, members }: GroupDescription,
 ): Promise<ExplainedDeliveries | undefined> {
   const [{ localBrokers }, { askForDeliveries, explainDeliveries }] = await Promise.all([
-    import('../../ottla/doctor/inside.ts'),
+    import('../../shared/local-nodes/local-pages.ts'),
     import('../../../doctor/share-deliveries.ts'),
   ]);
   // The offsets are printed even when the cluster cannot be described.

@@ -1,6 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
-import type { GroupDescription, GroupMember } from '../../../client/admin/groups/list-groups.ts';
+import type { GroupDescription, GroupMember } from '../../../client/admin/groups/describe-groups.ts';
 import {
   describeShareGroups,
   listShareGroupOffsets,

@@ -2,11 +2,8 @@
 
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import {
-  describeConsumerGroups,
-  type GroupMember,
-  removeGroupMembers,
-} from '../../../client/admin/groups/list-groups.ts';
+import { describeConsumerGroups, type GroupMember } from '../../../client/admin/groups/describe-groups.ts';
+import { removeGroupMembers } from '../../../client/admin/groups/group-changes.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { futureException, type GroupsContext } from '../../shared/groups/context.ts';

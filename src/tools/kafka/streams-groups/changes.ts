@@ -1,10 +1,10 @@
 import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { deleteGroups } from '../../../client/admin/groups/list-groups.ts';
+import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
 import type { StreamsGroupDescription } from '../../../client/admin/groups/streams-groups.ts';
 import { subtopologiesOf } from '../../../client/admin/groups/streams-groups.ts';
-import { deleteTopics } from '../../../client/admin/topics/list-topics.ts';
+import { deleteTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import {

@@ -5,7 +5,7 @@ import {
   subtopologiesOf,
   topicsReadBy,
 } from '../../../client/admin/groups/streams-groups.ts';
-import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';

@@ -2,16 +2,17 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { closest } from '../../../base/text/closest.ts';
 import { isUuid, ZERO_UUID } from '../../../base/uuid.ts';
 import {
+  describeTopics,
+  describeTopicsById,
+  type TopicDescription,
+} from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics, type TopicListing } from '../../../client/admin/topics/list-topics.ts';
+import {
   createPartitions,
   createTopics,
   deleteTopics,
-  describeTopics,
-  describeTopicsById,
-  listTopics,
   type NewPartitions,
-  type TopicDescription,
-  type TopicListing,
-} from '../../../client/admin/topics/list-topics.ts';
+} from '../../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient, Results } from '../../../client/index.ts';
 import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';

@@ -4,7 +4,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { ZERO_UUID } from '../../../base/uuid.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
-import type { TopicDescription, TopicPartitionInfo } from '../../../client/admin/topics/list-topics.ts';
+import type { TopicDescription, TopicPartitionInfo } from '../../../client/admin/topics/describe-topics.ts';
 import { listPartitionReassignments, type PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, type Node, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';

@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
-import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { LOCAL_BROKER } from '../../shared/local-nodes/local-broker.ts';

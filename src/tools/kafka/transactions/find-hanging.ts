@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { describeProducers, type ProducerState } from '../../../client/admin/topics/offsets.ts';
+import { describeProducers, type ProducerState } from '../../../client/admin/producers.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import {
   describeTransactions,
   listTransactions,

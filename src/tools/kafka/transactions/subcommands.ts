@@ -1,6 +1,6 @@
 import { inHashOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeProducers } from '../../../client/admin/topics/offsets.ts';
+import { describeProducers } from '../../../client/admin/producers.ts';
 import {
   abortTransaction,
   describeTransactions,

@@ -6,13 +6,13 @@ import {
   collectPairs,
   type Example,
   notEmpty,
+  ottlaProgram,
   outputFormat,
-  ownCommand,
-  runOwnCommand,
-  systemFailureOf,
+  runProgram,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import { addOpeningOptions, addSecurityOptions } from '../../shared/options/security-options.ts';
+import { systemFailureOf } from '../../shared/system-failure.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -70,14 +70,14 @@ class ClusterProgram {
   constructor(io: ToolIo) {
     this.#io = io;
     const description = 'Runs a real Kafka cluster on this machine, with one process per node.';
-    this.#program = ownCommand('ottla cluster', description, EXAMPLES, io);
+    this.#program = ottlaProgram('ottla cluster', description, EXAMPLES, io);
     this.#addLifeVerbs();
     this.#addFaultVerbs();
     this.#addViewVerbs();
   }
 
   async run(argv: readonly string[]): Promise<number> {
-    const code = await runOwnCommand(this.#program, argv);
+    const code = await runProgram(this.#program, argv);
     return code === 0 ? this.#exitCode : code;
   }
 

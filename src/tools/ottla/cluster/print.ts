@@ -5,18 +5,18 @@ import type { NodeSpec } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import type { ClusterStatus, NodeStatus } from '../../../cluster/status.ts';
 import {
+  type ClientAccess,
   exportLine,
   otherClientsText,
   protectionJson,
   protectionText,
-  type WayIn,
 } from '../../shared/local-nodes/client-access.ts';
 import { type TableColumn, wrapped } from '../../shared/terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** Undefined unless `--user` or `--tls` protects the cluster. */
-function wayInto(cluster: Cluster): WayIn | undefined {
+function wayInto(cluster: Cluster): ClientAccess | undefined {
   const access = userAccess(cluster);
   if (access.users.length === 0 && !access.tls) return undefined;
   const { layout, bootstrapServers, spec } = cluster;
@@ -25,8 +25,10 @@ function wayInto(cluster: Cluster): WayIn | undefined {
 
 /** Lines to paste for the clients of a protected cluster. */
 export function clientsText(cluster: Cluster): string {
-  const wayIn = wayInto(cluster);
-  return wayIn === undefined ? '' : `\nFor ottla's tools:\n  ${exportLine(wayIn)}\n\n${otherClientsText(wayIn)}\n`;
+  const clientAccess = wayInto(cluster);
+  return clientAccess === undefined
+    ? ''
+    : `\nFor ottla's tools:\n  ${exportLine(clientAccess)}\n\n${otherClientsText(clientAccess)}\n`;
 }
 
 /** One JSON object with everything that a program needs to use the cluster. */
@@ -41,14 +43,14 @@ export function startedJson(cluster: Cluster): string {
     dataDir: cluster.layout.dataDir(node.id),
     rack: node.rack ?? null,
   }));
-  const wayIn = wayInto(cluster);
+  const clientAccess = wayInto(cluster);
   const started = {
     event: 'ready',
     clusterId: cluster.spec.clusterId,
     bootstrapServers: cluster.bootstrapServers,
     controllerBootstrapServers: cluster.controllerBootstrapServers,
     nodes,
-    security: wayIn && protectionJson(wayIn),
+    security: clientAccess && protectionJson(clientAccess),
   };
   return `${JSON.stringify(started)}\n`;
 }
@@ -57,8 +59,8 @@ export function startedText(cluster: Cluster, wasRunning: boolean): string {
   const count = cluster.nodes.filter((node) => node.port !== undefined).length;
   const what = wasRunning ? 'is running already' : 'ready';
   const where = `${what} on ${cluster.bootstrapServers} (data in ${cluster.layout.directory})`;
-  const wayIn = wayInto(cluster);
-  const protection = wayIn === undefined ? '' : `${protectionText(wayIn)}\n`;
+  const clientAccess = wayInto(cluster);
+  const protection = clientAccess === undefined ? '' : `${protectionText(clientAccess)}\n`;
   return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${pageText(cluster)}`;
 }
 

@@ -8,11 +8,11 @@ import {
   collect,
   type Example,
   notEmpty,
+  ottlaProgram,
   outputFormat,
-  ownCommand,
-  runOwnCommand,
-  systemFailureOf,
+  runProgram,
 } from '../../shared/options/ottla-command.ts';
+import { systemFailureOf } from '../../shared/system-failure.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { ComposeContext } from './context.ts';
 
@@ -99,7 +99,7 @@ class ComposeProgram {
   constructor(io: ToolIo) {
     this.#io = io;
     const description = 'Runs the Kafka services of a compose file without Docker.';
-    this.#program = acceptOptionsOf('compose', ownCommand('ottla compose', description, EXAMPLES, io))
+    this.#program = acceptOptionsOf('compose', ottlaProgram('ottla compose', description, EXAMPLES, io))
       .enablePositionalOptions()
       .option(
         '-f, --file <file>',
@@ -145,7 +145,7 @@ class ComposeProgram {
   }
 
   async run(argv: readonly string[]): Promise<number> {
-    const code = await runOwnCommand(this.#program, argv);
+    const code = await runProgram(this.#program, argv);
     return code === 0 ? this.#exitCode : code;
   }
 

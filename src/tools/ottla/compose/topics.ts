@@ -1,7 +1,8 @@
 /** The topics that a compose file creates, and the configs that it sets for them. */
+
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
-import { createTopics } from '../../../client/admin/topics/list-topics.ts';
+import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { clientOfAll } from '../../../cluster/cluster-client.ts';

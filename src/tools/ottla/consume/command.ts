@@ -2,9 +2,9 @@ import {
   collectPairs,
   type Example,
   notEmpty,
+  ottlaProgram,
   outputFormat,
-  ownCommand,
-  runOwnCommand,
+  runProgram,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -24,7 +24,7 @@ const MOST = Number.MAX_SAFE_INTEGER;
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
-  const program = ownCommand('ottla consume', 'Shows the records of topics.', EXAMPLES, io);
+  const program = ottlaProgram('ottla consume', 'Shows the records of topics.', EXAMPLES, io);
   program
     .argument('[topic...]', 'one or more topics')
     .option('--from-beginning', 'start with the oldest record (the default)')
@@ -57,7 +57,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { consume } = await import('./consume.ts');
       exitCode = await consume(topics, options, io);
     });
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

@@ -1,4 +1,4 @@
-import { type Example, notEmpty, outputFormat, ownCommand, runOwnCommand } from '../../shared/options/ottla-command.ts';
+import { type Example, notEmpty, ottlaProgram, outputFormat, runProgram } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -18,7 +18,7 @@ export interface DoctorCommandOptions {
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
-  const program = ownCommand('ottla doctor', 'Says what is wrong, why, and which command mends it.', EXAMPLES, io);
+  const program = ottlaProgram('ottla doctor', 'Says what is wrong, why, and which command mends it.', EXAMPLES, io);
   program
     .option('--bootstrap-server <host:port,...>', 'brokers to examine (default: those that run here)', notEmpty)
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
@@ -30,7 +30,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { examine } = await import('./examine.ts');
       exitCode = await examine(options, io);
     });
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

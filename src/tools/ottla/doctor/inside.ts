@@ -1,10 +1,8 @@
-import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Finding } from '../../../doctor/types.ts';
-import { askPage, type OtherPage, routeOf } from '../../../http/client.ts';
+import { askPage } from '../../../http/client.ts';
 import type { Diagnosis } from '../../../page/api.ts';
-import { EXEC_CLUSTER_VARIABLE, runningNodes } from '../../shared/local-nodes/running-nodes.ts';
+import { localBrokers } from '../../shared/local-nodes/local-pages.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 export const CLIENTS_NOT_EXAMINED = 'clients-not-examined';
@@ -51,26 +49,6 @@ function notExamined(reason: string): Finding {
     evidence: [reason],
     command: null,
   };
-}
-
-/** The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client. */
-export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<OtherPage[]> {
-  const { clusterId, nodes } = await describeCluster(client);
-  // The nodes of `ottla exec` leave no notes, so that the tools of other terminals do not take them.
-  const running =
-    io.env[EXEC_CLUSTER_VARIABLE] === clusterId
-      ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
-      : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
-  if (running.length === 0) return [];
-  const route = await routeOf(client);
-  return running.flatMap(({ nodeId, bootstrapServers }) => {
-    // Credentials go only to the listener that the client uses.
-    const isPlain = client.config.securityProtocol === 'PLAINTEXT';
-    const address = isPlain ? parseHostPort(bootstrapServers) : nodes.find(({ id }) => id === nodeId);
-    return address === undefined
-      ? []
-      : [{ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }];
-  });
 }
 
 function isDiagnosis(answer: unknown): answer is Diagnosis {

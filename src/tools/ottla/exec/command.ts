@@ -2,8 +2,8 @@ import {
   collect,
   collectPairs,
   type Example,
-  ownCommand,
-  runOwnCommand,
+  ottlaProgram,
+  runProgram,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import { addSecurityOptions, type SecurityOptions } from '../../shared/options/security-options.ts';
@@ -25,7 +25,7 @@ export interface ExecOptions extends SecurityOptions {
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
-  const program = ownCommand('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
+  const program = ottlaProgram('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
   program
     .usage('[options] -- <command> [arguments]')
     .argument('<command...>', 'the command to run')
@@ -49,7 +49,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
   OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
   );
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

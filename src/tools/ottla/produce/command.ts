@@ -3,9 +3,9 @@ import {
   collectPairs,
   type Example,
   notEmpty,
+  ottlaProgram,
   outputFormat,
-  ownCommand,
-  runOwnCommand,
+  runProgram,
 } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { InputEncoding } from './input.ts';
@@ -51,7 +51,7 @@ function header(text: string, previous: readonly string[]): string[] {
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
-  const program = ownCommand('ottla produce', 'Sends the lines of its input as records.', EXAMPLES, io);
+  const program = ottlaProgram('ottla produce', 'Sends the lines of its input as records.', EXAMPLES, io);
   program
     .argument('[topic]', 'the topic to write to; with --input json each record may name its own')
     .option('--input <format>', 'text, or json: lines as ottla consume --output json writes them', outputFormat, 'text')
@@ -91,7 +91,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { produce } = await import('./produce.ts');
       exitCode = await produce(topic, options, io);
     });
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

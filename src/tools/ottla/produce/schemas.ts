@@ -1,6 +1,6 @@
 import { messageOf } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';

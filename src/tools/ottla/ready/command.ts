@@ -1,5 +1,5 @@
 import { duration } from '../../shared/options/duration.ts';
-import { collect, type Example, notEmpty, ownCommand, runOwnCommand } from '../../shared/options/ottla-command.ts';
+import { collect, type Example, notEmpty, ottlaProgram, runProgram } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -19,7 +19,7 @@ export interface ReadyOptions {
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
-  const program = ownCommand(
+  const program = ottlaProgram(
     'ottla ready',
     'Checks whether a broker is ready. The exit code tells scripts the result.',
     EXAMPLES,
@@ -35,7 +35,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { waitUntilReady } = await import('./readiness.ts');
       exitCode = await waitUntilReady(options, io);
     });
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

@@ -1,7 +1,9 @@
+import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
-import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
@@ -78,8 +80,6 @@ export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise
       io.stderr.write(`ottla: ${addresses} is not ready: ${problem}\n`);
       return 1;
     }
-    await new Promise<void>((resolve) => {
-      io.clock.schedule(POLL_MS, resolve);
-    });
+    await sleep(io.clock, POLL_MS);
   }
 }

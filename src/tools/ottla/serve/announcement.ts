@@ -64,15 +64,15 @@ export async function announce(started: StartedNode, options: ServeOptions, io: 
   const dataDir = logDirs.join(',');
   const { bootstrapServers, clusterId } = broker;
   const acls = broker.node.authorizer !== undefined;
-  const wayIn = access && { ...access, directory: logDirs[0] ?? '', bootstrapServers, acls };
+  const clientAccess = access && { ...access, directory: logDirs[0] ?? '', bootstrapServers, acls };
   if (options.output === 'json') {
     const { url, registryUrls: [registryUrl] = [] } = http ?? {};
     const ready = { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, registryUrl, pid: process.pid };
-    io.stdout.write(`${JSON.stringify({ ...ready, security: wayIn && protectionJson(wayIn) })}\n`);
+    io.stdout.write(`${JSON.stringify({ ...ready, security: clientAccess && protectionJson(clientAccess) })}\n`);
     return;
   }
   io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
-  if (wayIn !== undefined) io.stdout.write(`ottla: ${protectionText(wayIn)}\n`);
+  if (clientAccess !== undefined) io.stdout.write(`ottla: ${protectionText(clientAccess)}\n`);
   if (http?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${http.url}\n`);
   else if (http?.localUrl !== undefined && http.registryUrls.length === 0)
     io.stdout.write(
@@ -80,9 +80,12 @@ export async function announce(started: StartedNode, options: ServeOptions, io: 
     );
   for (const url of http?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
   const { securityProtocol } = broker.firstListener;
-  const settings = wayIn !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
+  const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
   const commands = await firstCommands(bootstrapServers, settings, io);
-  const lines = wayIn === undefined ? commands : `  ${exportLine(wayIn)}\n${commands}\n${otherClientsText(wayIn)}`;
+  const lines =
+    clientAccess === undefined
+      ? commands
+      : `  ${exportLine(clientAccess)}\n${commands}\n${otherClientsText(clientAccess)}`;
   const needs = settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
   // The ready lines must be out before stderr continues them.
   await io.stdout.drained();

@@ -5,9 +5,9 @@ import {
   collectPairs,
   type Example,
   notEmpty,
+  ottlaProgram,
   outputFormat,
-  ownCommand,
-  runOwnCommand,
+  runProgram,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import { addOpeningOptions, addSecurityOptions } from '../../shared/options/security-options.ts';
@@ -31,7 +31,7 @@ const EXAMPLES: readonly Example[] = [
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
   const dataDir = defaultFolder('broker', io.env) ?? 'ottla/broker in your data folder';
-  const program = ownCommand('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
+  const program = ottlaProgram('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
   program
     .option('--port <port>', 'port to listen on, 0 for a free one (default: 9092)', wholeNumber(0, 65_535))
     .option('--host <host>', 'address to listen on; 0.0.0.0 for all (default: 127.0.0.1)', notEmpty)
@@ -95,7 +95,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { serve } = await import('./serve.ts');
       exitCode = await serve(options, io);
     });
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

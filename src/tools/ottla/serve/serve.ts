@@ -10,7 +10,7 @@ import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import { type NodeOptions, startNode } from '../../../node/start-node.ts';
 import { announceFlagsChange } from '../../flags-change.ts';
-import { systemFailure, systemFailureOf } from '../../shared/options/ottla-command.ts';
+import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { announce } from './announcement.ts';
 import { FaultFile } from './fault-file.ts';

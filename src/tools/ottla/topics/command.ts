@@ -1,7 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { tool as kafkaTopics } from '../../kafka/topics/command.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type Example, notEmpty, outputFormat, ownCommand, runOwnCommand } from '../../shared/options/ottla-command.ts';
+import { type Example, notEmpty, ottlaProgram, outputFormat, runProgram } from '../../shared/options/ottla-command.ts';
 import { runGuarded } from '../../shared/run-guarded.ts';
 import { draw } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
@@ -24,12 +24,12 @@ interface Options {
 }
 
 async function show(names: readonly string[], options: Options, io: ToolIo): Promise<void> {
-  const [{ withOwnAdmin }, { topicOverviews }, { overviewTable, transactionsNote }] = await Promise.all([
+  const [{ withOttlaAdmin }, { topicOverviews }, { overviewTable, transactionsNote }] = await Promise.all([
     import('../../shared/connection/ottla-session.ts'),
     import('../../../inspect/topic-overview.ts'),
     import('./print.ts'),
   ]);
-  const { topics, none } = await withOwnAdmin('ottla topics', options, io, async (admin) => {
+  const { topics, none } = await withOttlaAdmin('ottla topics', options, io, async (admin) => {
     const found = await topicOverviews(admin, names, options.internal === true);
     if (found.length > 0) return { topics: found, none: '' };
     const { noTopicsSentence } = await import('../../shared/refusals/hidden-topics.ts');
@@ -42,11 +42,11 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
 }
 
 async function empty(names: readonly string[], options: Options, io: ToolIo): Promise<void> {
-  const [{ withOwnAdmin }, { emptyTopics }] = await Promise.all([
+  const [{ withOttlaAdmin }, { emptyTopics }] = await Promise.all([
     import('../../shared/connection/ottla-session.ts'),
     import('./empty.ts'),
   ]);
-  const emptied = await withOwnAdmin('ottla topics', options, io, (admin) => emptyTopics(admin, names));
+  const emptied = await withOttlaAdmin('ottla topics', options, io, (admin) => emptyTopics(admin, names));
   if (options.output === 'json') printJson(io, emptied);
   else for (const { topic, deleted } of emptied) io.stdout.write(`${topic}: ${deleted} records deleted\n`);
 }
@@ -54,7 +54,7 @@ async function empty(names: readonly string[], options: Options, io: ToolIo): Pr
 /** `ottla topics`: shows an overview, or runs kafka-topics. */
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   if (argv.some((word) => KAFKA_ACTION.test(word))) return runGuarded(kafkaTopics, argv, io, true);
-  const program = ownCommand('ottla topics', 'Shows topics, and does all that kafka-topics does.', EXAMPLES, io);
+  const program = ottlaProgram('ottla topics', 'Shows topics, and does all that kafka-topics does.', EXAMPLES, io);
   const withOptions = (command: typeof program) =>
     command
       .option('--bootstrap-server <host:port,...>', 'brokers to ask (default: those that run here)', notEmpty)
@@ -71,7 +71,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .description('delete all records of topics; the topics and their consumers stay')
     .action((names: string[], options: Options) => empty(names, { ...program.opts<Options>(), ...options }, io));
   try {
-    return await runOwnCommand(program, argv);
+    return await runProgram(program, argv);
   } catch (error) {
     if (error instanceof KafkaError) throw new ToolExit(1, { stderr: `ottla topics: ${error.message}\n` });
     throw error;

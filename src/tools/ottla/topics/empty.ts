@@ -1,5 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';

@@ -3,8 +3,8 @@ import {
   collectPairs,
   type Example,
   notEmpty,
-  ownCommand,
-  runOwnCommand,
+  ottlaProgram,
+  runProgram,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -20,7 +20,7 @@ const EXAMPLES: readonly Example[] = [
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   let exitCode = 0;
-  const program = ownCommand(
+  const program = ottlaProgram(
     'ottla ui',
     'Shows any Kafka in the browser. (ottla serve has this page built in.)',
     EXAMPLES,
@@ -41,7 +41,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       const { serveUi } = await import('./ui.ts');
       exitCode = await serveUi(options, io);
     });
-  const code = await runOwnCommand(program, argv);
+  const code = await runProgram(program, argv);
   return code === 0 ? exitCode : code;
 }
 

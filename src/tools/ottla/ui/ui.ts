@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
-import { withOwnAdmin } from '../../shared/connection/ottla-session.ts';
+import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
 import { clientProperties, refusal } from '../../shared/records/topic-client.ts';
@@ -29,10 +29,15 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   checkHost(options.host, properties);
   const bootstrapServer = properties.get('bootstrap.servers') ?? '';
   // A wrong password or missing settings end the command here.
-  const { isLimited, principal } = await withOwnAdmin(COMMAND, { ...options, bootstrapServer }, io, async (admin) => ({
-    isLimited: (await allowedTo(admin)).isLimited,
-    principal: principalOf(admin),
-  }));
+  const { isLimited, principal } = await withOttlaAdmin(
+    COMMAND,
+    { ...options, bootstrapServer },
+    io,
+    async (admin) => ({
+      isLimited: (await allowedTo(admin)).isLimited,
+      principal: principalOf(admin),
+    }),
+  );
   const { HttpService } = await import('../../../node/http/service.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
   const commandConfig = commandConfigPath(options.commandConfig, io);

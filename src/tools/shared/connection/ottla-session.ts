@@ -36,7 +36,7 @@ export async function checkReachable(command: string, addresses: string, io: Too
  * Runs `use` with an admin client for one of ottla's own commands. A failure is one sentence and exit code 1. Without
  * an address in the options or in the file of settings, the default address is used.
  */
-export async function withOwnAdmin<T>(
+export async function withOttlaAdmin<T>(
   command: string,
   options: Partial<ClusterOptions>,
   io: ToolIo,

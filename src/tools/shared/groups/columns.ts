@@ -1,5 +1,5 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import type { GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import type { TableColumn } from '../terminal/table-width.ts';
 import { type Cell, draw, loadChalk, terminalTable } from '../terminal/terminal.ts';
 import type { ToolIo } from '../tool.ts';

@@ -1,6 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
-import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { JavaException, reasonOf } from '../java/errors.ts';

@@ -1,6 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
-import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/list-groups.ts';
+import { describeConsumerGroups, type GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import type { TopicPartition } from '../../../client/types.ts';
 import { illegalArgument } from '../java/errors.ts';
 import { futureException, type GroupsContext, MISSING } from './context.ts';

@@ -1,7 +1,7 @@
 import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { listConsumerGroupOffsets, type OffsetAndMetadata } from '../../../client/admin/groups/group-offsets.ts';
-import { describeTopics, type TopicDescription } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import { listOffsets } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';

@@ -2,7 +2,7 @@ import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { alterConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
-import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';

@@ -3,7 +3,7 @@ import { setVariableLine, shellWord } from '../../../base/system/shell-word.ts';
 import { type Access, CLIENT_MECHANISM, clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { protocolName } from '../../../security/setup/node-properties.ts';
 
-export interface WayIn extends Access {
+export interface ClientAccess extends Access {
   /** The folder of the files for clients. */
   readonly directory: string;
   readonly bootstrapServers: string;
@@ -11,7 +11,7 @@ export interface WayIn extends Access {
 }
 
 /** One line about the protection. */
-export function protectionText({ users, tls, acls, caFile }: WayIn): string {
+export function protectionText({ users, tls, acls, caFile }: ClientAccess): string {
   const names = users.map(({ name }, i) => (acls && i === 0 ? `${name} (super user)` : name));
   return [
     users.length === 0 ? 'no login' : `only for ${names.join(', ')}`,
@@ -21,18 +21,18 @@ export function protectionText({ users, tls, acls, caFile }: WayIn): string {
 }
 
 /** The `security` of the ready event in JSON. */
-export function protectionJson({ users, tls, acls, caFile, directory }: WayIn) {
+export function protectionJson({ users, tls, acls, caFile, directory }: ClientAccess) {
   const protocol = protocolName(users.length > 0, tls);
   return { protocol, users: users.map(({ name }) => name), acls, caFile, ...clientFilesIn(directory) };
 }
 
-/** The line that lets ottla's tools in. */
-export function exportLine({ directory }: WayIn): string {
+/** The shell line that gives ottla's tools the client settings. */
+export function exportLine({ directory }: ClientAccess): string {
   return setVariableLine('OTTLA_COMMAND_CONFIG', clientFilesIn(directory).commandConfig);
 }
 
 /** Lines to paste for Kafka's tools, kcat and kafkajs. */
-export function otherClientsText({ users: [user], tls, caFile, directory, bootstrapServers }: WayIn): string {
+export function otherClientsText({ users: [user], tls, caFile, directory, bootstrapServers }: ClientAccess): string {
   const { commandConfig, kcatConfig } = clientFilesIn(directory);
   const literal = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`;
   const ssl = caFile === undefined ? 'true' : `{ ca: fs.readFileSync(${literal(caFile)}) }`;

@@ -1,7 +1,8 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { listConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { type AdminAddress, withAdmin } from '../connection/admin-session.ts';
 import type { ToolIo } from '../tool.ts';
 

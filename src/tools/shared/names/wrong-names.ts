@@ -4,7 +4,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { closest } from '../../../base/text/closest.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { describeTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { type GroupKind, kindOf } from '../groups/sibling-tools.ts';
 import { missingPartitionText, missingTopicText } from '../records/topic-client.ts';

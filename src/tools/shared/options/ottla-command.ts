@@ -1,8 +1,6 @@
 import { Command, CommanderError, Help, InvalidArgumentError, type Option } from 'commander';
 import type { ToolIo } from '../tool.ts';
 
-export { systemFailure, systemFailureOf } from '../system-failure.ts';
-
 /** An example in the help of a command. */
 export interface Example {
   readonly does: string;
@@ -10,10 +8,10 @@ export interface Example {
 }
 
 /**
- * Creates a command of ottla's own (serve, cluster, compose), as opposed to one of Kafka's tools. Its help starts with examples
+ * Creates the parser of one of ottla's commands, such as serve or cluster. Its help starts with examples
  * and shows defaults. An error for an unknown option suggests a similar one.
  */
-export function ownCommand(name: string, description: string, examples: readonly Example[], io: ToolIo): Command {
+export function ottlaProgram(name: string, description: string, examples: readonly Example[], io: ToolIo): Command {
   const command = new Command(name);
   command
     .description(description)
@@ -58,7 +56,7 @@ function refuseMissingValue(command: Command, argv: readonly string[]): void {
  * Parses and runs a command; resolves to the exit code. Commander reports an error in the command line on stderr (code 1). Help
  * is not a failure (code 0).
  */
-export async function runOwnCommand(command: Command, argv: readonly string[]): Promise<number> {
+export async function runProgram(command: Command, argv: readonly string[]): Promise<number> {
   try {
     refuseMissingValue(command, argv);
     await command.parseAsync([...argv], { from: 'user' });

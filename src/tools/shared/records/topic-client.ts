@@ -1,15 +1,17 @@
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closest } from '../../../base/text/closest.ts';
-import { createTopics, describeTopics, listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
 import { chooseAddress } from '../connection/default-address.ts';
 import { checkReachable } from '../connection/ottla-session.ts';
 import { readCommandConfig } from '../options/command-config.ts';
-import { systemFailureOf } from '../options/ottla-command.ts';
 import { mayMissTopics } from '../refusals/hidden-topics.ts';
+import { systemFailureOf } from '../system-failure.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 

@@ -1,7 +1,8 @@
 /** Goal: kafka-reassign-partitions executes plans and reports their progress with Kafka's texts. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/base/kafka-error.ts';
-import type { LogDirDescription } from '../../../../src/client/admin/cluster/cluster.ts';
+import type { LogDirDescription } from '../../../../src/client/admin/cluster/log-dirs.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { startCluster } from '../../../../src/index.ts';
 import { tool } from '../../../../src/tools/kafka/reassign-partitions/command.ts';

@@ -3,7 +3,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { listConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../../../src/client/admin/groups/list-groups.ts';
-import { deleteTopics, listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
+import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
+import { deleteTopics } from '../../../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { startBroker } from '../../../../src/index.ts';
