@@ -21,7 +21,7 @@ import type { SharePartitionView } from './share/partition-view.ts';
 
 export type { ClientProblemKind, Denied } from './listeners/client-problems.ts';
 export type { ListenerInfo } from './listeners/connection-info.ts';
-export type { ClientProblem, QuorumStatus, ReportingClient, RequestObserver };
+export type { ClientProblem, QuorumStatus, Quota, ReportingClient, RequestObserver };
 
 export interface BrokerView {
   readonly node: NodeConfig;

@@ -23,3 +23,9 @@ export function partitionName(topic: string, partition: number): string {
 }
 
 export type { Uuid };
+
+/** Compares by topic, then by partition number. */
+export function comparePartitions(a: TopicPartition, b: TopicPartition): number {
+  if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
+  return a.partition - b.partition;
+}

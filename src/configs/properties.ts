@@ -188,3 +188,9 @@ export function isSecretProperty(name: string): boolean {
 export function listOf(text: string | undefined): string[] {
   return (text ?? '').split(',').flatMap((part) => part.trim() || []);
 }
+
+/** The property in the name of a variable of Kafka's images. One underscore is a dot, two are an underscore, three are a dash. */
+export function propertyOfVariable(name: string): string {
+  const replacements: Record<string, string> = { ___: '-', __: '_', _: '.' };
+  return name.toLowerCase().replaceAll(/_{1,3}/g, (underscores) => replacements[underscores] ?? underscores);
+}

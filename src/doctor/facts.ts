@@ -1,8 +1,10 @@
+import type { ClientProblem } from '../broker/broker-view.ts';
 import type { GroupMember } from '../client/admin/groups/describe-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
 import type { OpenTransaction } from '../inspect/transactions.ts';
+import type { PartitionDeliveries } from './types.ts';
 import type { Terminal } from './words.ts';
 
 /** Consumers commit every five seconds by default, so a shorter pause means nothing. */
@@ -104,24 +106,10 @@ export interface InsideFacts {
   committersOutside(groupId: string): readonly string[];
   /** The members of a group that were lost in the last minutes, by client id. */
   lostMembers(groupId: string): ReadonlyMap<string, LossFacts>;
-  /** The troubles of clients that the broker remembers and that may still last. */
-  troubles(): readonly ClientTroubleFacts[];
+  /** The problems of clients that the broker remembers and that may still last. */
+  clientProblems(): readonly ClientProblem[];
   /** The records that a share group has in flight in the partitions that this broker leads. */
-  deliveries(groupId: string): readonly DeliveryFacts[];
-}
-
-/** A share partition, see `viewOf` in the broker. */
-export interface DeliveryFacts extends TopicPartition {
-  readonly deliveryCountLimit: number;
-  /** The reason why the last dead letters were dropped. */
-  readonly deadLetterProblem: string | null;
-  /** The first records that were delivered and are not finished. */
-  readonly ranges: readonly {
-    readonly firstOffset: number;
-    readonly lastOffset: number;
-    readonly deliveryCount: number;
-    readonly state: string;
-  }[];
+  deliveries(groupId: string): readonly PartitionDeliveries[];
 }
 
 /** The things that the launcher of a cluster knows. */
@@ -136,37 +124,6 @@ export interface ProcessFacts {
 export interface LossFacts {
   readonly count: number;
   readonly lastMs: number;
-}
-
-/** A quota. A name of its entity is null for the default of its type. */
-export interface QuotaFacts {
-  readonly key: string;
-  readonly entity: Readonly<Partial<Record<'user' | 'clientId' | 'ip', string | null | undefined>>>;
-  readonly limit: number;
-}
-
-/** A trouble of a client, see `ClientTroubles` in the broker. */
-export interface ClientTroubleFacts {
-  readonly kind: string;
-  readonly clientId: string;
-  readonly subject: {
-    readonly topic?: string;
-    readonly group?: string;
-    readonly quota?: QuotaFacts;
-    /** True when the client was told an address that works from this machine. */
-    readonly isAddressLocal?: boolean;
-    /** True when a healthy client could behave in the same way. */
-    readonly isGuess?: boolean;
-    /** The name of the request that was refused. */
-    readonly request?: string;
-    /** The permission that the client lacks, by the names in `protocol/acls.ts`. */
-    readonly denied?: Readonly<Record<'principal' | 'operation' | 'resourceType' | 'name', string>>;
-  };
-  /** Without its first capital letter and its full stop. */
-  readonly sentence: string;
-  readonly firstMs: number;
-  readonly lastMs: number;
-  readonly count: number;
 }
 
 /** All that the rules know. */

@@ -2,11 +2,10 @@
 
 import { count, counted } from '../base/text/counts.ts';
 import { durationText } from '../base/text/durations.ts';
-import { partitionName } from '../client/types.ts';
-import { askPage, type OtherPage } from '../http/client.ts';
-import type { ExplainedDeliveries, PartitionDeliveries } from '../page/api.ts';
-import { byPartition } from '../page/groups/group-summary.ts';
+import { comparePartitions, partitionName } from '../client/types.ts';
+import { getJson, type HttpTarget } from '../http/client.ts';
 import { memberName } from './member-name.ts';
+import type { ExplainedDeliveries, PartitionDeliveries } from './types.ts';
 import { nameText } from './words.ts';
 
 type Members = readonly { readonly memberId: string; readonly clientId: string }[];
@@ -15,14 +14,14 @@ type Members = readonly { readonly memberId: string; readonly clientId: string }
 const PATIENCE_MS = 1000;
 
 /** Asks ottla's brokers. The partitions of a broker that does not answer are missing. */
-export async function askForDeliveries(pages: readonly OtherPage[], groupId: string): Promise<PartitionDeliveries[]> {
+export async function askForDeliveries(pages: readonly HttpTarget[], groupId: string): Promise<PartitionDeliveries[]> {
   const path = `/_/groups/${encodeURIComponent(groupId)}/deliveries`;
-  const answers = await Promise.all(pages.map((page) => askPage(page, path, PATIENCE_MS)));
+  const answers = await Promise.all(pages.map((page) => getJson(page, path, PATIENCE_MS)));
   return answers.flatMap(({ json }) => (Array.isArray(json) ? (json as PartitionDeliveries[]) : []));
 }
 
 export function explainDeliveries(found: readonly PartitionDeliveries[], members: Members): ExplainedDeliveries {
-  const partitions = found.toSorted(byPartition);
+  const partitions = found.toSorted(comparePartitions);
   const rows = partitions.flatMap(({ topic, partition, ranges, deliveryCountLimit }) =>
     ranges.map((range) => {
       const { firstOffset, lastOffset, deliveryCount } = range;

@@ -19,3 +19,52 @@ export interface Finding {
   /** A command that mends it, ready to paste; null when there is none. */
   readonly command: string | null;
 }
+
+/** GET /_/doctor (with `?now` always a new examination), and GET /_/doctor/groups/GROUP with the findings about one group. */
+export interface Diagnosis {
+  readonly findings: readonly Finding[];
+  /** The healthy states that were checked, in words: `every partition has a leader`. */
+  readonly checked: readonly string[];
+}
+
+/** GET /_/groups/GROUP/deliveries (inside only) lists the partitions that members of a share group fetch from this broker. */
+export interface PartitionDeliveries {
+  readonly topic: string;
+  readonly partition: number;
+  /** The first record that is not finished. The stored start offset can be lower. */
+  readonly startOffset: number;
+  readonly lockedCount: number;
+  /** New records, and those that wait for another delivery. */
+  readonly waitingCount: number;
+  /** True when no new record is delivered before the first one is finished. */
+  readonly isFull: boolean;
+  readonly maxRecordLocks: number;
+  readonly deliveryCountLimit: number;
+  /** The reason why the last dead letters were dropped. */
+  readonly deadLetterProblem: string | null;
+  /** The first records that were delivered and are not finished. */
+  readonly ranges: readonly {
+    readonly firstOffset: number;
+    readonly lastOffset: number;
+    readonly deliveryCount: number;
+    /** `acquired`, `available` or `archiving`. */
+    readonly state: string;
+    readonly lock: { readonly memberId: string; readonly remainingMs: number } | null;
+  }[];
+  readonly omittedRangeCount: number;
+}
+
+export interface ExplainedDeliveries {
+  readonly partitions: readonly PartitionDeliveries[];
+  /** The ranges of all partitions in words. */
+  readonly rows: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly firstOffset: number;
+    readonly offsets: string;
+    readonly delivered: string;
+    readonly state: string;
+  }[];
+  /** Sentences about partitions that are held up or lose dead letters. */
+  readonly notes: readonly string[];
+}

@@ -14,10 +14,10 @@ export function isPrivatePath(path: string): boolean {
 }
 
 /** A request that passed the checks. */
-export type CheckedRequest = RequestHead & Omit<PageRequest, 'params'>;
+export type CheckedRequest = RequestHead & Omit<RouteRequest, 'params'>;
 
 /** A request to a route. */
-export interface PageRequest {
+export interface RouteRequest {
   readonly method: string;
   /** The parts of the path that the route names, decoded. */
   readonly params: Readonly<Record<string, string>>;
@@ -66,7 +66,7 @@ export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** The path; a part that begins with a colon matches any text: `/_/topics/:topic`. */
   readonly path: string;
-  readonly handle: (request: PageRequest) => Answer | Promise<Answer>;
+  readonly handle: (request: RouteRequest) => Answer | Promise<Answer>;
 }
 
 /** The header that tells ottla's tools the kind of a refusal with the status 403. */

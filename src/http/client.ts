@@ -10,7 +10,7 @@ import { REFUSAL_HEADER, type RefusalKind } from './answer.ts';
 const MAX_BYTES = 32 * 1024 * 1024;
 
 /** The HTTP side of a broker, with the TLS and the login that its listener requires. */
-export interface OtherPage {
+export interface HttpTarget {
   readonly address: NodeAddress;
   readonly route: NodeRoute;
   readonly clock: Clock;
@@ -18,7 +18,7 @@ export interface OtherPage {
   readonly javaOptions?: string | undefined;
 }
 
-export interface PageCall {
+export interface HttpCall {
   readonly method?: string;
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -26,7 +26,7 @@ export interface PageCall {
   readonly timeoutMs: number;
 }
 
-export interface PageResponse {
+export interface HttpResponse {
   readonly status: number;
   readonly body: string;
   readonly contentType: string;
@@ -45,15 +45,15 @@ export async function routeOf({ config: { securityProtocol, values } }: KafkaCli
 }
 
 /** Sends a request to a broker's HTTP side. Rejects when no complete answer arrives in time. */
-export async function callPage(page: OtherPage, call: PageCall): Promise<PageResponse> {
-  const { address, route, clock } = page;
+export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
+  const { address, route, clock } = target;
   const { method = 'GET', path, body, timeoutMs } = call;
   const { host, port } = address;
   const connector = route.withTls?.(tcpConnector) ?? tcpConnector;
   const headers = {
     ...call.headers,
     ...(body === undefined ? {} : { 'Content-Length': body.length }),
-    ...(route.login === undefined ? {} : { Authorization: await authorizationOf(route.login, page, timeoutMs) }),
+    ...(route.login === undefined ? {} : { Authorization: await authorizationOf(route.login, target, timeoutMs) }),
   };
   return new Promise((resolve, reject) => {
     const sent = request({ host, port, method, path, headers, createConnection: () => connector(host, port) });
@@ -80,7 +80,11 @@ export async function callPage(page: OtherPage, call: PageCall): Promise<PageRes
 }
 
 /** The Authorization header with the credentials of a client's SASL settings. */
-async function authorizationOf(login: Settings, { clock, javaOptions }: OtherPage, timeoutMs: number): Promise<string> {
+async function authorizationOf(
+  login: Settings,
+  { clock, javaOptions }: HttpTarget,
+  timeoutMs: number,
+): Promise<string> {
   const { loginOptions } = await import('../network/sasl.ts');
   const mechanism = login.string('sasl.mechanism');
   const options = loginOptions(login, mechanism, javaOptions);
@@ -92,14 +96,14 @@ async function authorizationOf(login: Settings, { clock, javaOptions }: OtherPag
   return `Basic ${Buffer.from(pair).toString('base64')}`;
 }
 
-/** Asks the page of a broker for JSON. `json` is undefined unless the status is 200; the status is 0 when it does not answer. */
-export async function askPage(
-  page: OtherPage,
+/** Asks a broker for JSON. `json` is undefined unless the status is 200; the status is 0 when it does not answer. */
+export async function getJson(
+  target: HttpTarget,
   path: string,
   timeoutMs: number,
 ): Promise<{ status: number; json?: unknown; error?: string; refusal?: RefusalKind | undefined }> {
   try {
-    const { status, body, refusal } = await callPage(page, { path, timeoutMs });
+    const { status, body, refusal } = await sendRequest(target, { path, timeoutMs });
     const json: unknown = body.startsWith('{') || status === 200 ? JSON.parse(body) : { error: body.trim() };
     return status === 200 ? { status, json } : { status, refusal, error: String((json as { error?: unknown }).error) };
   } catch {

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.ts';
+import { getOrInsert } from '../base/get-or-insert.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
 import { readRequestHeader, readResponseHeader } from '../protocol/header.ts';
@@ -50,6 +51,8 @@ class RequestStatistics {
   }
 }
 
+const newStatistics = (): RequestStatistics => new RequestStatistics();
+
 /** Counts the requests of clients and other brokers, from the first call of {@link write} on. */
 export class RequestMetrics {
   readonly #broker: RequestSource;
@@ -97,12 +100,7 @@ export class RequestMetrics {
   };
 
   #of(name: string): RequestStatistics {
-    let found = this.#statistics.get(name);
-    if (found === undefined) {
-      found = new RequestStatistics();
-      this.#statistics.set(name, found);
-    }
-    return found;
+    return getOrInsert(this.#statistics, name, newStatistics);
   }
 
   write(exposition: Exposition): void {

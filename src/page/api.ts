@@ -3,10 +3,10 @@
  * Answers are JSON. Addresses that end with `/live` answer with server-sent events; each interface names its event. All of them also
  * send `lost` when the Kafka that the page shows does not answer; any later event means that it is back, `back` means only that.
  */
-import type { Finding } from '../doctor/types.ts';
+import type { ExplainedDeliveries } from '../doctor/types.ts';
 import type { RecordSummary } from './records/api.ts';
 
-export type { Finding } from '../doctor/types.ts';
+export type { Diagnosis, ExplainedDeliveries, Finding, PartitionDeliveries } from '../doctor/types.ts';
 export type * from './records/api.ts';
 
 /** The answer to a request that failed. */
@@ -105,48 +105,6 @@ export interface GroupDetail extends GroupSummary {
   readonly notReadyReason: string | null;
   /** The records that a share group has in flight; null for other types, and when the page is not inside a broker. */
   readonly deliveries: ExplainedDeliveries | null;
-}
-
-/** GET /_/groups/GROUP/deliveries (inside only) lists the partitions that members of a share group fetch from this broker. */
-export interface PartitionDeliveries {
-  readonly topic: string;
-  readonly partition: number;
-  /** The first record that is not finished. The stored start offset can be lower. */
-  readonly startOffset: number;
-  readonly lockedCount: number;
-  /** New records, and those that wait for another delivery. */
-  readonly waitingCount: number;
-  /** True when no new record is delivered before the first one is finished. */
-  readonly isFull: boolean;
-  readonly maxRecordLocks: number;
-  readonly deliveryCountLimit: number;
-  /** The reason why the last dead letters were dropped. */
-  readonly deadLetterProblem: string | null;
-  /** The first records that were delivered and are not finished. */
-  readonly ranges: readonly {
-    readonly firstOffset: number;
-    readonly lastOffset: number;
-    readonly deliveryCount: number;
-    /** `acquired`, `available` or `archiving`. */
-    readonly state: string;
-    readonly lock: { readonly memberId: string; readonly remainingMs: number } | null;
-  }[];
-  readonly omittedRangeCount: number;
-}
-
-export interface ExplainedDeliveries {
-  readonly partitions: readonly PartitionDeliveries[];
-  /** The ranges of all partitions in words. */
-  readonly rows: readonly {
-    readonly topic: string;
-    readonly partition: number;
-    readonly firstOffset: number;
-    readonly offsets: string;
-    readonly delivered: string;
-    readonly state: string;
-  }[];
-  /** Sentences about partitions that are held up or lose dead letters. */
-  readonly notes: readonly string[];
 }
 
 /** One event in the life of a group, with the reason that the client or the coordinator gave. */
@@ -366,7 +324,7 @@ export interface ClusterView {
   readonly partitionCount: number;
   readonly underReplicated: number;
   readonly offline: number;
-  /** At most 200 partitions: first those with trouble, then those of ordinary topics. */
+  /** At most 200 partitions: first those with a problem, then those of ordinary topics. */
   readonly partitions: readonly {
     readonly topic: string;
     readonly partition: number;
@@ -397,15 +355,6 @@ export interface ClusterHistory {
 /** POST /_/cluster/nodes/ID; answers when it is done. */
 export interface NodeCommand {
   readonly action: 'kill' | 'stop' | 'start' | 'pause' | 'resume' | 'cut' | 'heal';
-}
-
-// ---- Doctor ----
-
-/** GET /_/doctor (with `?now` always a new examination), and GET /_/doctor/groups/GROUP with the findings about one group. */
-export interface Diagnosis {
-  readonly findings: readonly Finding[];
-  /** The healthy states that were checked, in words: `every partition has a leader`. */
-  readonly checked: readonly string[];
 }
 
 // The screen Schemas uses the registry's own routes: /subjects, /schemas, /config, /compatibility.

@@ -6,7 +6,7 @@ import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Allowed } from '../client/refusals/allowed.ts';
 import type { Terminal } from '../doctor/words.ts';
 import type { Route } from '../http/answer.ts';
-import type { OtherPage } from '../http/client.ts';
+import type { HttpTarget } from '../http/client.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
 
 /** The broker, the clients and the settings that all screens use. */
@@ -34,7 +34,7 @@ export interface PageContext {
   /** The broker in this process that serves the page; undefined when the page shows another Kafka (`ottla ui`). */
   readonly broker: BrokerView | undefined;
   /** The HTTP side of another broker of the cluster, reached with the login of this one; undefined when it is gone. */
-  httpOf(nodeId: number): OtherPage | undefined;
+  httpOf(nodeId: number): HttpTarget | undefined;
   /** The folder of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
   /** Calls `run` when the page is closed with its broker. */

@@ -1,7 +1,7 @@
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
-import type { ClientTroubleFacts, InsideFacts, LossFacts } from '../doctor/facts.ts';
-import { askPage } from '../http/client.ts';
+import type { InsideFacts, LossFacts } from '../doctor/facts.ts';
+import { getJson } from '../http/client.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
 import type { Diagnosis } from './api.ts';
@@ -12,7 +12,7 @@ import { otherPages } from './hello.ts';
 const MIN_AGE_MS = 5000;
 /** The part of the processor's time that diagnoses may take. In large clusters they come less often. */
 const MAX_LOAD = 0.02;
-/** An older diagnosis would tell of troubles that are over, and not of new ones. */
+/** An older diagnosis would tell of problems that are over, and not of new ones. */
 const MAX_AGE_MS = 20_000;
 /** A client that is silent for this long after it asked for addresses does not only start slowly. */
 const SILENCE_MS = 10_000;
@@ -24,13 +24,13 @@ const LOSSES_MS = 600_000;
 
 /** The screen Doctor, and the findings about one group. */
 export const doctor: PagePart = (context) => {
-  const practice = new Practice(context);
+  const diagnoses = new Diagnoses(context);
   return [
     {
       method: 'GET',
       path: '/_/doctor',
       handle: async ({ query }) => {
-        const own = practice.diagnosis(query.has('now'));
+        const own = diagnoses.diagnosis(query.has('now'));
         return { json: await (query.has('own') ? own : withOtherBrokers(own, context)) };
       },
     },
@@ -38,7 +38,7 @@ export const doctor: PagePart = (context) => {
       method: 'GET',
       path: '/_/doctor/groups/:group',
       handle: async ({ params }) => {
-        const findings = await (await practice.doctor()).examineGroup(params['group'] ?? '');
+        const findings = await (await diagnoses.doctor()).examineGroup(params['group'] ?? '');
         return { json: { findings, checked: [] } satisfies Diagnosis };
       },
     },
@@ -52,7 +52,7 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
   const answers = otherPages(context).flatMap(({ nodeId }) => {
     const other = context.httpOf(nodeId);
     if (other === undefined || broker.metadata.brokers.get(nodeId)?.fenced) return [];
-    return askPage(other, '/_/doctor?own', OTHER_BROKER_MS);
+    return getJson(other, '/_/doctor?own', OTHER_BROKER_MS);
   });
   const [{ findings, checked }, ...answered] = await Promise.all([own, ...answers]);
   const others = answered.map(({ json }) => json as Diagnosis | undefined);
@@ -70,7 +70,7 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
 }
 
 /** Keeps the last diagnosis for a while, because every open page asks for it. */
-class Practice {
+class Diagnoses {
   readonly #context: PageContext;
   #doctor: Doctor | undefined;
   #diagnosis: Promise<Diagnosis> | undefined;
@@ -147,11 +147,11 @@ function insideFacts(broker: BrokerView, context: PageContext): InsideFacts {
     const onCluster = operation === 'CREATE' ? permissions.on('CLUSTER', CLUSTER_NAME) : 0;
     return ((permissions.on(resourceType, name) | onCluster) & operationBit(operation)) !== 0;
   };
-  const troubles = (): ClientTroubleFacts[] =>
+  const clientProblems = () =>
     broker
       .clientProblems()
-      .filter((trouble) => !isGranted(trouble))
-      .filter((trouble) => (trouble.kind !== 'unreachable-address' || isLost(trouble)) && !isQuotaGone(trouble));
+      .filter((problem) => !isGranted(problem))
+      .filter((problem) => (problem.kind !== 'unreachable-address' || isLost(problem)) && !isQuotaGone(problem));
   return {
     nodeId: broker.node.nodeId,
     topics: () => new Map(Array.from(broker.metadata.topics(), (topic) => [topic.name, topic])),
@@ -180,7 +180,7 @@ function insideFacts(broker: BrokerView, context: PageContext): InsideFacts {
       }
       return lost;
     },
-    troubles,
+    clientProblems,
     deliveries: broker.shareDeliveries,
   };
 }

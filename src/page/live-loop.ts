@@ -13,6 +13,8 @@ export class LiveLoop {
   readonly streams = new Set<EventStream>();
   readonly #context: PageContext;
   readonly #update: () => Promise<void>;
+  /** The text of the last event that each browser has got from {@link sendIfChanged}. */
+  readonly #sent = new WeakMap<EventStream, string>();
   #timer: Timer | undefined;
   #isUpdating = false;
   /** True when a browser came during an update. */
@@ -35,6 +37,14 @@ export class LiveLoop {
     });
     this.#timer?.cancel();
     void this.#run();
+  }
+
+  /** Sends an event to the browsers whose last one was different. */
+  sendIfChanged(event: string, data: unknown): void {
+    const text = JSON.stringify(data);
+    for (const stream of this.streams) {
+      if (this.#sent.get(stream) !== text && stream.send(event, data)) this.#sent.set(stream, text);
+    }
   }
 
   async #run(): Promise<void> {

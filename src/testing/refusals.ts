@@ -4,7 +4,7 @@ import { systemClock } from '../base/clock.ts';
 import type { BrokerView, ClientProblemKind } from '../broker/broker-view.ts';
 import { KafkaClient } from '../client/index.ts';
 import type { LaunchedCluster } from '../cluster/running-cluster.ts';
-import type { Diagnosis } from '../page/api.ts';
+import type { Diagnosis } from '../doctor/types.ts';
 
 const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
   'tls-client',
@@ -27,13 +27,13 @@ export async function clusterRefusals(
   { nodes }: LaunchedCluster,
   properties: Readonly<Record<string, string>>,
 ): Promise<string[]> {
-  const { askPage, routeOf } = await import('../http/client.ts');
+  const { getJson, routeOf } = await import('../http/client.ts');
   const client = await KafkaClient.create('admin', new Map(Object.entries(properties)));
   const route = await routeOf(client).finally(() => client.close());
   const answers = nodes.map(async ({ host, port, state }) => {
     if (port === undefined || state !== 'running') return [];
     const page = { address: { host, port }, route, clock: systemClock };
-    const { json } = await askPage(page, '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
+    const { json } = await getJson(page, '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
     return (json as Diagnosis | undefined)?.findings ?? [];
   });
   const findings = (await Promise.all(answers)).flat().filter(({ rule }) => REFUSALS.has(rule));

@@ -12,7 +12,7 @@ import { createRules } from './acl-rules.ts';
 import { type ClearOptions, checkClear, checkOptions, reviewOptions, warnProcess } from './options.ts';
 import { brokerRefusals } from './refusals.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
-import { HELPER_CLIENT_ID, type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
+import { HELPER_CLIENT_ID, NetworkHelpers, type SuiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startBroker}. All of them have a default. */
@@ -217,8 +217,7 @@ class EmbeddedBroker implements Broker {
   readonly waitForRecords: SuiteHelpers['waitForRecords'];
   readonly waitForGroup: SuiteHelpers['waitForGroup'];
   readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#node.broker, this.#clearedMs);
-  readonly #clearRecords: SuiteHelpers['clear'];
-  readonly #endCalls: () => void;
+  readonly #helpers: NetworkHelpers;
   readonly #node: StartedNode;
   readonly #faults: Faults;
   #clearedMs = 0;
@@ -236,19 +235,18 @@ class EmbeddedBroker implements Broker {
     this.host = bootstrapServers.slice(0, bootstrapServers.lastIndexOf(':'));
     this.port = port();
     this.dataDir = node.logDirs[0] ?? '';
-    const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = suiteHelpers(
-      'broker',
-      () => bootstrapServers,
-      () => started.access ?? OPEN_ACCESS,
-      this.refusals,
-    );
+    this.#helpers = new NetworkHelpers({
+      what: 'broker',
+      bootstrapServers: () => bootstrapServers,
+      access: () => started.access ?? OPEN_ACCESS,
+      refusals: this.refusals,
+    });
+    const { clientOptions, produce, records, waitForRecords, waitForGroup } = this.#helpers;
     this.clientOptions = clientOptions;
-    this.#endCalls = endCalls;
     this.produce = this.#forTests(produce);
     this.records = this.#forTests(records);
     this.waitForRecords = this.#forTests(waitForRecords);
     this.waitForGroup = this.#forTests(waitForGroup);
-    this.#clearRecords = clear;
   }
 
   /** Keeps the process running until the broker is closed or a call for tests is used. */
@@ -281,13 +279,13 @@ class EmbeddedBroker implements Broker {
     checkClear(options);
     this.#faults.clear();
     this.#clearedMs = systemClock.nowMs();
-    await this.#clearRecords(options);
+    await this.#helpers.clear(options);
   }
 
   // A property, so that it works without its object: `afterAll(broker.close)`.
   readonly close = (): Promise<void> => {
     this.#hold?.cancel();
-    this.#endCalls();
+    this.#helpers.endCalls();
     this.#closing ??= keepingProcess(this.#node.close());
     return this.#closing;
   };

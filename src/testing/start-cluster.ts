@@ -6,7 +6,7 @@ import { createRules } from './acl-rules.ts';
 import { reviewOptions } from './options.ts';
 import { clusterRefusals } from './refusals.ts';
 import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
-import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
+import { NetworkHelpers, type SuiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startCluster}. All of them have a default. */
@@ -50,16 +50,16 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const closeNodes = cluster.close.bind(cluster);
   // A client must also know the brokers that are down now.
   const clientOptions = (user?: string) => clientOptionsOf(cluster.bootstrapServers, cluster.access, user);
-  const { endCalls, ...helpers } = suiteHelpers(
-    'cluster',
-    () => runningBrokers(cluster),
-    () => cluster.access,
+  const { endCalls, ...helpers } = new NetworkHelpers({
+    what: 'cluster',
+    bootstrapServers: () => runningBrokers(cluster),
+    access: () => cluster.access,
     // A doctor waits for frozen nodes, so the failing waits of an open cluster do without it.
-    async () =>
+    refusals: async () =>
       cluster.access.tls || cluster.access.users.length > 0 ? clusterRefusals(cluster, clientOptions().properties) : [],
     // Only a controller gives out producer ids.
-    () => hasQuorum(cluster),
-  );
+    isIdempotent: () => hasQuorum(cluster),
+  });
   const close = (): Promise<void> => {
     endCalls();
     return closeNodes();

@@ -69,31 +69,28 @@ interface Closable {
   close(): void;
 }
 
-class NetworkHelpers implements SuiteHelpers {
-  /** The name of the thing that runs, for errors: broker or cluster. */
-  readonly #what: string;
-  readonly #bootstrapServers: () => string;
-  readonly #access: () => Access;
+/** The broker or the cluster that helpers work with. The functions are called for each connection. */
+interface Target {
+  readonly what: 'broker' | 'cluster';
+  bootstrapServers(): string;
+  access(): Access;
+  readonly refusals: SuiteHelpers['refusals'];
   /** True when `produce` uses an idempotent producer. In a cluster a write may be repeated after its time limit. */
-  readonly #isIdempotent: () => boolean;
+  isIdempotent?(): boolean;
+}
+
+/** The helpers as clients of Kafka's protocol. Its public members are properties, so they work without their object. */
+export class NetworkHelpers implements SuiteHelpers {
+  readonly #target: Target;
   readonly refusals: SuiteHelpers['refusals'];
   /** The clients of the calls that are not finished. */
   readonly #clients = new Set<Closable>();
   #isEnded = false;
   #lastTimestamp = 0;
 
-  constructor(
-    what: string,
-    bootstrapServers: () => string,
-    access: () => Access,
-    refusals: SuiteHelpers['refusals'],
-    isIdempotent: () => boolean,
-  ) {
-    this.#isIdempotent = isIdempotent;
-    this.refusals = refusals;
-    this.#access = access;
-    this.#what = what;
-    this.#bootstrapServers = bootstrapServers;
+  constructor(target: Target) {
+    this.#target = target;
+    this.refusals = target.refusals;
   }
 
   /** Makes all running and later calls fail, because the broker is closed. */
@@ -105,8 +102,8 @@ class NetworkHelpers implements SuiteHelpers {
   get #properties(): Map<string, string> {
     if (this.#isEnded) throw this.#endError();
     return new Map([
-      ['bootstrap.servers', this.#bootstrapServers()],
-      ...Object.entries(clientProperties(this.#access(), 'PLAIN')),
+      ['bootstrap.servers', this.#target.bootstrapServers()],
+      ...Object.entries(clientProperties(this.#target.access(), 'PLAIN')),
       ['client.id', HELPER_CLIENT_ID],
       ['request.timeout.ms', REQUEST_TIMEOUT_MS],
       ['default.api.timeout.ms', API_TIMEOUT_MS],
@@ -114,7 +111,7 @@ class NetworkHelpers implements SuiteHelpers {
   }
 
   #endError(): KafkaError {
-    return new KafkaError('BROKER_NOT_AVAILABLE', `the ${this.#what} is closed`);
+    return new KafkaError('BROKER_NOT_AVAILABLE', `the ${this.#target.what} is closed`);
   }
 
   /** Runs a call that uses a client. The call fails when {@link endCalls} closes the client. */
@@ -168,7 +165,8 @@ class NetworkHelpers implements SuiteHelpers {
       timer.cancel();
     }
     const refusals = (await this.refusals().catch(() => [])).slice(-SHOWN_REFUSALS);
-    const refused = refusals.length === 0 ? '' : [`; the ${this.#what} has refused clients:`, ...refusals].join('\n  ');
+    const refused =
+      refusals.length === 0 ? '' : [`; the ${this.#target.what} has refused clients:`, ...refusals].join('\n  ');
     throw new KafkaError('REQUEST_TIMED_OUT', describe() + refused);
   }
 
@@ -179,7 +177,7 @@ class NetworkHelpers implements SuiteHelpers {
   }
 
   readonly clientOptions: SuiteHelpers['clientOptions'] = (user) =>
-    clientOptionsOf(this.#bootstrapServers(), this.#access(), user);
+    clientOptionsOf(this.#target.bootstrapServers(), this.#target.access(), user);
 
   readonly produce: SuiteHelpers['produce'] = async (topic, records) => {
     if (!Array.isArray(records)) {
@@ -194,7 +192,7 @@ class NetworkHelpers implements SuiteHelpers {
       ['linger.ms', '0'],
       ['max.request.size', String(MAX_REQUEST_BYTES)],
       ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
-      ['enable.idempotence', String(this.#isIdempotent())],
+      ['enable.idempotence', String(this.#target.isIdempotent?.() === true)],
       ['max.block.ms', String(DEFAULT_TIMEOUT_MS)],
       ['delivery.timeout.ms', API_TIMEOUT_MS],
     ];
@@ -281,20 +279,4 @@ function describe(topic: string, records: readonly StoredRecord[] | undefined): 
   const shown = records.slice(-SHOWN_RECORDS).map(({ value }) => JSON.stringify(value));
   const last = shown.length === 0 ? '' : `, the last ones ${shown.join(', ')},`;
   return `${topic} has ${records.length} records${last}`;
-}
-
-/**
- * Makes the helpers for a broker or a cluster. `bootstrapServers` is called for each connection. `endCalls` makes all calls fail,
- * because the broker is closed.
- */
-export function suiteHelpers(
-  what: 'broker' | 'cluster',
-  bootstrapServers: () => string,
-  access: () => Access,
-  refusals: SuiteHelpers['refusals'],
-  isIdempotent = (): boolean => false,
-): SuiteHelpers & { readonly endCalls: () => void } {
-  const helpers = new NetworkHelpers(what, bootstrapServers, access, refusals, isIdempotent);
-  const { clientOptions, produce, records, waitForRecords, waitForGroup, clear, endCalls } = helpers;
-  return { clientOptions, produce, records, waitForRecords, waitForGroup, refusals, clear, endCalls };
 }

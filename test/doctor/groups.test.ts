@@ -172,7 +172,7 @@ test('an application that crashed until it was mended', async () => {
     sinceFetchMs: () => 0,
     committersOutside: () => [],
     lostMembers: () => new Map([['billing', { count: 4, lastMs: facts.nowMs }]]),
-    troubles: () => [],
+    clientProblems: () => [],
     deliveries: () => [],
   };
   const findings = (laterMs: number) => [...crashingMembers(group, { ...facts, inside, nowMs: facts.nowMs + laterMs })];

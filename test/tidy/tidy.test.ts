@@ -62,7 +62,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   cluster: ['client', 'network', 'security', 'protocol', 'configs', 'base'],
   registry: ['client', 'network', 'protocol', 'records', 'base'],
   inspect: ['client', 'protocol', 'records', 'base'],
-  doctor: ['inspect', 'client', 'network', 'protocol', 'records', 'configs', 'base'],
+  doctor: ['http', 'inspect', 'client', 'network', 'protocol', 'records', 'configs', 'base'],
   http: ['client', 'network', 'security', 'protocol', 'base'],
   metrics: ['http', 'inspect', 'doctor', 'client', 'security', 'metadata', 'protocol', 'base'],
   page: [
@@ -95,27 +95,14 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'configs',
     'base',
   ],
-  tools: [
-    'inspect',
-    'http',
-    'page',
-    'doctor',
-    'registry',
-    'client',
-    'network',
-    'cluster',
-    'security',
-    'configs',
-    'base',
-  ],
+  tools: ['inspect', 'http', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
   testing: [
     'inspect',
     'node',
     'security',
     'http',
-    'page',
+    'doctor',
     'registry',
-    'broker',
     'cluster',
     'client',
     'network',
@@ -129,7 +116,13 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
 };
 
 /** Folders of which only types may be imported: these parts are bundles of their own and get the broker's objects. */
-const TYPES_ONLY: Record<string, readonly string[]> = { http: ['broker'], metrics: ['broker'], page: ['broker'] };
+const TYPES_ONLY: Record<string, readonly string[]> = {
+  doctor: ['broker'],
+  http: ['broker'],
+  metrics: ['broker'],
+  page: ['broker'],
+  testing: ['broker'],
+};
 
 /**
  * The folders of src/broker. Each may import itself and those before it in this list. The files directly in src/broker

@@ -1,17 +1,6 @@
 import { createServer, type Server } from 'node:net';
-import { ClusterError, PortError } from '../layout.ts';
-
-function listen(port: number): Promise<Server> {
-  return new Promise((resolve, reject) => {
-    // A client that waits for the cluster connects to this port, too. Its connection would keep `close` from ending.
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      const why = error.code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${error.code})`;
-      reject(new PortError(port, why));
-    });
-    server.listen(port, 'localhost', () => resolve(server));
-  });
-}
+import { listenOn } from '../../base/system/listen.ts';
+import { PortError } from '../layout.ts';
 
 /**
  * Listens on all of the ports at the same time to check that they are free, then releases them. Port 0 takes any free port.
@@ -19,13 +8,18 @@ function listen(port: number): Promise<Server> {
  */
 export async function claimPorts(wanted: readonly number[]): Promise<number[]> {
   const servers: Server[] = [];
+  const ports: number[] = [];
   try {
-    for (const port of wanted) servers.push(await listen(port));
-    return servers.map((server) => {
-      const address = server.address();
-      if (address === null || typeof address === 'string') throw new ClusterError('the system assigned no port');
-      return address.port;
-    });
+    for (const port of wanted) {
+      // A client that waits for the cluster connects to this port, too. Its connection would keep `close` from ending.
+      const server = createServer((socket) => socket.destroy());
+      const refuse = ({ code }: NodeJS.ErrnoException): never => {
+        throw new PortError(port, code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${code})`);
+      };
+      ports.push(await listenOn(server, 'localhost', port).catch(refuse));
+      servers.push(server);
+    }
+    return ports;
   } finally {
     await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
   }

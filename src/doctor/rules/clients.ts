@@ -1,13 +1,14 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import type { Facts, QuotaFacts } from '../facts.ts';
+import type { Quota } from '../../broker/broker-view.ts';
+import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, type Terminal } from '../words.ts';
 import { remedyOf } from './permissions.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
-/** An older trouble is probably over. */
+/** An older problem is probably over. */
 const RECENT_MS = 300_000;
 /** A client that still looks for a topic asks several times a minute. */
 const RECENT_SEARCH_MS = 60_000;
@@ -44,12 +45,12 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
   'unreachable-address': 'clients can reach the addresses that they are told',
 };
 
-/** The troubles that still last. */
-export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside }: Facts): Generator<Finding> {
-  const troubles = (inside?.troubles() ?? []).filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS);
+/** The problems that still last. */
+export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside }: Facts): Generator<Finding> {
+  const problems = (inside?.clientProblems() ?? []).filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS);
   const grants = new Set<string>();
-  for (const trouble of troubles) {
-    const { kind, subject, sentence, clientId, firstMs, lastMs, count } = trouble;
+  for (const problem of problems) {
+    const { kind, subject, sentence, clientId, firstMs, lastMs, count } = problem;
     const { denied, quota } = subject;
     const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
     const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
@@ -57,7 +58,7 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
     const isSearch = kind === 'unknown-topic' && topic !== undefined;
     if (isSearch && nowMs - lastMs > RECENT_SEARCH_MS) continue;
     if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;
-    const remedy = denied && remedyOf(trouble, denied, troubles, terminal);
+    const remedy = denied && remedyOf(problem, denied, problems, terminal);
     if (denied !== undefined && (remedy === undefined || grants.has(remedy.command ?? ''))) continue;
     if (remedy?.command) grants.add(remedy.command);
     const similar = isSearch ? similarTopic(topic) : undefined;
@@ -87,7 +88,7 @@ export function* clientTroubles({ nowMs, terminal, cluster, similarTopic, inside
 }
 
 /** The command that makes a quota ten times as large. */
-function raiseQuotaCommand(terminal: Terminal, { key, entity, limit }: QuotaFacts): string {
+function raiseQuotaCommand(terminal: Terminal, { key, entity, limit }: Quota): string {
   const parts = [
     ['users', entity.user],
     ['clients', entity.clientId],

@@ -1,8 +1,6 @@
 /** Finds the permission that lets a refused client work. It often is not the one that the broker has refused. */
-import type { ClientTroubleFacts } from '../facts.ts';
+import type { ClientProblem, Denied } from '../../broker/broker-view.ts';
 import { commandLine, type Terminal } from '../words.ts';
-
-type Denied = NonNullable<ClientTroubleFacts['subject']['denied']>;
 
 export interface Remedy {
   /** Sentences that follow the broker's own, each with a blank in front. */
@@ -27,14 +25,14 @@ const FIRST_LOOKS: ReadonlySet<string | undefined> = new Set([
 ]);
 /** `ottla ui` shows all that its user may describe. For some groups and topics, only a try can tell. */
 const UI_CLIENT_ID = 'ottla-ui';
-/** The name of the requests that read from the schema registry, in a trouble. */
+/** The name of the requests that read from the schema registry, in a problem. */
 export const SCHEMA_LOOKUP = 'a lookup of schemas';
 /** The first request of a serializer only reads. */
 export const SERIALIZER_ADVICE = 'A serializer that registers its schema also needs WRITE: add --operation Write.';
 const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
 
 /** The operation that the work of a client needs, as far as its name and its refusals tell. */
-function workOf({ clientId, subject }: ClientTroubleFacts, refusals: readonly Denied[]): 'READ' | 'WRITE' | undefined {
+function workOf({ clientId, subject }: ClientProblem, refusals: readonly Denied[]): 'READ' | 'WRITE' | undefined {
   if (/admin/i.test(clientId)) return undefined;
   const writes =
     /produce/i.test(clientId) ||
@@ -47,18 +45,18 @@ function workOf({ clientId, subject }: ClientTroubleFacts, refusals: readonly De
   return reads ? 'READ' : 'WRITE';
 }
 
-/** The remedy for a refusal among all troubles; undefined when it needs none of its own. */
+/** The remedy for a refusal among all problems; undefined when it needs none of its own. */
 export function remedyOf(
-  trouble: ClientTroubleFacts,
+  problem: ClientProblem,
   denied: Denied,
-  troubles: readonly ClientTroubleFacts[],
+  problems: readonly ClientProblem[],
   terminal: Terminal,
 ): Remedy | undefined {
-  if (trouble.clientId === UI_CLIENT_ID && denied.operation.startsWith('DESCRIBE')) return undefined;
-  const refusals = troubles
-    .filter(({ clientId }) => clientId === trouble.clientId)
+  if (problem.clientId === UI_CLIENT_ID && denied.operation.startsWith('DESCRIBE')) return undefined;
+  const refusals = problems
+    .filter(({ clientId }) => clientId === problem.clientId)
     .flatMap(({ subject }) => (subject.denied?.principal === denied.principal ? [subject.denied] : []));
-  const work = workOf(trouble, refusals);
+  const work = workOf(problem, refusals);
   if (denied.operation === 'IDEMPOTENT_WRITE') {
     if (work === 'WRITE' && refusals.some(({ resourceType }) => resourceType === 'TOPIC')) return undefined;
     return {
@@ -66,12 +64,13 @@ export function remedyOf(
       command: grantCommand({ ...denied, operation: 'WRITE', resourceType: 'TOPIC', name: 'NAME' }, terminal),
     };
   }
-  if (trouble.subject.request === SCHEMA_LOOKUP) {
+  if (problem.subject.request === SCHEMA_LOOKUP) {
     return { explanation: ` ${SERIALIZER_ADVICE}`, command: grantCommand(denied, terminal) };
   }
-  const isLook = denied.operation === 'DESCRIBE' && FIRST_LOOKS.has(trouble.subject.request);
-  if (!isLook || /admin/i.test(trouble.clientId)) return { explanation: '', command: grantCommand(denied, terminal) };
-  const operation = { GROUP: 'READ', TRANSACTIONAL_ID: 'WRITE' }[denied.resourceType] ?? work;
+  const isLook = denied.operation === 'DESCRIBE' && FIRST_LOOKS.has(problem.subject.request);
+  if (!isLook || /admin/i.test(problem.clientId)) return { explanation: '', command: grantCommand(denied, terminal) };
+  const { resourceType } = denied;
+  const operation = resourceType === 'GROUP' ? 'READ' : resourceType === 'TRANSACTIONAL_ID' ? 'WRITE' : work;
   if (operation === undefined) {
     // Producers and consumers begin alike, and Describe helps neither.
     const explanation = ' The command is for a producer; a consumer needs Read in the place of Write.';

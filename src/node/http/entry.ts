@@ -1,6 +1,7 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { listenOn } from '../../base/system/listen.ts';
 import type { ConnectionView, ListenerInfo } from '../../broker/broker-view.ts';
 import { isLoopback, schemeOf } from '../../http/addresses.ts';
 import type { GuardedBroker } from '../../http/guard.ts';
@@ -123,16 +124,11 @@ export class HttpEntry {
       else this.#broker.gateway.adoptSocket(listener.name, socket);
     });
     this.#registryServers.push(server);
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', (error: NodeJS.ErrnoException) => {
-        const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.message;
-        const message = `the schema registry cannot listen on ${host}:${port}: ${why}; choose another one with --schema-registry PORT`;
-        reject(new KafkaError('NETWORK_EXCEPTION', message));
-      });
-      server.listen({ host, port }, resolve);
+    const bound = await listenOn(server, host, port).catch((error: NodeJS.ErrnoException) => {
+      const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.message;
+      const message = `the schema registry cannot listen on ${host}:${port}: ${why}; choose another one with --schema-registry PORT`;
+      throw new KafkaError('NETWORK_EXCEPTION', message);
     });
-    const address = server.address();
-    const bound = typeof address === 'object' && address !== null ? address.port : port;
     if (open === undefined) this.#publishedPorts.add(bound);
     const name = host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host;
     this.registryUrls.push(`${schemeOf(listener)}://${name}:${bound}`);

@@ -3,7 +3,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { SCHEMA_LOOKUP, SERIALIZER_ADVICE } from '../../doctor/rules/permissions.ts';
 import { type Answer, type CheckedRequest, HttpError, type RequestHead } from '../../http/answer.ts';
-import { callPage } from '../../http/client.ts';
+import { sendRequest } from '../../http/client.ts';
 import { type AccessRule, asksForJson, type Mount } from '../../http/mount.ts';
 import type { PageContext } from '../../page/context.ts';
 import type { RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
@@ -81,7 +81,7 @@ async function passOn(
 ): Promise<RegistryResponse> {
   const other = httpOf(nodeId);
   if (other === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${nodeId} is gone`);
-  return callPage(other, {
+  return sendRequest(other, {
     method,
     path: query.size === 0 ? path : `${path}?${query}`,
     headers: { [FORWARDED]: String(broker?.node.nodeId) },

@@ -62,13 +62,8 @@ function observing(tap: Wiretap, follow: (stream: EventStream) => void): Answer 
 }
 
 function clientList(context: PageContext, broker: BrokerView, tap: Wiretap): LiveLoop {
-  const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
-    const event: ClientsEvent = summariseClients(broker, tap);
-    const text = JSON.stringify(event);
-    for (const stream of loop.streams) {
-      if (sent.get(stream) !== text && stream.send('clients', event)) sent.set(stream, text);
-    }
+    loop.sendIfChanged('clients', summariseClients(broker, tap) satisfies ClientsEvent);
   });
   return loop;
 }

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { isSensitive } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
@@ -28,12 +29,8 @@ function change(kind: Kind, before: string, subject = '', after = ''): Change {
 /** Joins changes that differ only in their subject, e.g. all partitions that got the same new leader. */
 export function changeTexts(changes: readonly Change[]): { readonly kind: Kind; readonly text: string }[] {
   const groups = new Map<string, Change[]>();
-  for (const entry of changes) {
-    const key = `${entry.kind}\n${entry.before}\n${entry.after}`;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [entry]);
-    else group.push(entry);
-  }
+  for (const entry of changes)
+    getOrInsert(groups, `${entry.kind}\n${entry.before}\n${entry.after}`, () => []).push(entry);
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];

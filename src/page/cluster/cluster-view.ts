@@ -20,7 +20,7 @@ type Moment = Pick<ClusterView, 'offset' | 'timeMs' | 'activeController' | 'cont
 /** Counts replicas and chooses the partitions to show, while all partitions pass by. */
 class PartitionSummary {
   readonly #counts = new Map<number, { led: number; followed: number; outOfSync: number }>();
-  /** Partitions with trouble, those of ordinary topics, and those of internal topics. */
+  /** Partitions with a problem, those of ordinary topics, and those of internal topics. */
   readonly #shown: readonly [ShownPartition[], ShownPartition[], ShownPartition[]] = [[], [], []];
   partitionCount = 0;
   underReplicated = 0;

@@ -6,13 +6,22 @@ import { ClusterError } from '../../cluster/layout.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
 import { schemeOf } from '../../http/addresses.ts';
-import { HttpError, type PageRequest } from '../../http/answer.ts';
+import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
 import type { PageContext } from '../context.ts';
 
 type Action = NodeCommand['action'];
 
-const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 'cut', 'heal'];
+const ACTIONS: Readonly<Record<Action, (cluster: Cluster, id: number) => unknown>> = {
+  kill: (cluster, id) => cluster.process(id).kill(),
+  stop: (cluster, id) => cluster.stopNode(id),
+  start: (cluster, id) => cluster.startNode(id),
+  pause: (cluster, id) => cluster.process(id).pause(),
+  resume: (cluster, id) => cluster.process(id).resume(),
+  cut: (cluster, id) => cluster.partition([[id], cluster.nodes.flatMap((node) => (node.id === id ? [] : [node.id]))]),
+  heal: (cluster) => cluster.heal(),
+};
+const ACTION_NAMES = Object.keys(ACTIONS) as Action[];
 /** The actions after which the page of a node cannot answer. */
 const ENDS_ANSWERS: ReadonlySet<Action> = new Set(['kill', 'stop', 'pause']);
 
@@ -52,22 +61,22 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
 }
 
 /** Kills, stops, starts, pauses, resumes, cuts off or reconnects a node. */
-export async function commandNode(context: PageContext, request: PageRequest): Promise<void> {
+export async function commandNode(context: PageContext, request: RouteRequest): Promise<void> {
   const cluster = findCluster(context);
   if (cluster === undefined) {
     throw new HttpError(422, 'this node was not started by ottla cluster, so the page cannot control it');
   }
   const id = Number(request.params['node']);
   const { action } = await request.json();
-  const known = ACTIONS.find((candidate) => candidate === action);
+  const known = ACTION_NAMES.find((candidate) => candidate === action);
   if (known === undefined) {
-    throw new HttpError(400, `action must be one of ${ACTIONS.join(', ')}, received ${JSON.stringify(action)}`);
+    throw new HttpError(400, `action must be one of ${ACTION_NAMES.join(', ')}, received ${JSON.stringify(action)}`);
   }
   try {
     cluster.node(id);
     if (known === 'pause') checkCanPause();
     if (id !== context.broker?.node.nodeId || !ENDS_ANSWERS.has(known)) {
-      await run(cluster, id, known);
+      await ACTIONS[known](cluster, id);
       return;
     }
   } catch (error) {
@@ -82,23 +91,4 @@ function commandOwnNode({ layout }: Cluster, id: number, action: Action): void {
   const { program, args } = ottlaCommand();
   const line = [...args, 'cluster', action, String(id), '--data-dir', layout.directory];
   startDetached(program, line);
-}
-
-async function run(cluster: Cluster, id: number, action: Action): Promise<void> {
-  switch (action) {
-    case 'kill':
-      return cluster.process(id).kill();
-    case 'stop':
-      return cluster.stopNode(id);
-    case 'start':
-      return cluster.startNode(id);
-    case 'pause':
-      return cluster.process(id).pause();
-    case 'resume':
-      return cluster.process(id).resume();
-    case 'cut':
-      return cluster.partition([[id], cluster.nodes.flatMap((node) => (node.id === id ? [] : [node.id]))]);
-    case 'heal':
-      return cluster.heal();
-  }
 }

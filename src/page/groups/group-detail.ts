@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
+import { comparePartitions } from '../../client/types.ts';
 import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
 import { commandLine } from '../../doctor/words.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
@@ -9,7 +10,7 @@ import { type Logs, withLags } from '../../inspect/lag.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';
-import { byPartition, type CommitRates, partitionsOf, readGroups, summaryOf } from './group-summary.ts';
+import { type CommitRates, partitionsOf, readGroups, summaryOf } from './group-summary.ts';
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(
@@ -83,7 +84,7 @@ function partitionDetails(facts: GroupFacts, logs: Logs, times: ReadingTimes | u
         lastFetchMs: (member && times?.ofFetch(topic, partition, member)) ?? null,
       };
     })
-    .sort(byPartition);
+    .sort(comparePartitions);
 }
 
 /** The times of commits and fetches, which only the brokers themselves know. */

@@ -94,11 +94,3 @@ export class CommitRates {
     for (const groupId of this.#samples.keys()) if (!groupIds.has(groupId)) this.#samples.delete(groupId);
   }
 }
-
-/** The position of a partition in a list that is sorted by topic and number. */
-export function byPartition(
-  a: { readonly topic: string; readonly partition: number },
-  b: { readonly topic: string; readonly partition: number },
-): number {
-  return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1;
-}

@@ -1,6 +1,6 @@
 import type { BrokerView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
-import type { EventStream, PageRequest } from '../../http/answer.ts';
+import type { EventStream, RouteRequest } from '../../http/answer.ts';
 import { type Logs, withLags } from '../../inspect/lag.ts';
 import type { LogOffsets } from '../../inspect/topics.ts';
 import type { GroupsEvent, TimelineEvent } from '../api.ts';
@@ -17,7 +17,7 @@ export const groups: PagePart = (context) => {
   const logs = new ClusterLogs(context);
   const decoding = registryDecoding(context);
   const list = groupList(context, logs);
-  const idOf = ({ params }: PageRequest): string => params['group'] ?? '';
+  const idOf = ({ params }: RouteRequest): string => params['group'] ?? '';
   return [
     { method: 'GET', path: '/_/groups/live', handle: () => ({ events: (stream) => list.add(stream) }) },
     {
@@ -71,7 +71,6 @@ async function presentOffsets(logs: ClusterLogs): Promise<Logs> {
 
 function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
   const rates = new CommitRates(() => context.clock.monotonicMs());
-  const sent = new WeakMap<EventStream, string>();
   const loop = new LiveLoop(context, async () => {
     const found = await readGroups(await context.admin());
     const offsets = await presentOffsets(logs);
@@ -80,11 +79,7 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
     );
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-    const event: GroupsEvent = { groups: summaries };
-    const text = JSON.stringify(event);
-    for (const stream of loop.streams) {
-      if (sent.get(stream) !== text && stream.send('groups', event)) sent.set(stream, text);
-    }
+    loop.sendIfChanged('groups', { groups: summaries } satisfies GroupsEvent);
   });
   return loop;
 }
@@ -92,12 +87,10 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
 function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, stream: EventStream): void {
   const rates = new CommitRates(() => context.clock.monotonicMs());
   const timeline = context.broker === undefined ? undefined : new Timeline(context.broker, groupId, stream);
-  let sent: string | undefined;
   const loop = new LiveLoop(context, async () => {
     timeline?.sendNews();
     const group = await readGroup(context, groupId, await presentOffsets(logs), rates);
-    const text = JSON.stringify(group);
-    if (text !== sent && stream.send('group', group)) sent = text;
+    loop.sendIfChanged('group', group);
   });
   loop.add(stream);
 }

@@ -4,12 +4,12 @@ import { describeConsumerGroups, type GroupDescription } from '../../client/admi
 import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
+import { comparePartitions } from '../../client/types.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { OffsetChange, OffsetReset, RecordSummary } from '../api.ts';
 import { firstRecordFrom } from '../records/detail.ts';
 import type { ClusterLogs, ReadableLog } from '../records/logs.ts';
 import type { Decoding } from '../records/schema-decoding.ts';
-import { byPartition } from './group-summary.ts';
 
 /** The preview reads one record in each partition. */
 const MAX_PREVIEWS = 100;
@@ -80,7 +80,7 @@ export async function planReset(
     const offset = Math.min(Math.max(wanted, log.startOffset), log.endOffset);
     changes.push({ topic: log.topic, partition: log.partition, from, to: offset, nextRecord: null });
   }
-  return changes.sort(byPartition);
+  return changes.sort(comparePartitions);
 }
 
 async function targetOf(log: ReadableLog, from: number | null, to: OffsetReset['to']): Promise<number> {

@@ -1,6 +1,6 @@
 import { Slices } from '../../base/slices.ts';
 import { connectOptions } from '../../doctor/words.ts';
-import { type Answer, HttpError, type PageRequest, type Route } from '../../http/answer.ts';
+import { type Answer, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
@@ -64,7 +64,7 @@ class RecordRoutes {
 
   /** Reads the query of a stream. A browser cannot read the error answer of a stream, so an error is sent as an event. */
   async #withQuery(
-    { query }: PageRequest,
+    { query }: RouteRequest,
     open: (parsed: Query, text: string) => Answer | Promise<Answer>,
   ): Promise<Answer> {
     const text = query.get('q') ?? '';
@@ -76,11 +76,11 @@ class RecordRoutes {
     }
   }
 
-  #follow(request: PageRequest): Promise<Answer> {
+  #follow(request: RouteRequest): Promise<Answer> {
     return this.#withQuery(request, (query, text) => ({ events: (stream) => this.#live.open(text, query, stream) }));
   }
 
-  #search(request: PageRequest): Promise<Answer> {
+  #search(request: RouteRequest): Promise<Answer> {
     return this.#withQuery(request, async (query) => {
       const cursor = request.query.get('before');
       const scan =
@@ -92,7 +92,7 @@ class RecordRoutes {
     });
   }
 
-  async #export({ query: parameters }: PageRequest): Promise<Answer> {
+  async #export({ query: parameters }: RouteRequest): Promise<Answer> {
     const { clock } = this.#context;
     const query = await parseQuery(parameters.get('q') ?? '', clock.nowMs()).catch((error: unknown) => {
       throw error instanceof QueryError ? new HttpError(400, `${error.message} (character ${error.at + 1})`) : error;
@@ -123,7 +123,7 @@ class RecordRoutes {
     throw new HttpError(404, `there is no record at offset ${offset}: ${why}`);
   }
 
-  async #describe({ params }: PageRequest): Promise<Answer> {
+  async #describe({ params }: RouteRequest): Promise<Answer> {
     const { topic, partition, offset } = placeIn(params);
     const { log, ...found } = await this.#find(topic, partition, offset);
     const { terminal } = this.#context;
@@ -135,12 +135,12 @@ class RecordRoutes {
     return { json: detail };
   }
 
-  async #readers({ params }: PageRequest): Promise<Answer> {
+  async #readers({ params }: RouteRequest): Promise<Answer> {
     const { topic, partition, offset } = placeIn(params);
     return { json: await readersOf(await this.#context.admin(), topic, partition, offset) };
   }
 
-  async #transaction({ params }: PageRequest): Promise<Answer> {
+  async #transaction({ params }: RouteRequest): Promise<Answer> {
     const { topic, partition, offset } = placeIn(params);
     const { log, bytes, batchAt } = await this.#find(topic, partition, offset);
     if (!batch.isTransactional(bytes, batchAt)) return { json: null };
@@ -153,12 +153,12 @@ class RecordRoutes {
     return { json: transaction };
   }
 
-  async #transactionStates(request: PageRequest): Promise<Answer> {
+  async #transactionStates(request: RouteRequest): Promise<Answer> {
     const { records: asked } = await request.json();
     return { json: await presentStates(await this.#logs.refresh(), asked, new Slices(this.#context.clock)) };
   }
 
-  async #send(request: PageRequest): Promise<Answer> {
+  async #send(request: RouteRequest): Promise<Answer> {
     const toSend = await readNewRecord(await request.json(), {
       findOriginal: async ({ topic, partition, offset }) => {
         return (await this.#find(String(topic), Number(partition), Number(offset))).record;
@@ -169,7 +169,7 @@ class RecordRoutes {
   }
 }
 
-function placeIn({ topic = '', partition = '', offset = '' }: PageRequest['params']) {
+function placeIn({ topic = '', partition = '', offset = '' }: RouteRequest['params']) {
   return { topic, partition: numberOf(partition), offset: numberOf(offset) };
 }
 

@@ -17,11 +17,9 @@ import { GrowthRates, readTopicStates, summaryOf, type TopicState } from './topi
 /** Sends the state of one topic to a browser whenever it changes. */
 export function followTopic(context: PageContext, readers: TopicReaders, name: string, stream: EventStream): void {
   const rates = new GrowthRates();
-  let sent: string | undefined;
   const loop = new LiveLoop(context, async () => {
     const detail = await describeTopic(context, readers, rates, name);
-    const text = JSON.stringify(detail);
-    if (text !== sent && stream.send('topic', detail)) sent = text;
+    loop.sendIfChanged('topic', detail);
   });
   loop.add(stream);
 }

@@ -1,5 +1,5 @@
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
-import type { Answer, PageRequest, Route } from '../../http/answer.ts';
+import type { Answer, Route, RouteRequest } from '../../http/answer.ts';
 import type { PagePart } from '../context.ts';
 import { addPartitions, changeConfigs, createTopic, deleteTopic, emptyTopic } from './changes.ts';
 import { TopicReaders } from './readers.ts';
@@ -10,12 +10,12 @@ import { TopicFeed } from './topic-feed.ts';
 export const topics: PagePart = (context) => {
   const readers = new TopicReaders(context);
   const feed = new TopicFeed(context, readers);
-  const nameOf = ({ params }: PageRequest): string => params['topic'] ?? '';
+  const nameOf = ({ params }: RouteRequest): string => params['topic'] ?? '';
   /** A route that changes something and answers when it is done. */
   const change = (
     method: Route['method'],
     path: string,
-    run: (client: Awaited<ReturnType<typeof context.admin>>, request: PageRequest) => Promise<void>,
+    run: (client: Awaited<ReturnType<typeof context.admin>>, request: RouteRequest) => Promise<void>,
   ): Route => ({
     method,
     path,

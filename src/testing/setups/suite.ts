@@ -6,12 +6,13 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { messageOf } from '../../base/errors.ts';
+import { listenOn } from '../../base/system/listen.ts';
 import type { FaultOptions } from '../../node/faults.ts';
 import { type Access, clientVariables } from '../../security/setup/client-settings.ts';
 import { type ClearOptions, checkClear } from '../options.ts';
 import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
-import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
+import { NetworkHelpers, type SuiteHelpers } from '../suite-helpers.ts';
 
 /** The broker options of a test run. */
 export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal' | 'keepAlive'> {
@@ -131,13 +132,8 @@ export async function startRun(project: WatchedProject = {}): Promise<() => Prom
       socket.write(`${JSON.stringify(await host.answer(JSON.parse(line)))}\n`);
   };
   const server = createServer((socket) => void serve(socket));
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', resolve);
-  });
+  process.env[PORT] = String(await listenOn(server, '127.0.0.1', 0));
   server.unref();
-  const address = server.address();
-  process.env[PORT] = String(typeof address === 'object' ? address?.port : '');
   endRun = async () => {
     server.close();
     await host.close();
@@ -151,9 +147,7 @@ export function endLastRun(): Promise<void> {
 }
 
 async function requestBroker(request: Request): Promise<BrokerFacts> {
-  const port = process.env[PORT];
-  if (port === undefined) throw new Error("there is no broker: ottla() is missing in the test runner's configuration");
-  const socket = connect(Number(port), '127.0.0.1');
+  const socket = connect(Number(variableOfRun(PORT)), '127.0.0.1');
   try {
     const answer = await new Promise<Answer>((resolve, reject) => {
       socket.once('error', reject);
@@ -175,35 +169,35 @@ export async function prepareFile(): Promise<void> {
   const { bootstrapServers, url, caFile = '', dataDir } = await requestBroker({ what: 'start', worker: worker() });
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
   process.env[CA_FILE] = caFile;
-  for (const [name, value] of Object.entries(clientVariables(ownAccess(), dataDir))) {
+  for (const [name, value] of Object.entries(clientVariables(accessOfRun(), dataDir))) {
     if (value !== undefined) process.env[name] = value;
   }
   if (url !== undefined) for (const name of [SUITE_URL, URL_VARIABLE]) process.env[name] = url;
 }
 
-function ownServers(): string {
-  const servers = process.env[SERVERS];
-  if (servers === undefined)
-    throw new Error("there is no broker: ottla() is missing in the test runner's configuration");
-  return servers;
+function variableOfRun(name: string): string {
+  const value = process.env[name];
+  if (value !== undefined) return value;
+  throw new Error("there is no broker: ottla() is missing in the test runner's configuration");
 }
 
-function ownAccess(): Access {
+function accessOfRun(): Access {
   const { users = [], tls = false } = choiceOf(JSON.parse(process.env[OPTIONS] ?? '{}'));
   return { users, tls, caFile: process.env[CA_FILE] || undefined };
 }
 
-async function ownRefusals(): Promise<string[]> {
-  return (await requestBroker({ what: 'refusals', worker: worker() })).refusals;
-}
-
-const { endCalls: _, ...helpers } = suiteHelpers('broker', ownServers, ownAccess, ownRefusals);
+const { endCalls: _, ...helpers } = new NetworkHelpers({
+  what: 'broker',
+  bootstrapServers: () => variableOfRun(SERVERS),
+  access: accessOfRun,
+  refusals: async () => (await requestBroker({ what: 'refusals', worker: worker() })).refusals,
+});
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {
   ...helpers,
   get bootstrapServers(): string {
-    return ownServers();
+    return variableOfRun(SERVERS);
   },
   get url(): string {
     const url = process.env[SUITE_URL];

@@ -1,6 +1,6 @@
 /** The rules by which the start scripts of the images turn variables into properties. */
 import { TextError } from '../../../base/text/decode.ts';
-import { parseProperties } from '../../../configs/properties.ts';
+import { parseProperties, propertyOfVariable } from '../../../configs/properties.ts';
 import { ClusterError } from '../../layout.ts';
 import type { ComposeService } from '../project/service.ts';
 import { imageName } from './images.ts';
@@ -107,7 +107,7 @@ export function propertiesOf(
   const properties = new Map<string, string>();
   // The image's own variables come last and win.
   for (const name of new Set([...foreign, ...names])) {
-    const property = propertyName(name.replace(/^KAFKA_(?:CFG_)?/, ''));
+    const property = propertyOfVariable(name.replace(/^KAFKA_(?:CFG_)?/, ''));
     for (const entry of entriesOf(service, name, property, variables.get(name) ?? '', warn)) properties.set(...entry);
   }
   const variable = (_: string, name: string): string => variables.get(name) ?? '';
@@ -122,11 +122,6 @@ export function propertiesOf(
     if (name !== undefined) properties.set(name, value);
   }
   return properties;
-}
-
-function propertyName(name: string): string {
-  const replacements: Record<string, string> = { ___: '-', __: '_', _: '.' };
-  return name.toLowerCase().replaceAll(/_{1,3}/g, (underscores) => replacements[underscores] ?? underscores);
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { ifAnswered } from '../../../client/results.ts';
-import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import { comparePartitions, partitionName, type TopicPartition } from '../../../client/types.ts';
 import { type Column, printColumns, printGroupTable } from '../../shared/groups/columns.ts';
 import { type GroupsContext, MISSING, printError } from '../../shared/groups/context.ts';
 import { describeGroups, statesAsJson } from '../../shared/groups/describe.ts';
@@ -10,7 +10,6 @@ import { printJson } from '../../shared/json-output.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
 import { draw } from '../../shared/terminal/terminal.ts';
 import { printParagraph } from '../../shared/tool.ts';
-import { comparePartitions } from '../../shared/topics/partitions.ts';
 
 /** One row of `--describe --offsets`; undefined means unknown. */
 interface OffsetRow extends TopicPartition {

@@ -3,6 +3,7 @@ import { describeTopics } from '../../../client/admin/topics/describe-topics.ts'
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsets } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
 import { bootstrapAddressProblem } from '../../shared/connection/bootstrap-address.ts';
 import { executionException, javaMessageOf, javaToString, javaTrace, reasonOf } from '../../shared/java/errors.ts';
@@ -10,7 +11,6 @@ import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { comparePartitions } from '../../shared/topics/partitions.ts';
 import { parseTime, partitionFilterOf, TerseError } from './filters.ts';
 import { GET_OFFSETS_OPTIONS } from './options.ts';
 

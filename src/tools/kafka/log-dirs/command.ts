@@ -3,6 +3,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import { partitionName } from '../../../client/index.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { executionException, numberFormat } from '../../shared/java/errors.ts';
@@ -10,7 +11,6 @@ import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { comparePartitions } from '../../shared/topics/partitions.ts';
 import { LOG_DIRS_OPTIONS } from './options.ts';
 
 type LogDirsLine = CommandLine<typeof LOG_DIRS_OPTIONS>;

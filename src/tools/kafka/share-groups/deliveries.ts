@@ -1,7 +1,7 @@
 import { count, counted } from '../../../base/text/counts.ts';
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { partitionName } from '../../../client/types.ts';
-import type { ExplainedDeliveries } from '../../../page/api.ts';
+import type { ExplainedDeliveries } from '../../../doctor/types.ts';
 import type { GroupsContext } from '../../shared/groups/context.ts';
 import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';

@@ -6,7 +6,8 @@ import {
   listShareGroupOffsets,
   type ShareOffset,
 } from '../../../client/admin/groups/share-groups.ts';
-import type { ExplainedDeliveries } from '../../../page/api.ts';
+import { comparePartitions } from '../../../client/types.ts';
+import type { ExplainedDeliveries } from '../../../doctor/types.ts';
 import { type Column, printColumns, printGroupTable } from '../../shared/groups/columns.ts';
 import { type GroupsContext, printError } from '../../shared/groups/context.ts';
 import { assignmentText, describeGroups, membersAsJson, statesAsJson } from '../../shared/groups/describe.ts';
@@ -15,7 +16,6 @@ import { LOOKUP } from '../../shared/names/wrong-names.ts';
 import { openTransactionsText } from '../../shared/records/open-transactions.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { printParagraph } from '../../shared/tool.ts';
-import { comparePartitions } from '../../shared/topics/partitions.ts';
 import { printDeliveries, readDeliveries } from './deliveries.ts';
 
 const OFFSET_COLUMNS: readonly Column<ShareOffset>[] = [

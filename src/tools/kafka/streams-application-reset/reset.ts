@@ -1,5 +1,6 @@
 import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { futureException, type GroupsContext } from '../../shared/groups/context.ts';
 import type { PlannedOffset } from '../../shared/groups/csv.ts';
@@ -15,7 +16,7 @@ import { printJson } from '../../shared/json-output.ts';
 import { missingGroup } from '../../shared/names/wrong-names.ts';
 import { isWatched } from '../../shared/terminal/terminal.ts';
 import { sayFailure } from '../../shared/tool.ts';
-import { comparePartitions, inPartitionHashOrder } from '../../shared/topics/partitions.ts';
+import { inPartitionHashOrder } from '../../shared/topics/partitions.ts';
 import { deleteInternalTopics } from '../streams-groups/changes.ts';
 import { looksInternal } from '../streams-groups/topology.ts';
 import { requireStopped } from './members.ts';

@@ -7,14 +7,14 @@ import {
 } from '../../../client/admin/groups/streams-groups.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
-import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
+import { comparePartitions, partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { type Column, printColumns } from '../../shared/groups/columns.ts';
 import { futureException, type GroupsContext, MISSING, printError } from '../../shared/groups/context.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../../shared/groups/offsets.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { printLine } from '../../shared/tool.ts';
-import { comparePartitions, inPartitionHashOrder } from '../../shared/topics/partitions.ts';
+import { inPartitionHashOrder } from '../../shared/topics/partitions.ts';
 import { topologyText } from './topology.ts';
 
 export const VIEWS = ['members', 'offsets', 'state', 'topology'] as const;

@@ -8,11 +8,11 @@ import {
   listTransactions,
 } from '../../../client/admin/transactions.ts';
 import { partitionName } from '../../../client/index.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { paddedTable } from '../../shared/java/padded-table.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { wrapped } from '../../shared/terminal/table-width.ts';
 import { draw, isWatched, terminalTable, writeTable } from '../../shared/terminal/terminal.ts';
-import { comparePartitions } from '../../shared/topics/partitions.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
 import { askBeforeAbort, isUnknownId, refuseUnknownId, stateOfExistingId } from './checks.ts';
 import type { TransactionsRun } from './command.ts';

@@ -3,7 +3,7 @@ import { clientOf } from '../../../cluster/cluster-client.ts';
 import { wantedLevel } from '../../../cluster/compose/planning/schema-registry.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { launcherAddress } from '../../../cluster/layout.ts';
-import { callPage, type OtherPage, routeOf } from '../../../http/client.ts';
+import { type HttpTarget, routeOf, sendRequest } from '../../../http/client.ts';
 import { registryUrl, type ServedRegistry } from './context.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -50,13 +50,13 @@ interface RegistryAnswer {
 }
 
 /** Reads the settings of a registry, or makes a change. */
-async function ask(page: OtherPage, change?: object, path = '/config'): Promise<RegistryAnswer> {
+async function ask(page: HttpTarget, change?: object, path = '/config'): Promise<RegistryAnswer> {
   const put = change === undefined ? {} : { method: 'PUT', body: Buffer.from(JSON.stringify(change)) };
-  return JSON.parse((await callPage(page, { path, timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;
+  return JSON.parse((await sendRequest(page, { path, timeoutMs: TIMEOUT_MS, ...put })).body) as RegistryAnswer;
 }
 
 /** The way to a registry. In a secured cluster the launcher can log in only on its own listener. */
-async function pageOf({ port, broker }: ServedRegistry): Promise<OtherPage> {
+async function pageOf({ port, broker }: ServedRegistry): Promise<HttpTarget> {
   const { cluster } = broker.of;
   const node = cluster.node(broker.id);
   const client = await clientOf(cluster, node);

@@ -1,7 +1,6 @@
 import type { KafkaClient } from '../../../client/index.ts';
-import type { Finding } from '../../../doctor/types.ts';
-import { askPage } from '../../../http/client.ts';
-import type { Diagnosis } from '../../../page/api.ts';
+import type { Diagnosis, Finding } from '../../../doctor/types.ts';
+import { getJson } from '../../../http/client.ts';
 import { localBrokers } from '../../shared/local-nodes/local-pages.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
@@ -25,7 +24,7 @@ export async function insideFindings(
     groupId === undefined
       ? ['/_/doctor?now&own', PATIENCE_MS]
       : [`/_/doctor/groups/${encodeURIComponent(groupId)}`, GROUP_PATIENCE_MS];
-  const answers = await Promise.all(pages.map((page) => askPage(page, path, timeoutMs)));
+  const answers = await Promise.all(pages.map((page) => getJson(page, path, timeoutMs)));
   const diagnoses = answers.map(({ json }) => json).filter(isDiagnosis);
   const refused = answers.find(({ status, refusal }) => [401, 403, 429].includes(status) && refusal !== 'restricted');
   // The broker's own text for a user who is no super user is for a person in a browser.

@@ -1,18 +1,11 @@
 import { InvalidArgumentError } from 'commander';
-import { isUuid, type Uuid } from '../../../base/uuid.ts';
-
-/** One of the first voters of a new cluster. */
-export interface InitialController {
-  readonly id: number;
-  readonly host: string;
-  readonly port: number;
-  readonly directoryId: Uuid;
-}
+import { isUuid } from '../../../base/uuid.ts';
+import type { NodeOptions } from '../../../node/start-node.ts';
 
 const CONTROLLER = /^(\d+)@(?:\[([^\]]+)\]|([^[\]:@]+)):(\d+):(.+)$/;
 
 /** Reads `ID@HOST:PORT:DIRECTORY_ID,...`, the format of `kafka-storage format --initial-controllers`. */
-export function initialControllers(text: string): InitialController[] {
+export function initialControllers(text: string): NonNullable<NodeOptions['initialControllers']> {
   return text.split(',').map((part) => {
     const [, id, ipv6, host, port, directoryId = ''] = CONTROLLER.exec(part.trim()) ?? [];
     if (id === undefined) {

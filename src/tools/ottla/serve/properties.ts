@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
 import { listOf } from '../../../configs/properties.ts';
+import type { NodeOptions } from '../../../node/start-node.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { SecurityOptions } from '../../shared/options/security-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { propertiesFromEnvironment } from './environment.ts';
-import type { InitialController } from './initial-controllers.ts';
 
 /** The command line of `ottla serve`. */
 export interface ServeOptions extends SecurityOptions {
@@ -22,9 +22,9 @@ export interface ServeOptions extends SecurityOptions {
   readonly topic: readonly string[];
   readonly clusterId?: string;
   readonly directoryId?: string;
-  readonly initialControllers?: readonly InitialController[];
+  readonly initialControllers?: NodeOptions['initialControllers'];
   /** The present addresses of the controllers; they replace those in the metadata log. */
-  readonly controllersAt?: readonly InitialController[];
+  readonly controllersAt?: NodeOptions['initialControllers'];
   /** True to serve the page to everybody who reaches the port, false for no page. By default only this machine gets it. */
   readonly page?: boolean;
   /** Host names that browsers may use for this broker. */
@@ -35,7 +35,7 @@ export interface ServeOptions extends SecurityOptions {
   readonly openSchemaRegistry?: readonly number[];
   /** The folder of the cluster whose launcher has started this node. */
   readonly clusterDir?: string;
-  /** See FaultFile. */
+  /** See `watchFaultFile`. */
   readonly faults?: string;
   /** True to stop the broker when its stdin ends, which shows that the process that started it has ended. */
   readonly untilStdinEnds?: boolean;

@@ -13,7 +13,7 @@ import { announceFlagsChange } from '../../flags-change.ts';
 import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { announce } from './announcement.ts';
-import { FaultFile } from './fault-file.ts';
+import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
 import type { ServeOptions } from './properties.ts';
 
@@ -78,7 +78,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
     exitCode = 1;
     finish();
   };
-  let faults: FaultFile | undefined;
+  let faults: { stop(): void } | undefined;
   let opened: { close(): Promise<void> } | undefined;
   const stop = (): void => {
     finish();
@@ -92,7 +92,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
   const onOpened: NodeOptions['onOpened'] = (node) => {
     opened = node;
     const { faults: path } = options;
-    if (path !== undefined) faults = FaultFile.watch(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
+    if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
   };
   try {
     const node = await startNode({

@@ -1,5 +1,6 @@
 import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
+import { listenOn } from '../../../base/system/listen.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
 import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
@@ -77,7 +78,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   return 0;
 }
 
-/** The way in which the settings prove a user to the cluster. */
+/** The credential with which the settings prove a user to the cluster. */
 function proofIn(properties: ReadonlyMap<string, string>): 'login' | 'certificate' | undefined {
   if (/^\s*SASL/i.test(properties.get('security.protocol') ?? '')) return 'login';
   return properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key') ? 'certificate' : undefined;
@@ -97,15 +98,7 @@ async function listen(server: Server, { host, port }: UiOptions): Promise<number
   const last = port ?? USUAL_PORT + MORE_PORTS;
   for (let candidate = port ?? USUAL_PORT; ; candidate++) {
     try {
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject);
-        server.listen({ host, port: candidate }, () => {
-          server.off('error', reject);
-          resolve();
-        });
-      });
-      const address = server.address();
-      return typeof address === 'object' && address !== null ? address.port : candidate;
+      return await listenOn(server, host, candidate);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === 'EADDRINUSE' && candidate < last) continue;

@@ -1,12 +1,12 @@
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { type OtherPage, routeOf } from '../../../http/client.ts';
+import { type HttpTarget, routeOf } from '../../../http/client.ts';
 import type { ToolIo } from '../tool.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from './running-nodes.ts';
 
 /** The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client. */
-export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<OtherPage[]> {
+export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<HttpTarget[]> {
   const { clusterId, nodes } = await describeCluster(client);
   // The nodes of `ottla exec` leave no notes, so that the tools of other terminals do not take them.
   const running =

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
-import { FaultFile } from '../../../../src/tools/ottla/serve/fault-file.ts';
+import { watchFaultFile } from '../../../../src/tools/ottla/serve/fault-file.ts';
 import { initialControllers } from '../../../../src/tools/ottla/serve/initial-controllers.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
@@ -34,7 +34,7 @@ describe('--initial-controllers', () => {
 describe('the fault file', () => {
   let folder: string;
   let path: string;
-  let file: FaultFile | undefined;
+  let file: { stop(): void } | undefined;
   const applied: (readonly number[])[] = [];
   beforeEach(() => {
     folder = temporaryFolder();
@@ -46,7 +46,7 @@ describe('the fault file', () => {
     removeFolder(folder);
   });
   const watch = () => {
-    file = FaultFile.watch(path, systemClock, (nodeIds) => applied.push(nodeIds));
+    file = watchFaultFile(path, systemClock, (nodeIds) => applied.push(nodeIds));
   };
   const write = (text: string) => nodeFileSystem.writeFileAtomically(path, text);
 
