@@ -7,13 +7,13 @@ import type { Answer, RequestHead } from '../http/answer.ts';
 import { SECURITY_HEADERS } from '../http/cross-site.ts';
 import { type AccessRule, asksForJson, type Mount } from '../http/mount.ts';
 
-const CONTENT_TYPES: Readonly<Record<string, string>> = {
+export const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/index.html': 'text/html; charset=utf-8',
   '/favicon.svg': 'image/svg+xml',
 };
 
 /** The first parts of the addresses that people see. The registry has other ones, such as /schemas. */
-const SCREENS: ReadonlySet<string> = new Set([
+export const SCREENS: ReadonlySet<string> = new Set([
   '',
   'records',
   'groups',

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
@@ -101,8 +101,10 @@ describe('a stop', () => {
 
 describe('messages for people', () => {
   test.skipIf(IS_WINDOWS)('the printed commands work without changes, and without an address', async () => {
+    // With an ottla on the PATH, the commands would begin with its bare name.
+    const path = (process.env['PATH'] ?? '').split(delimiter).filter((entry) => !existsSync(join(entry, 'ottla')));
     const env = withTemporaryFolder(folder());
-    const broker = start(['--port', '0', '--ephemeral'], env);
+    const broker = start(['--port', '0', '--ephemeral'], { ...env, PATH: path.join(delimiter) });
     await until('the commands are there', () => broker.stderr.includes('Ctrl-C stops'));
     const [create = '', produce = ''] = broker.stderr.split('\n').filter((line) => line.startsWith('  '));
     expect(create).toMatch(/^ {2}bin\/ottla /);

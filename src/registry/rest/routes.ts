@@ -41,7 +41,7 @@ const MODE_ROUTES = {
 };
 
 /** The routes by path and method. A part of a path in braces is a parameter. */
-const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
+export const ROUTES: Readonly<Record<string, Readonly<Record<string, Route>>>> = {
   '/': { GET: { read: () => ({}) } },
   '/subjects': { GET: { read: lookups.listSubjects } },
   '/subjects/{subject}': { POST: { read: lookups.findSchema }, DELETE: { decide: deleteSubject } },
@@ -93,7 +93,7 @@ const MISSING_PARAMETERS: Readonly<Record<string, string>> = {
   associationType: NO_ASSOCIATIONS,
   lifecycle: NO_ASSOCIATIONS,
 };
-const CONTEXT_ROUTES: Readonly<Record<string, Route>> = { DELETE: { decide: settings.deleteContext } };
+export const CONTEXT_ROUTES: Readonly<Record<string, Route>> = { DELETE: { decide: settings.deleteContext } };
 
 function compareWithVersion(call: Call): Promise<unknown> {
   const isFirst = call.version === -1 && call.state.versions(call.subject, false).length === 0;

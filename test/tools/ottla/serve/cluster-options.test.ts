@@ -4,10 +4,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.ts';
+import { silentLogger } from '../../../../src/base/logger.ts';
 import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
 import { watchFaultFile } from '../../../../src/tools/ottla/serve/fault-file.ts';
 import { initialControllers } from '../../../../src/tools/ottla/serve/initial-controllers.ts';
+import { nodeOptions } from '../../../../src/tools/ottla/serve/node-options.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const DIRECTORY_ID = 'mEYyVNs6Sc2VU2JDGAiiew';
@@ -29,6 +32,20 @@ describe('--initial-controllers', () => {
   ])('refuses %j', (text, message) => {
     expect(() => initialControllers(text)).toThrow(message);
   });
+});
+
+test.each([
+  ['--cluster-dir', { clusterDir: 'cluster', faults: join('else', 'where', 'faults.json') }, 'cluster'],
+  [
+    '--faults alone, as launchers of 58032be and 854bda8 pass it',
+    { faults: join('old', 'node-1', 'faults.json') },
+    'old',
+  ],
+  ['neither', {}, undefined],
+])('a node learns the folder of its cluster from %s', async (_, given, expected) => {
+  const defaults = { ephemeral: true, override: {}, topic: [], user: [], allowedHost: [], schemaRegistry: [] };
+  const { http } = await nodeOptions({ ...defaults, ...given, output: 'json' }, silentLogger, new TestIo());
+  expect(http).toMatchObject({ clusterDirectory: expected });
 });
 
 describe('the fault file', () => {

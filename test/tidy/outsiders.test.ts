@@ -1,0 +1,43 @@
+/** Goal: code outside the broker sees it only through its declared interfaces, and a node is assembled in one place. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+import { expect, test } from 'vitest';
+
+const source = new URL('../../src/', import.meta.url);
+const files = readdirSync(source, { recursive: true, encoding: 'utf8' })
+  .filter((path) => /\.tsx?$/.test(path))
+  .map((path) => path.replaceAll('\\', '/'))
+  .map((path) => ({ path, text: readFileSync(new URL(path, source), 'utf8') }));
+
+const pathsWith = (pattern: RegExp): string[] => files.filter(({ text }) => pattern.test(text)).map(({ path }) => path);
+
+/** The files of src/broker that the files in a folder import. */
+function brokerFilesOf(folder: string): string[] {
+  const imported = files
+    .filter(({ path }) => path.startsWith(`${folder}/`))
+    .flatMap(({ path, text }) =>
+      Array.from(text.matchAll(/'(\.\.?\/[^']+\.ts)'/g), ([, target = '']) => posix.join(posix.dirname(path), target)),
+    );
+  return [...new Set(imported.filter((path) => path.startsWith('broker/')))].map((path) => path.slice(7)).sort();
+}
+
+test.each([
+  ['doctor', ['broker-view.ts']],
+  ['metrics', ['broker-view.ts']],
+  ['page', ['broker-view.ts']],
+  ['testing', ['broker-view.ts']],
+  ['http', ['broker-view.ts', 'http-gateway.ts']],
+  ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts']],
+  ['tools/ottla', []],
+])('of the broker, %s imports only %j', (folder, allowed) => {
+  expect(brokerFilesOf(folder)).toEqual(allowed);
+});
+
+test('only tests use the internals of a broker', () => {
+  expect(pathsWith(/\.internals\b(?!\.[A-Z]|\.log')|[{,] internals\b/)).toEqual([]);
+});
+
+test('only startNode starts a broker and builds its HTTP entry', () => {
+  expect(pathsWith(/\bBrokerServer\.start\(/)).toEqual(['node/start-node.ts']);
+  expect(pathsWith(/\bnew HttpEntry\(/)).toEqual(['node/start-node.ts']);
+});
