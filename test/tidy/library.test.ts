@@ -1,7 +1,7 @@
 /** Goal: docs/library.md has every export of the library with its members, parameters and options, and nothing else. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type TypeScript from '../../node_modules/dts-bundle-generator/node_modules/typescript/lib/typescript.js';
 
@@ -15,16 +15,18 @@ const ENTRIES = {
   'ottla/jest': 'src/testing/setups/jest.ts',
 };
 
-// Only the folders that declare public types are read; the rest of the source would take seconds.
-const sources = ['base', 'cluster', 'testing'].flatMap((folder) =>
-  ts.sys.readDirectory(join(root, 'src', folder), ['.ts']),
-);
-const program = ts.createProgram([join(root, ENTRIES.ottla), ...sources], {
-  strict: true,
-  noResolve: true,
-  types: [],
-  module: ts.ModuleKind.NodeNext,
-});
+/** A file and the files that it imports, down to a depth. */
+function withImports(path: string, depth: number): string[] {
+  if (depth === 0) return [path];
+  const imports = ts
+    .preProcessFile(readFileSync(path, 'utf8'))
+    .importedFiles.filter(({ fileName }) => fileName.startsWith('.'));
+  return [path, ...imports.flatMap(({ fileName }) => withImports(join(dirname(path), fileName), depth - 1))];
+}
+
+// Public types are declared near the entry points. Reading the whole source would take seconds.
+const sources = Object.values(ENTRIES).flatMap((path) => withImports(join(root, path), 2));
+const program = ts.createProgram(sources, { strict: true, noResolve: true, types: [], module: ts.ModuleKind.NodeNext });
 const checker = program.getTypeChecker();
 
 const EXPORTS = Object.entries(ENTRIES).flatMap(([entry, path]) => {

@@ -70,8 +70,8 @@ const FILES = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   encoding: 'utf8',
 }).split('\n');
 const SOURCE_FOLDERS = new Set(FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])));
-// `ottla/...` is an entry point of the package, or a folder of the user's data.
-SOURCE_FOLDERS.delete('ottla');
+/** Entry points of the package, folders of the user's data, and media types. */
+const OTHER_NAME = /^(?:ottla|text)\/[\w-]+$/;
 
 /** The words in backticks that are paths of the repository: files of code, and paths that begin with one of its folders. */
 function pathsIn(text: string): string[] {
@@ -80,7 +80,7 @@ function pathsIn(text: string): string[] {
   );
   return words.filter((word) => {
     const [first = '', ...rest] = word.split('/');
-    if (!/^[\w.][\w./*-]*$/.test(word) || GENERATED.test(word)) return false;
+    if (!/^[\w.][\w./*-]*$/.test(word) || GENERATED.test(word) || OTHER_NAME.test(word)) return false;
     return (
       /\w\.(?:tsx?|[cm]js|md)$/.test(word) ||
       (rest.length > 0 && (TOP_FOLDERS.includes(first) || SOURCE_FOLDERS.has(first)))
