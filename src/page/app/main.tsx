@@ -5,6 +5,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { Diagnosis, Hello } from '../api.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { Dialog } from './parts/basics.tsx';
+import { useDialog } from './parts/hooks.ts';
 import { followLinks, go, parts } from './route.ts';
 import { SCREENS, screenPath } from './screens.ts';
 import { otherPages, request } from './server.ts';
@@ -54,20 +55,14 @@ function KeysHelp({ onClose }: { readonly onClose: () => void }): JSX.Element {
 }
 
 function App({ hello }: { readonly hello: Hello }): JSX.Element {
-  const isHelpOpen = useSignal(false);
+  const dialog = useDialog<'keys'>();
   const problems = useProblemCount();
   const screens = SCREENS.filter(({ isShown }) => isShown(hello));
   const name = screenPath(parts.value);
   const present = screens.find((screen) => screen.path === name) ?? screens[0];
   useKeys([
     { keys: '/', does: 'search', run: () => document.querySelector<HTMLInputElement>('[data-search]')?.focus() },
-    {
-      keys: '?',
-      does: 'this list',
-      run: () => {
-        isHelpOpen.value = true;
-      },
-    },
+    { keys: '?', does: 'this list', run: dialog.opener('keys') },
     ...screens.map(({ path, title, key }) => ({ keys: `g ${key}`, does: `go to ${title}`, run: () => go(`/${path}`) })),
   ]);
   const Screen = present?.component as ComponentType<{ readonly hello: Hello }>;
@@ -101,13 +96,7 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
         {(parts.value[1] ?? '') === '' && <h1 class="unseen">{present?.title}</h1>}
         <Screen hello={hello} />
       </main>
-      {isHelpOpen.value && (
-        <KeysHelp
-          onClose={() => {
-            isHelpOpen.value = false;
-          }}
-        />
-      )}
+      {dialog.name === 'keys' && <KeysHelp onClose={dialog.close} />}
     </>
   );
 }

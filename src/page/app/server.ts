@@ -94,6 +94,20 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
   return connection;
 }
 
+/** The latest event of a live address that sends one kind of event; undefined before the first. */
+export function useLatest<T>(
+  path: string,
+  event: string,
+): { readonly latest: T | undefined; readonly connection: Connection } {
+  const latest = useSignal<T | undefined>(undefined);
+  const connection = useLive<Record<string, T>>(path, {
+    [event]: (data) => {
+      latest.value = data;
+    },
+  });
+  return { latest: latest.value, connection: connection.value };
+}
+
 export interface AnswerOptions<T> {
   /** Loads the answer when one GET request is not enough. The path then only tells when there is something else to load. */
   readonly load?: () => Promise<T>;

@@ -136,6 +136,34 @@ export function NoneVisible({ what }: { readonly what: 'topics' | 'groups' }): J
   );
 }
 
+/** Stands in the place of a topic, group or client that does not exist, and leads back to their list. */
+export function Missing(props: Readonly<Record<'title' | 'reason' | 'screen', string>>): JSX.Element {
+  return (
+    <div class="empty">
+      <h1>{props.title}</h1>
+      <p>
+        {props.reason} <a href={to(props.screen)}>All {props.screen}</a>
+      </p>
+    </div>
+  );
+}
+
+/** Links to topics or groups, with commas between them. */
+export function Links({
+  screen,
+  names,
+}: {
+  readonly screen: string;
+  readonly names: readonly string[];
+}): JSX.Element[] {
+  return names.map((name, i) => (
+    <span key={name}>
+      {i > 0 && ', '}
+      <a href={to(screen, name)}>{name}</a>
+    </span>
+  ));
+}
+
 /** The reason why something could not be loaded. `useAnswer` tries again meanwhile. */
 export function Failed({ problem }: { readonly problem: string }): JSX.Element {
   return (

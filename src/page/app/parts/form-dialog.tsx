@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
-import { messageOf } from '../../../base/errors.ts';
 import { Dialog } from './basics.tsx';
+import { into, useAction } from './hooks.ts';
 
 /**
  * A dialog with fields and a button that does something on the server. It closes when that is done; an error stays in the
@@ -21,20 +21,11 @@ export function FormDialog(props: {
   readonly children?: ComponentChildren;
 }): JSX.Element {
   const { confirmation, isComplete = true } = props;
-  const problem = useSignal('');
-  const isBusy = useSignal(false);
+  const { run, problem, isBusy } = useAction();
   const typed = useSignal('');
-  const submit = async (event: SubmitEvent): Promise<void> => {
+  const submit = (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    isBusy.value = true;
-    problem.value = '';
-    try {
-      await props.onSubmit(new FormData(event.target as HTMLFormElement));
-      props.onClose();
-    } catch (error) {
-      problem.value = messageOf(error);
-      isBusy.value = false;
-    }
+    return run(() => props.onSubmit(new FormData(event.target as HTMLFormElement)).then(props.onClose));
   };
   const isReady = isComplete && (confirmation === undefined || typed.value === confirmation);
   return (
@@ -44,27 +35,16 @@ export function FormDialog(props: {
         {confirmation !== undefined && (
           <label>
             Type {confirmation} to confirm
-            <input
-              value={typed.value}
-              autocomplete="off"
-              spellcheck={false}
-              onInput={(event) => {
-                typed.value = event.currentTarget.value;
-              }}
-            />
+            <input value={typed.value} autocomplete="off" spellcheck={false} onInput={into(typed)} />
           </label>
         )}
-        {problem.value !== '' && (
+        {problem !== '' && (
           <p class="problem" role="alert">
-            {problem.value}
+            {problem}
           </p>
         )}
         <footer>
-          <button
-            type="submit"
-            class={props.isDangerous === true ? 'danger' : 'main'}
-            disabled={!isReady || isBusy.value}
-          >
+          <button type="submit" class={props.isDangerous === true ? 'danger' : 'main'} disabled={!isReady || isBusy}>
             {props.action}
           </button>
         </footer>

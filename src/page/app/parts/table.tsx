@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { count } from '../../../base/text/counts.ts';
 
 /** The name of a column, and how its cells look. `wide` ones are left out on narrow screens; `false` is no column. */
@@ -20,6 +20,30 @@ export function TableHead({ columns }: { readonly columns: readonly Column[] }):
         })}
       </tr>
     </thead>
+  );
+}
+
+/** A panel with a table. Its children follow the table. */
+export function TablePanel<T>(props: {
+  readonly columns: readonly Column[];
+  readonly items: readonly T[];
+  readonly row: (item: T) => JSX.Element;
+  /** The number of rows that are shown at first, and the name of the items on the button for the others. Default: all. */
+  readonly first?: readonly [count: number, noun: string];
+  readonly class?: string;
+  readonly label?: string;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  const { shown, more } = useFirst(props.items, ...(props.first ?? [props.items.length, '']));
+  return (
+    <section class={props.class ?? 'panel'} aria-label={props.label}>
+      <table class="table">
+        <TableHead columns={props.columns} />
+        <tbody>{shown.map(props.row)}</tbody>
+      </table>
+      {more}
+      {props.children}
+    </section>
   );
 }
 

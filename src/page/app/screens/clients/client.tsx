@@ -3,11 +3,11 @@ import type { JSX } from 'preact';
 import { count, counted } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../../api.ts';
-import { Copy, Lost, Search } from '../../parts/basics.tsx';
-import { query, setQuery, to } from '../../route.ts';
+import { Copy, Links, Lost, Missing } from '../../parts/basics.tsx';
+import { Filter, filterText } from '../../parts/query-controls.tsx';
+import { to } from '../../route.ts';
 import { useLive } from '../../server.ts';
 import { exactTime } from '../../times.ts';
-import { clientName, libraryText } from './clients.tsx';
 
 const MAX_KEPT = 1000;
 const MAX_SHOWN = 200;
@@ -15,6 +15,16 @@ const MAX_SHOWN = 200;
 interface Events {
   client: ClientEvent;
   requests: RequestsEvent;
+}
+
+/** The name of a client, also when it has none. */
+export function clientName({ clientId, address }: ClientSummary): string {
+  return clientId === '' ? `unnamed client at ${address}` : clientId;
+}
+
+/** The library of a client with its version; empty when the client does not tell it. */
+export function libraryText({ software, softwareVersion }: ClientSummary): string {
+  return software === 'unknown' ? '' : `${software} ${softwareVersion}`;
 }
 
 /** One client and its requests with their answers, as they come. */
@@ -44,15 +54,14 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
   const known = client.value;
   if (known === undefined && isClosed.value) {
     return (
-      <div class="empty">
-        <h1>This connection is closed</h1>
-        <p>
-          A client that connects again has a new address. <a href="/clients">All clients</a>
-        </p>
-      </div>
+      <Missing
+        title="This connection is closed"
+        reason="A client that connects again has a new address."
+        screen="clients"
+      />
     );
   }
-  const text = query.value.get('q') ?? '';
+  const text = filterText();
   const source = held.value ?? requests.value;
   const found = source.filter((request) => fits(request, text)).reverse();
   const emptyText =
@@ -67,11 +76,7 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
       </div>
       {known !== undefined && <Facts client={known} />}
       <div class="tools">
-        <Search
-          label="Find by name or text; -fetch leaves out"
-          value={text}
-          onInput={(value) => setQuery('q', value)}
-        />
+        <Filter label="Find by name or text; -fetch leaves out" />
         <button
           type="button"
           onClick={() => {
@@ -117,10 +122,7 @@ function RequestList(props: {
 
 /** True when a request has all words, and none of those with a minus. */
 function fits(request: WireRequest, text: string): boolean {
-  const words = text
-    .toLowerCase()
-    .split(/\s+/)
-    .filter((word) => word !== '' && word !== '-');
+  const words = text.split(/\s+/).filter((word) => word !== '' && word !== '-');
   if (words.length === 0) return true;
   const name = request.name.toLowerCase();
   const all = JSON.stringify(request).toLowerCase();
@@ -133,13 +135,7 @@ function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
   const links = (label: string, screen: string, names: readonly string[]): JSX.Element | null =>
     names.length === 0 ? null : (
       <p>
-        {label}{' '}
-        {names.map((name, i) => (
-          <span key={name}>
-            {i > 0 && ', '}
-            <a href={to(screen, name)}>{name}</a>
-          </span>
-        ))}
+        {label} <Links screen={screen} names={names} />
       </p>
     );
   return (

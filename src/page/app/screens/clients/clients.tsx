@@ -1,12 +1,12 @@
-import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { count } from '../../../../base/text/counts.ts';
 import type { ClientSummary, ClientsEvent, Hello } from '../../../api.ts';
-import { Ago, Command, Lost, OtherPages, Search } from '../../parts/basics.tsx';
+import { Ago, Command, Lost, OtherPages } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
-import { parts, query, setQuery, to } from '../../route.ts';
-import { useLive } from '../../server.ts';
-import { Client } from './client.tsx';
+import { Filter, filterText, Switch } from '../../parts/query-controls.tsx';
+import { parts, query, to } from '../../route.ts';
+import { useLatest } from '../../server.ts';
+import { Client, clientName, libraryText } from './client.tsx';
 
 /** All clients of this broker, or the requests of one of them. */
 export function Clients({ hello }: { readonly hello: Hello }): JSX.Element {
@@ -15,35 +15,19 @@ export function Clients({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
-  const latest = useSignal<ClientsEvent | undefined>(undefined);
-  const connection = useLive<{ clients: ClientsEvent }>('/_/clients/live', {
-    clients: (event) => {
-      latest.value = event;
-    },
-  });
-  const text = (query.value.get('q') ?? '').toLowerCase();
+  const { latest, connection } = useLatest<ClientsEvent>('/_/clients/live', 'clients');
+  const text = filterText();
   const withAll = query.value.has('all');
-  const { clients = [], more = 0 } = latest.value ?? {};
+  const { clients = [], more = 0 } = latest ?? {};
   const found = clients.filter(
     (client) => (withAll || client.kind === 'client') && JSON.stringify(client).toLowerCase().includes(text),
   );
   return (
     <>
-      <Lost connection={connection.value} />
+      <Lost connection={connection} />
       <div class="tools">
-        <Search
-          label="Find a client, library, topic or group"
-          value={query.value.get('q') ?? ''}
-          onInput={(value) => setQuery('q', value)}
-        />
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={withAll}
-            onChange={(event) => setQuery('all', event.currentTarget.checked ? '1' : '')}
-          />
-          Brokers and this page
-        </label>
+        <Filter label="Find a client, library, topic or group" />
+        <Switch name="all" label="Brokers and this page" />
       </div>
       <List
         label="Clients"
@@ -63,7 +47,7 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
           </>
         }
         row={clientCells}
-        empty={latest.value === undefined ? undefined : <NoClients hello={hello} isEmpty={text === ''} />}
+        empty={latest === undefined ? undefined : <NoClients hello={hello} isEmpty={text === ''} />}
       />
       {hello.otherPages.length > 0 && (
         <OtherPages
@@ -75,16 +59,6 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
       {more > 0 && <p class="faint">{count(more)} more connections are not listed.</p>}
     </>
   );
-}
-
-/** The name of a client, also when it has none. */
-export function clientName({ clientId, address }: ClientSummary): string {
-  return clientId === '' ? `unnamed client at ${address}` : clientId;
-}
-
-/** The library of a client with its version; empty when the client does not tell it. */
-export function libraryText({ software, softwareVersion }: ClientSummary): string {
-  return software === 'unknown' ? '' : `${software} ${softwareVersion}`;
 }
 
 function topicsText({ writes, reads }: ClientSummary): string {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { counted } from '../../../../base/text/counts.ts';
 import type { ClusterEvent, ClusterHistory, ClusterNode, ClusterView, Hello } from '../../../api.ts';
 import { Command } from '../../parts/basics.tsx';
-import { ReplicaCells, TableHead } from '../../parts/table.tsx';
+import { ReplicaCells, TablePanel } from '../../parts/table.tsx';
 import { query, setQuery } from '../../route.ts';
 import { useAnswer, useLive } from '../../server.ts';
 import { exactTime, time } from '../../times.ts';
@@ -112,28 +112,27 @@ function Moment({ events, at }: { readonly events: readonly ClusterEvent[]; read
 function Partitions({ view }: { readonly view: ClusterView }): JSX.Element {
   const { partitions, partitionCount } = view;
   return (
-    <section class="panel last">
-      <table class="table">
-        <TableHead columns={['Partition', 'Leader', 'In sync', 'Out of sync']} />
-        <tbody>
-          {partitions.map(({ topic, partition, leader, replicas, isr }) => (
-            <tr key={`${topic}-${partition}`}>
-              <td>
-                <a href={`/topics/${encodeURIComponent(topic)}`}>
-                  {topic}-{partition}
-                </a>
-              </td>
-              <ReplicaCells leader={leader} replicas={replicas} isr={isr} />
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <TablePanel
+      class="panel last"
+      columns={['Partition', 'Leader', 'In sync', 'Out of sync']}
+      items={partitions}
+      row={({ topic, partition, leader, replicas, isr }) => (
+        <tr key={`${topic}-${partition}`}>
+          <td>
+            <a href={`/topics/${encodeURIComponent(topic)}`}>
+              {topic}-{partition}
+            </a>
+          </td>
+          <ReplicaCells leader={leader} replicas={replicas} isr={isr} />
+        </tr>
+      )}
+    >
       {partitions.length < partitionCount && (
         <p class="faint">
           {partitions.length} of {counted(partitionCount, 'partition')}, those with trouble first.
         </p>
       )}
-    </section>
+    </TablePanel>
   );
 }
 

@@ -8,15 +8,16 @@ import type {
   GroupEvent,
   GroupMember,
   GroupPartition,
+  GroupSummary,
   Hello,
   TimelineEvent,
 } from '../../../api.ts';
-import { Ago, Command, Findings, Lost, OtherPages } from '../../parts/basics.tsx';
+import { Ago, Command, Findings, Lost, Missing, OtherPages } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { TableHead, useFirst } from '../../parts/table.tsx';
+import { useDialog } from '../../parts/hooks.ts';
+import { TablePanel } from '../../parts/table.tsx';
 import { go, to } from '../../route.ts';
 import { request, useAnswer, useLive } from '../../server.ts';
-import { isOther, stateText } from './groups.tsx';
 import { MoveDialog } from './move-dialog.tsx';
 import { SharePartitions } from './share-partitions.tsx';
 import { Timeline } from './timeline.tsx';
@@ -25,6 +26,24 @@ const FIRST_PARTITIONS = 50;
 const MAX_MEMBERS = 100;
 const MAX_EVENTS = 2000;
 const FINDINGS_MS = 3000;
+
+const STATES: Readonly<Record<string, string>> = {
+  Stable: 'active',
+  Empty: 'no members',
+  Dead: 'deleted',
+  NotReady: 'not ready',
+};
+
+/** True for groups with other requests than consumers. */
+function isOther({ type }: GroupSummary): boolean {
+  return type === 'Share' || type === 'Streams';
+}
+
+/** The state in plain words, with the type of groups that are no consumers. */
+export function stateText(group: GroupSummary): string {
+  const text = STATES[group.state] ?? 'rebalancing';
+  return isOther(group) ? `${group.type.toLowerCase()} group, ${text}` : text;
+}
 
 /** One group: the reason why it does not advance, its partitions and members, and what happened to it. */
 export function Group({ groupId, hello }: { readonly groupId: string; readonly hello: Hello }): JSX.Element {
@@ -45,12 +64,11 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
   const detail = group.value;
   if (detail === null && events.value.length === 0) {
     return (
-      <div class="empty">
-        <h1>There is no group {groupId}</h1>
-        <p>
-          It was deleted, or nobody has used it yet. <a href="/groups">All groups</a>
-        </p>
-      </div>
+      <Missing
+        title={`There is no group ${groupId}`}
+        reason="It was deleted, or nobody has used it yet."
+        screen="groups"
+      />
     );
   }
   // The summary says all that notes say. Above a busy group they would come and go.
@@ -120,38 +138,24 @@ function summaryText(group: GroupDetail): string {
 }
 
 function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
-  const dialog = useSignal<'move' | 'delete' | undefined>(undefined);
-  const onClose = (): void => {
-    dialog.value = undefined;
-  };
+  const dialog = useDialog<'move' | 'delete'>();
   return (
     <>
       {!isOther(group) && (
-        <button
-          type="button"
-          onClick={() => {
-            dialog.value = 'move';
-          }}
-        >
+        <button type="button" onClick={dialog.opener('move')}>
           Set offsets
         </button>
       )}
-      <button
-        type="button"
-        class="danger"
-        onClick={() => {
-          dialog.value = 'delete';
-        }}
-      >
+      <button type="button" class="danger" onClick={dialog.opener('delete')}>
         Delete
       </button>
-      {dialog.value === 'move' && <MoveDialog group={group} onClose={onClose} />}
-      {dialog.value === 'delete' && (
+      {dialog.name === 'move' && <MoveDialog group={group} onClose={dialog.close} />}
+      {dialog.name === 'delete' && (
         <FormDialog
           title={`Delete ${group.groupId}`}
           action="Delete the group"
           isDangerous
-          onClose={onClose}
+          onClose={dialog.close}
           onSubmit={async () => {
             await request('DELETE', `/_${to('groups', group.groupId)}`);
             go('/groups');
@@ -166,37 +170,31 @@ function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
 
 function Partitions({ group }: { readonly group: GroupDetail }): JSX.Element {
   const { partitions, members } = group;
-  const { shown, more } = useFirst(partitions, FIRST_PARTITIONS, 'partitions');
   const byId = new Map(members.map((member) => [member.memberId, member]));
   const hasTimes = partitions.some(({ lastCommitMs, lastFetchMs }) => lastCommitMs !== null || lastFetchMs !== null);
   return (
-    <section class="panel">
-      <table class="table">
-        <TableHead
-          columns={[
-            'Partition',
-            ['Committed', 'number'],
-            ['End', 'number wide'],
-            ['Behind', 'number'],
-            'Read by',
-            hasTimes && ['Last fetch', 'wide'],
-            hasTimes && ['Last commit', 'wide'],
-          ]}
+    <TablePanel
+      columns={[
+        'Partition',
+        ['Committed', 'number'],
+        ['End', 'number wide'],
+        ['Behind', 'number'],
+        'Read by',
+        hasTimes && ['Last fetch', 'wide'],
+        hasTimes && ['Last commit', 'wide'],
+      ]}
+      items={partitions}
+      first={[FIRST_PARTITIONS, 'partitions']}
+      row={(partition) => (
+        <PartitionRow
+          key={`${partition.topic} ${partition.partition}`}
+          partition={partition}
+          reader={byId.get(partition.memberId ?? '')}
+          members={members}
+          hasTimes={hasTimes}
         />
-        <tbody>
-          {shown.map((partition) => (
-            <PartitionRow
-              key={`${partition.topic} ${partition.partition}`}
-              partition={partition}
-              reader={byId.get(partition.memberId ?? '')}
-              members={members}
-              hasTimes={hasTimes}
-            />
-          ))}
-        </tbody>
-      </table>
-      {more}
-    </section>
+      )}
+    />
   );
 }
 
@@ -204,30 +202,28 @@ function Members({ group, isInside }: { readonly group: GroupDetail; readonly is
   const { members } = group;
   const hasInstances = members.some(({ instanceId }) => instanceId !== null);
   return (
-    <section class="panel">
-      <table class="table">
-        <TableHead columns={['Member', hasInstances && ['Instance', 'wide'], 'Address', ['Partitions', 'number']]} />
-        <tbody>
-          {members.slice(0, MAX_MEMBERS).map((member) => (
-            <tr key={member.memberId}>
-              <td title={member.memberId}>
-                {isInside ? (
-                  <a href={`/clients?q=${encodeURIComponent(member.clientId)}`} title="Its connections and requests">
-                    {memberName(member, members)}
-                  </a>
-                ) : (
-                  memberName(member, members)
-                )}
-              </td>
-              {hasInstances && <td class="wide">{member.instanceId}</td>}
-              <td>{member.host}</td>
-              <td class="number">{count(member.partitionCount)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <TablePanel
+      columns={['Member', hasInstances && ['Instance', 'wide'], 'Address', ['Partitions', 'number']]}
+      items={members.slice(0, MAX_MEMBERS)}
+      row={(member) => (
+        <tr key={member.memberId}>
+          <td title={member.memberId}>
+            {isInside ? (
+              <a href={`/clients?q=${encodeURIComponent(member.clientId)}`} title="Its connections and requests">
+                {memberName(member, members)}
+              </a>
+            ) : (
+              memberName(member, members)
+            )}
+          </td>
+          {hasInstances && <td class="wide">{member.instanceId}</td>}
+          <td>{member.host}</td>
+          <td class="number">{count(member.partitionCount)}</td>
+        </tr>
+      )}
+    >
       {members.length > MAX_MEMBERS && <p class="faint">and {count(members.length - MAX_MEMBERS)} more members</p>}
-    </section>
+    </TablePanel>
   );
 }
 

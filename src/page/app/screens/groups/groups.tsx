@@ -1,12 +1,12 @@
-import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { count } from '../../../../base/text/counts.ts';
 import type { GroupSummary, GroupsEvent, Hello } from '../../../api.ts';
-import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
-import { parts, query, setQuery, to } from '../../route.ts';
-import { useLive } from '../../server.ts';
-import { Group } from './group.tsx';
+import { Filter, filterText, SortBy } from '../../parts/query-controls.tsx';
+import { parts, query, to } from '../../route.ts';
+import { useLatest } from '../../server.ts';
+import { Group, stateText } from './group.tsx';
 
 /** All groups, or one of them. */
 export function Groups({ hello }: { readonly hello: Hello }): JSX.Element {
@@ -15,23 +15,17 @@ export function Groups({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
-  const groups = useSignal<readonly GroupSummary[] | undefined>(undefined);
-  const connection = useLive<{ groups: GroupsEvent }>('/_/groups/live', {
-    groups: (event) => {
-      groups.value = event.groups;
-    },
-  });
-  const text = query.value.get('q') ?? '';
-  const isByLag = query.value.get('sort') === 'behind';
-  const found = (groups.value ?? []).filter(({ groupId, topics }) =>
-    [groupId, ...topics].some((name) => name.toLowerCase().includes(text.toLowerCase())),
+  const { latest, connection } = useLatest<GroupsEvent>('/_/groups/live', 'groups');
+  const text = filterText();
+  const found = (latest?.groups ?? []).filter(({ groupId, topics }) =>
+    [groupId, ...topics].some((name) => name.toLowerCase().includes(text)),
   );
-  if (isByLag) found.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1));
+  if (query.value.get('sort') === 'behind') found.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1));
   return (
     <>
-      <Lost connection={connection.value} />
+      <Lost connection={connection} />
       <div class="tools">
-        <Search label="Find a group or topic" value={text} onInput={(value) => setQuery('q', value)} />
+        <Filter label="Find a group or topic" />
       </div>
       <List
         label="Groups"
@@ -41,24 +35,16 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
         columns="var(--group-columns)"
         head={
           <>
-            <span>
-              <button type="button" class="plain" aria-pressed={!isByLag} onClick={() => setQuery('sort', '')}>
-                Group
-              </button>
-            </span>
+            <SortBy name="" label="Group" />
             <span>State</span>
             <span class="number wide">Members</span>
-            <span class="number">
-              <button type="button" class="plain" aria-pressed={isByLag} onClick={() => setQuery('sort', 'behind')}>
-                Behind
-              </button>
-            </span>
+            <SortBy name="behind" label="Behind" class="number" />
             <span class="number wide">Per second</span>
             <span class="wide">Topics</span>
           </>
         }
         row={groupCells}
-        empty={groups.value === undefined ? <Loading /> : <NoGroups hello={hello} isEmpty={text === ''} />}
+        empty={latest === undefined ? <Loading /> : <NoGroups hello={hello} isEmpty={text === ''} />}
       />
     </>
   );
@@ -84,24 +70,6 @@ function groupCells(group: GroupSummary): JSX.Element {
       </span>
     </>
   );
-}
-
-const STATES: Readonly<Record<string, string>> = {
-  Stable: 'active',
-  Empty: 'no members',
-  Dead: 'deleted',
-  NotReady: 'not ready',
-};
-
-/** True for groups with other requests than consumers. */
-export function isOther({ type }: GroupSummary): boolean {
-  return type === 'Share' || type === 'Streams';
-}
-
-/** The state in plain words, with the type of groups that are no consumers. */
-export function stateText(group: GroupSummary): string {
-  const text = STATES[group.state] ?? 'rebalancing';
-  return isOther(group) ? `${group.type.toLowerCase()} group, ${text}` : text;
 }
 
 function NoGroups({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {

@@ -1,18 +1,15 @@
-import { type Signal, useSignal } from '@preact/signals';
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
-import { messageOf } from '../../../../base/errors.ts';
 import { count, counted } from '../../../../base/text/counts.ts';
 import type { GroupDetail, OffsetChange, OffsetReset } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
+import { into } from '../../parts/hooks.ts';
 import { TableHead } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
-import { request } from '../../server.ts';
+import { request, useAnswer } from '../../server.ts';
 
 /** The time after the last key before the preview is asked for. */
 const TYPING_MS = 250;
-/** After a refusal it is asked for again, because members may have stopped. */
-const RETRY_MS = 2000;
 const FIRST_CHANGES = 20;
 
 type Kind = OffsetReset['to']['kind'];
@@ -34,13 +31,6 @@ function placeOf(kind: Kind, value: string): OffsetReset['to'] | undefined {
   return kind === 'offset' ? { kind, offset: number } : { kind, by: number };
 }
 
-/** Keeps the value of a field in a signal. */
-function into(signal: Signal<string>) {
-  return ({ currentTarget }: { readonly currentTarget: HTMLInputElement | HTMLSelectElement }): void => {
-    signal.value = currentTarget.value;
-  };
-}
-
 /** Sets the offsets of a group. Shows in each partition the record that the group will read next, before anything changes. */
 export function MoveDialog({
   group,
@@ -53,8 +43,6 @@ export function MoveDialog({
   const partition = useSignal('');
   const kind = useSignal<Kind>('earliest');
   const value = useSignal('');
-  const changes = useSignal<readonly OffsetChange[] | undefined>(undefined);
-  const problem = useSignal('');
   const path = `/_${to('groups', group.groupId)}/offsets`;
   const place = placeOf(kind.value, value.value);
   const reset = place && {
@@ -62,30 +50,11 @@ export function MoveDialog({
     partition: partition.value === '' ? null : Number(partition.value),
     to: place,
   };
-  const wanted = JSON.stringify(reset);
-  useEffect(() => {
-    changes.value = undefined;
-    problem.value = '';
-    if (reset === undefined) return undefined;
-    let isWanted = true;
-    const ask = async (): Promise<void> => {
-      try {
-        const preview = await request<OffsetChange[]>('POST', `${path}/preview`, reset);
-        if (!isWanted) return;
-        changes.value = preview;
-        problem.value = '';
-      } catch (error) {
-        if (!isWanted) return;
-        problem.value = messageOf(error);
-        timer = window.setTimeout(ask, RETRY_MS);
-      }
-    };
-    let timer = window.setTimeout(ask, TYPING_MS);
-    return () => {
-      isWanted = false;
-      clearTimeout(timer);
-    };
-  }, [wanted]);
+  // After a refusal the preview is asked for again, because members may have stopped.
+  const { value: changes, problem } = useAnswer(reset === undefined ? null : JSON.stringify(reset), {
+    load: () => request<OffsetChange[]>('POST', `${path}/preview`, reset),
+    afterMs: TYPING_MS,
+  });
   const submit = async (): Promise<void> => {
     if (reset === undefined) throw new Error('Choose a place first.');
     await request('POST', path, reset);
@@ -94,7 +63,7 @@ export function MoveDialog({
     <FormDialog
       title={`Set the offsets of ${group.groupId}`}
       action="Set offsets"
-      isComplete={changes.value !== undefined}
+      isComplete={changes !== undefined}
       onSubmit={submit}
       onClose={onClose}
     >
@@ -146,8 +115,8 @@ export function MoveDialog({
           />
         </label>
       )}
-      {problem.value !== '' && <p class="problem">{problem.value}</p>}
-      {changes.value !== undefined && <Preview changes={changes.value} />}
+      {problem !== undefined && <p class="problem">{problem}</p>}
+      {changes !== undefined && <Preview changes={changes} />}
     </FormDialog>
   );
 }

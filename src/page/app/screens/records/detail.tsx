@@ -1,4 +1,3 @@
-import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { count, counted } from '../../../../base/text/counts.ts';
@@ -6,6 +5,7 @@ import { sizeText } from '../../../../base/text/sizes.ts';
 import type { RecordDetail, RecordReader, RecordTransaction, TransactionState } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
 import { Copy } from '../../parts/basics.tsx';
+import { useDialog } from '../../parts/hooks.ts';
 import { go, to } from '../../route.ts';
 import { useAnswer } from '../../server.ts';
 import { ago, exactTime } from '../../times.ts';
@@ -37,15 +37,13 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
   const readers = useAnswer<RecordReader[]>(`${path}/readers`, { everyMs: READERS_MS }).value;
   const transactionPath = record?.batch.isTransactional === true ? `${path}/transaction` : null;
   const transaction = useAnswer<RecordTransaction | null>(transactionPath, { everyMs: READERS_MS }).value ?? undefined;
-  const isSending = useSignal(false);
+  const dialog = useDialog<'edit'>();
   const close = (): void => {
     // A row with the focus would keep the list from moving.
     if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
     go(`/${search}`);
   };
-  const edit = (): void => {
-    isSending.value = true;
-  };
+  const edit = dialog.opener('edit');
   const addressOf = (other: number | null | undefined): string | undefined =>
     other == null ? undefined : to('topics', topic, partition, other) + search;
   const previous = addressOf(record?.previousOffset);
@@ -82,14 +80,8 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
       </header>
       {problem !== undefined && <p class="problem">{problem}</p>}
       {record !== undefined && <Description record={record} readers={readers} transaction={transaction} edit={edit} />}
-      {isSending.value && record !== undefined && (
-        <RecordForm
-          topic={topic}
-          original={record}
-          onClose={() => {
-            isSending.value = false;
-          }}
-        />
+      {dialog.name === 'edit' && record !== undefined && (
+        <RecordForm topic={topic} original={record} onClose={dialog.close} />
       )}
     </article>
   );

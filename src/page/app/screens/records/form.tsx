@@ -1,10 +1,10 @@
-import { type Signal, signal, useSignal } from '@preact/signals';
+import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { messageOf } from '../../../../base/errors.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Content, NewContent, NewRecord, RecordDetail, RecordPlace } from '../../../api.ts';
 import { Dialog } from '../../parts/basics.tsx';
+import { into, useAction } from '../../parts/hooks.ts';
 import { go, to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
 
@@ -132,17 +132,15 @@ function recordOf(fields: Fields, original: RecordDetail | null, newest: TopicSc
 /** Writes a record: a new one, or a changed copy. */
 export function RecordForm({ topic, original, onClose }: RecordFormProps): JSX.Element {
   const fields = useFields(topic, original);
-  const problem = useSignal<string | undefined>(undefined);
-  const isSending = useSignal(false);
+  const { run, problem, isBusy } = useAction();
   const name = fields.topic.value.trim();
   const schemas = useAnswer(name === '' ? null : name, { load: () => schemasOf(name), afterMs: TYPING_MS });
   // The dialog would give the focus to its first button.
   useEffect(() => document.getElementById('record-Value')?.focus(), []);
-  const send = async (event: Event): Promise<void> => {
+  const send = (event: Event): void => {
     event.preventDefault();
-    if (isSending.value) return;
-    isSending.value = true;
-    try {
+    if (isBusy) return;
+    void run(async () => {
       // A person can be faster than the answer for the topic. When there is none, the form says so.
       const isKnown = schemas.value?.topic === name || schemas.problem !== undefined;
       const newest = isKnown ? schemas.value : await schemasOf(name);
@@ -150,10 +148,7 @@ export function RecordForm({ topic, original, onClose }: RecordFormProps): JSX.E
       if (original === null) unsent = undefined;
       onClose();
       go(to('topics', written.topic, written.partition, written.offset) + location.search);
-    } catch (error) {
-      problem.value = messageOf(error);
-      isSending.value = false;
-    }
+    });
   };
   return (
     <Dialog title={original === null ? 'Write a record' : 'Edit and send again'} onClose={onClose}>
@@ -161,7 +156,7 @@ export function RecordForm({ topic, original, onClose }: RecordFormProps): JSX.E
         class="form"
         onSubmit={send}
         onKeyDown={(event) => {
-          if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) void send(event);
+          if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) send(event);
         }}
       >
         <PlaceFields fields={fields} />
@@ -185,13 +180,13 @@ export function RecordForm({ topic, original, onClose }: RecordFormProps): JSX.E
           </p>
         )}
         <Headers headers={fields.headers} />
-        {problem.value !== undefined && (
+        {problem !== '' && (
           <p class="problem" role="alert">
-            {problem.value}
+            {problem}
           </p>
         )}
         <div class="tools">
-          <button type="submit" class="main" disabled={isSending.value}>
+          <button type="submit" class="main" disabled={isBusy}>
             Send
           </button>
           <span class="faint">or Ctrl+Enter</span>
@@ -206,13 +201,7 @@ function PlaceFields({ fields }: { readonly fields: Fields }): JSX.Element {
     <div class="columns">
       <label>
         Topic
-        <input
-          required
-          value={fields.topic.value}
-          onInput={({ currentTarget }) => {
-            fields.topic.value = currentTarget.value;
-          }}
-        />
+        <input required value={fields.topic.value} onInput={into(fields.topic)} />
       </label>
       <label>
         Partition
@@ -221,9 +210,7 @@ function PlaceFields({ fields }: { readonly fields: Fields }): JSX.Element {
           min={0}
           placeholder="by key"
           value={fields.partition.value}
-          onInput={({ currentTarget }) => {
-            fields.partition.value = currentTarget.value;
-          }}
+          onInput={into(fields.partition)}
         />
       </label>
     </div>

@@ -6,6 +6,7 @@ import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Hello, RecordSummary } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
 import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
 import { go, parts, query, setQuery, to } from '../../route.ts';
 import { time } from '../../times.ts';
@@ -35,14 +36,12 @@ export function Records({ hello }: { readonly hello: Hello }): JSX.Element {
   const [, topic, partition, offset] = parts.value;
   const isOpen = topic !== undefined && partition !== undefined && offset !== undefined;
   const isInList = useSignal(false);
-  const isWriting = useSignal(false);
+  const dialog = useDialog<'write'>();
   const generation = useSignal(0);
   const text = query.value.get('q') ?? '';
   const { list, connection } = useRecords(text, isOpen || isInList.value);
 
-  const write = (): void => {
-    isWriting.value = true;
-  };
+  const write = dialog.opener('write');
   const showNewest = (): void => {
     list.showWaiting();
     // A new list is at its top and has no selection.
@@ -77,13 +76,11 @@ export function Records({ hello }: { readonly hello: Hello }): JSX.Element {
         />
         {isOpen && <RecordDetails topic={topic} partition={partition} offset={offset} search={searchPart()} />}
       </div>
-      {isWriting.value && (
+      {dialog.name === 'write' && (
         <RecordForm
           topic={/(?:^|\s)topic:([\w.-]+)/.exec(text)?.[1] ?? list.records.value[0]?.topic ?? ''}
           original={null}
-          onClose={() => {
-            isWriting.value = false;
-          }}
+          onClose={dialog.close}
         />
       )}
     </>

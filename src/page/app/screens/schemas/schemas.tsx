@@ -1,22 +1,12 @@
 import type { JSX } from 'preact';
 import { counted } from '../../../../base/text/counts.ts';
 import type { Hello } from '../../../api.ts';
-import { Command, Failed, Search } from '../../parts/basics.tsx';
+import { Command, Failed } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
-import { parts, query, setQuery, to } from '../../route.ts';
+import { Filter } from '../../parts/query-controls.tsx';
+import { parts, query, to } from '../../route.ts';
 import { useAnswer } from '../../server.ts';
-import { Subject, topicOf, useTopics } from './subject.tsx';
-
-/** A version of a subject, as the registry returns it. */
-export interface SchemaVersion {
-  readonly subject: string;
-  readonly version: number;
-  readonly id: number;
-  /** Missing for Avro. */
-  readonly schemaType?: string;
-  readonly schema: string;
-  readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
-}
+import { formatName, type SchemaVersion, Subject, topicOf, useTopics } from './subject.tsx';
 
 /** The subjects of the schema registry, or one of them. */
 export function Schemas({ hello }: { readonly hello: Hello }): JSX.Element {
@@ -45,7 +35,7 @@ function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
   return (
     <>
       <div class="tools">
-        <Search label="Find a subject, or a field in a schema" value={text} onInput={(value) => setQuery('q', value)} />
+        <Filter label="Find a subject, or a field in a schema" />
         <span class="faint">{counted(latest.length, 'subject')}</span>
       </div>
       <List
@@ -74,10 +64,6 @@ function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
       />
     </>
   );
-}
-
-export function formatName(schemaType = 'AVRO'): string {
-  return { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }[schemaType] ?? schemaType;
 }
 
 function NoSchemas(): JSX.Element {

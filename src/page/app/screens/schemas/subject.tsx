@@ -2,10 +2,10 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { messageOf } from '../../../../base/errors.ts';
 import { Dialog, Failed } from '../../parts/basics.tsx';
+import { useAction, useDialog } from '../../parts/hooks.ts';
 import { go, query, to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
 import { differenceOf, indented, reasonsIn } from './schema-text.ts';
-import { formatName, type SchemaVersion } from './schemas.tsx';
 
 const MAX_VERSIONS = 50;
 /** The levels of compatibility, with their meaning for a person who changes a schema. */
@@ -18,6 +18,21 @@ const LEVELS: Readonly<Record<string, string>> = {
   FULL_TRANSITIVE: 'both ways with all versions',
   NONE: 'anything goes',
 };
+
+/** A version of a subject, as the registry returns it. */
+export interface SchemaVersion {
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+  /** Missing for Avro. */
+  readonly schemaType?: string;
+  readonly schema: string;
+  readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+}
+
+export function formatName(schemaType = 'AVRO'): string {
+  return { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }[schemaType] ?? schemaType;
+}
 
 /** The names of all topics; empty until they are known. */
 export function useTopics(): readonly string[] {
@@ -40,8 +55,7 @@ async function versionsAt(path: string): Promise<readonly SchemaVersion[]> {
 /** One subject: its versions, the difference to an earlier one, its rules, and a form for the next version. */
 export function Subject({ name, canChange }: { readonly name: string; readonly canChange: boolean }): JSX.Element {
   const changes = useSignal(0);
-  const isEditing = useSignal(false);
-  const isDeleting = useSignal(false);
+  const dialog = useDialog<'version' | 'delete'>();
   const path = `/subjects/${encodeURIComponent(name)}`;
   const { value: all, problem } = useAnswer(`${path} ${changes.value}`, {
     load: () => versionsAt(path),
@@ -63,10 +77,10 @@ export function Subject({ name, canChange }: { readonly name: string; readonly c
         <span class="space" />
         {canChange && (
           <>
-            <button type="button" class="main" onClick={() => (isEditing.value = true)}>
+            <button type="button" class="main" onClick={dialog.opener('version')}>
               New version
             </button>
-            <button type="button" class="danger" onClick={() => (isDeleting.value = true)}>
+            <button type="button" class="danger" onClick={dialog.opener('delete')}>
               Delete
             </button>
           </>
@@ -96,18 +110,18 @@ export function Subject({ name, canChange }: { readonly name: string; readonly c
           ))}
         </p>
       )}
-      {isEditing.value && (
+      {dialog.name === 'version' && (
         <NewVersion
           newest={all.at(-1) ?? shown}
-          onClose={() => (isEditing.value = false)}
+          onClose={dialog.close}
           onDone={() => {
-            isEditing.value = false;
+            dialog.close();
             go(to('schema-registry', name), true);
             changes.value++;
           }}
         />
       )}
-      {isDeleting.value && <Deletion name={name} path={path} onClose={() => (isDeleting.value = false)} />}
+      {dialog.name === 'delete' && <Deletion name={name} path={path} onClose={dialog.close} />}
     </>
   );
 }
@@ -139,7 +153,7 @@ async function levelAt(path: string): Promise<string> {
 /** The level of compatibility: one of the subject's own, or the one for all subjects. */
 function Rule({ path }: { readonly path: string }): JSX.Element | null {
   const changes = useSignal(0);
-  const problem = useSignal('');
+  const { run, problem } = useAction();
   const levels = useAnswer(`${path} ${changes.value}`, {
     load: async () => {
       // A subject without a level of its own has no config.
@@ -151,13 +165,7 @@ function Rule({ path }: { readonly path: string }): JSX.Element | null {
   if (levels === undefined) return null;
   const { own, global } = levels;
   const change = async (next: string): Promise<void> => {
-    try {
-      if (next === '') await request('DELETE', path);
-      else await request('PUT', path, { compatibility: next });
-      problem.value = '';
-    } catch (error) {
-      problem.value = messageOf(error);
-    }
+    await run(() => (next === '' ? request('DELETE', path) : request('PUT', path, { compatibility: next })));
     changes.value++;
   };
   return (
@@ -174,7 +182,7 @@ function Rule({ path }: { readonly path: string }): JSX.Element | null {
         </select>
       </label>
       <span class="faint">{LEVELS[own || global]}</span>
-      {problem.value !== '' && <span class="problem">{problem.value}</span>}
+      {problem !== '' && <span class="problem">{problem}</span>}
     </div>
   );
 }
@@ -245,22 +253,15 @@ function NewVersion(props: {
 }
 
 function Deletion(props: { readonly name: string; readonly path: string; readonly onClose: () => void }): JSX.Element {
-  const problem = useSignal('');
-  const remove = async (): Promise<void> => {
-    try {
-      await request('DELETE', props.path);
-      go(to('schema-registry'));
-    } catch (error) {
-      problem.value = messageOf(error);
-    }
-  };
+  const { run, problem } = useAction();
+  const remove = () => run(() => request('DELETE', props.path).then(() => go(to('schema-registry'))));
   return (
     <Dialog title={`Delete ${props.name}`} onClose={props.onClose}>
       <p>
         Serializers cannot find the subject any more. Records that were written with it can still be read, because its
         schemas keep their ids.
       </p>
-      {problem.value !== '' && <p class="problem">{problem.value}</p>}
+      {problem !== '' && <p class="problem">{problem}</p>}
       <div class="tools">
         <button type="button" class="danger" onClick={remove}>
           Delete the subject

@@ -1,10 +1,10 @@
-import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { parseDuration } from '../../../../base/text/durations.ts';
 import { parseSize } from '../../../../base/text/sizes.ts';
 import type { TopicConfig, TopicDetail } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { TableHead, useFirst } from '../../parts/table.tsx';
+import { useAction, useDialog } from '../../parts/hooks.ts';
+import { TablePanel } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
 import { request } from '../../server.ts';
 
@@ -13,54 +13,36 @@ const FIRST_CONFIGS = 8;
 
 /** The configs of a topic, with what they mean. A click changes one. */
 export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element {
-  const changed = useSignal<string | undefined>(undefined);
+  const dialog = useDialog();
   const setCount = topic.configs.filter(({ isSet }) => isSet).length;
-  const { shown, more } = useFirst(topic.configs, FIRST_CONFIGS + setCount, 'configs');
-  const config = topic.configs.find(({ name }) => name === changed.value);
+  const config = topic.configs.find(({ name }) => name === dialog.name);
   if (topic.configs.length === 0)
     return <p class="faint">The configs need the permission DescribeConfigs on this topic.</p>;
   return (
-    <section class="panel">
-      <table class="table">
-        <TableHead columns={['Config', 'Value', ['Meaning', 'wide']]} />
-        <tbody>
-          {shown.map((entry) => (
-            <tr key={entry.name}>
-              <td>
-                <button
-                  type="button"
-                  class="plain"
-                  title="Change"
-                  onClick={() => {
-                    changed.value = entry.name;
-                  }}
-                >
-                  {entry.name}
-                </button>
-              </td>
-              <td>
-                {entry.isSet ? <strong>{entry.value}</strong> : entry.value}{' '}
-                <span class="faint">
-                  {entry.readable}
-                  {entry.isSet && ` (default: ${entry.defaultValue ?? 'none'})`}
-                </span>
-              </td>
-              <td class="faint wide">{entry.documentation}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      {more}
-      {config !== undefined && (
-        <ConfigDialog
-          config={config}
-          topic={topic.name}
-          onClose={() => {
-            changed.value = undefined;
-          }}
-        />
+    <TablePanel
+      columns={['Config', 'Value', ['Meaning', 'wide']]}
+      items={topic.configs}
+      first={[FIRST_CONFIGS + setCount, 'configs']}
+      row={(entry) => (
+        <tr key={entry.name}>
+          <td>
+            <button type="button" class="plain" title="Change" onClick={dialog.opener(entry.name)}>
+              {entry.name}
+            </button>
+          </td>
+          <td>
+            {entry.isSet ? <strong>{entry.value}</strong> : entry.value}{' '}
+            <span class="faint">
+              {entry.readable}
+              {entry.isSet && ` (default: ${entry.defaultValue ?? 'none'})`}
+            </span>
+          </td>
+          <td class="faint wide">{entry.documentation}</td>
+        </tr>
       )}
-    </section>
+    >
+      {config !== undefined && <ConfigDialog config={config} topic={topic.name} onClose={dialog.close} />}
+    </TablePanel>
   );
 }
 
@@ -78,14 +60,9 @@ function ConfigDialog(props: {
 }): JSX.Element {
   const { config, topic, onClose } = props;
   const { name, value, defaultValue, isSet, documentation } = config;
-  const problem = useSignal('');
+  const { run, problem } = useAction();
   const change = (next: string | null): Promise<void> =>
     request('PUT', `/_${to('topics', topic)}/configs`, { [name]: next });
-  const reset = (): void => {
-    change(null).then(onClose, (error: Error) => {
-      problem.value = error.message;
-    });
-  };
   return (
     <FormDialog
       title={name}
@@ -100,12 +77,12 @@ function ConfigDialog(props: {
       </label>
       {isSet && (
         <p>
-          <button type="button" onClick={reset}>
+          <button type="button" onClick={() => run(() => change(null).then(onClose))}>
             Back to the default, {defaultValue ?? 'none'}
           </button>
         </p>
       )}
-      {problem.value !== '' && <p class="problem">{problem.value}</p>}
+      {problem !== '' && <p class="problem">{problem}</p>}
     </FormDialog>
   );
 }

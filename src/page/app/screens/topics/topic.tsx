@@ -1,40 +1,36 @@
-import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { count, counted } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
-import type { TopicDetail, TopicPartitionDetail } from '../../../api.ts';
-import { Lost } from '../../parts/basics.tsx';
+import type { TopicDetail, TopicPartitionDetail, TopicSummary } from '../../../api.ts';
+import { Links, Lost, Missing } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { ReplicaCells, TableHead, useFirst } from '../../parts/table.tsx';
+import { useDialog } from '../../parts/hooks.ts';
+import { ReplicaCells, TablePanel } from '../../parts/table.tsx';
 import { go, to } from '../../route.ts';
-import { request, useLive } from '../../server.ts';
+import { request, useLatest } from '../../server.ts';
 import { Configs } from './configs.tsx';
-import { trouble } from './topics.tsx';
 
 const FIRST_PARTITIONS = 50;
 
+/** The numbers of partitions without a leader or out of sync; empty when there are none. */
+export function partitionProblems({ offline, underReplicated }: TopicSummary): string {
+  return [
+    offline > 0 ? `${count(offline)} without a leader` : '',
+    underReplicated > 0 ? `${count(underReplicated)} out of sync` : '',
+  ]
+    .filter((text) => text !== '')
+    .join(', ');
+}
+
 /** One topic: its partitions, its configs, and all that can be done with it. */
 export function Topic({ name }: { readonly name: string }): JSX.Element {
-  const topic = useSignal<TopicDetail | null | undefined>(undefined);
-  const connection = useLive<{ topic: TopicDetail | null }>(`/_${to('topics', name)}/live`, {
-    topic: (detail) => {
-      topic.value = detail;
-    },
-  });
-  const detail = topic.value;
+  const { latest: detail, connection } = useLatest<TopicDetail | null>(`/_${to('topics', name)}/live`, 'topic');
   if (detail === null) {
-    return (
-      <div class="empty">
-        <h1>There is no topic {name}</h1>
-        <p>
-          It was deleted, or never created. <a href="/topics">All topics</a>
-        </p>
-      </div>
-    );
+    return <Missing title={`There is no topic ${name}`} reason="It was deleted, or never created." screen="topics" />;
   }
   return (
     <>
-      <Lost connection={connection.value} />
+      <Lost connection={connection} />
       <div class="tools">
         <h1>{name}</h1>
         <span class="space" />
@@ -57,18 +53,13 @@ function Facts({ topic }: { readonly topic: TopicDetail }): JSX.Element {
     topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes),
     topic.recordsPerSecond > 0 ? `${count(topic.recordsPerSecond)} new per second` : '',
   ];
-  const problem = trouble(topic);
+  const problem = partitionProblems(topic);
   return (
     <section class="panel">
       <p>
         {facts.filter((fact) => fact !== '').join(', ')}.{' '}
         {topic.groups.length === 0 ? 'No group reads this topic.' : 'Read by '}
-        {topic.groups.map((group, i) => (
-          <span key={group}>
-            {i > 0 && ', '}
-            <a href={to('groups', group)}>{group}</a>
-          </span>
-        ))}
+        <Links screen="groups" names={topic.groups} />
       </p>
       {problem !== '' && <p class="problem">Partitions with trouble: {problem}.</p>}
       {topic.cleanup.map((sentence) => (
@@ -83,23 +74,18 @@ function Facts({ topic }: { readonly topic: TopicDetail }): JSX.Element {
 type DialogName = 'partitions' | 'empty' | 'delete';
 
 function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
-  const dialog = useSignal<DialogName | undefined>(undefined);
+  const dialog = useDialog<DialogName>();
   const path = `/_${to('topics', topic.name)}`;
   const open = (name: DialogName, label: string, style = ''): JSX.Element => (
-    <button
-      type="button"
-      class={style}
-      onClick={() => {
-        dialog.value = name;
-      }}
-    >
+    <button type="button" class={style} onClick={dialog.opener(name)}>
       {label}
     </button>
   );
-  const onClose = (): void => {
-    dialog.value = undefined;
+  const danger = {
+    isDangerous: true,
+    confirmation: topic.recordCount > 0 ? topic.name : undefined,
+    onClose: dialog.close,
   };
-  const danger = { isDangerous: true, confirmation: topic.recordCount > 0 ? topic.name : undefined, onClose };
   const loss =
     topic.recordCount === 0 ? 'It holds no records.' : `Its ${counted(topic.recordCount, 'record')} will be lost.`;
   return (
@@ -110,11 +96,11 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
       {open('partitions', 'Add partitions')}
       {open('empty', 'Empty')}
       {open('delete', 'Delete', 'danger')}
-      {dialog.value === 'partitions' && (
+      {dialog.name === 'partitions' && (
         <FormDialog
           title={`Add partitions to ${topic.name}`}
           action="Add"
-          onClose={onClose}
+          onClose={dialog.close}
           onSubmit={(fields) => request('POST', `${path}/partitions`, { count: Number(fields.get('count')) })}
         >
           <label>
@@ -132,7 +118,7 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
           </p>
         </FormDialog>
       )}
-      {dialog.value === 'empty' && (
+      {dialog.name === 'empty' && (
         <FormDialog
           title={`Empty ${topic.name}`}
           action="Delete all records"
@@ -142,7 +128,7 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
           <p>{loss} The topic stays, with its configs.</p>
         </FormDialog>
       )}
-      {dialog.value === 'delete' && (
+      {dialog.name === 'delete' && (
         <FormDialog
           title={`Delete ${topic.name}`}
           action="Delete the topic"
@@ -160,36 +146,30 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
 }
 
 function Partitions({ partitions }: { readonly partitions: readonly TopicPartitionDetail[] }): JSX.Element {
-  const { shown, more } = useFirst(partitions, FIRST_PARTITIONS, 'partitions');
   return (
-    <section class="panel">
-      <table class="table">
-        <TableHead
-          columns={[
-            'Partition',
-            'Leader',
-            'In sync',
-            'Out of sync',
-            ['First offset', 'number wide'],
-            ['End offset', 'number wide'],
-            ['Records', 'number'],
-            ['Size', 'number wide'],
-          ]}
-        />
-        <tbody>
-          {shown.map(({ partition, leader, replicas, isr, startOffset, endOffset, sizeBytes }) => (
-            <tr key={partition}>
-              <td>{partition}</td>
-              <ReplicaCells leader={leader} replicas={replicas} isr={isr} />
-              <td class="number wide">{count(startOffset)}</td>
-              <td class="number wide">{count(endOffset)}</td>
-              <td class="number">{count(endOffset - startOffset)}</td>
-              <td class="number wide">{sizeBytes === null ? '' : sizeText(sizeBytes)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      {more}
-    </section>
+    <TablePanel
+      columns={[
+        'Partition',
+        'Leader',
+        'In sync',
+        'Out of sync',
+        ['First offset', 'number wide'],
+        ['End offset', 'number wide'],
+        ['Records', 'number'],
+        ['Size', 'number wide'],
+      ]}
+      items={partitions}
+      first={[FIRST_PARTITIONS, 'partitions']}
+      row={({ partition, leader, replicas, isr, startOffset, endOffset, sizeBytes }) => (
+        <tr key={partition}>
+          <td>{partition}</td>
+          <ReplicaCells leader={leader} replicas={replicas} isr={isr} />
+          <td class="number wide">{count(startOffset)}</td>
+          <td class="number wide">{count(endOffset)}</td>
+          <td class="number">{count(endOffset - startOffset)}</td>
+          <td class="number wide">{sizeBytes === null ? '' : sizeText(sizeBytes)}</td>
+        </tr>
+      )}
+    />
   );
 }

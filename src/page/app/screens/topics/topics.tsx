@@ -4,12 +4,14 @@ import { count } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
-import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
+import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
+import { useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
-import { go, parts, query, setQuery, to } from '../../route.ts';
+import { Filter, filterText, SortBy, Switch } from '../../parts/query-controls.tsx';
+import { go, parts, query, to } from '../../route.ts';
 import { request, useLive } from '../../server.ts';
-import { Topic } from './topic.tsx';
+import { partitionProblems, Topic } from './topic.tsx';
 
 /** All topics, or one of them. */
 export function Topics({ hello }: { readonly hello: Hello }): JSX.Element {
@@ -41,7 +43,7 @@ function listed(
 
 function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
   const topics = useSignal<ReadonlyMap<string, TopicSummary> | undefined>(undefined);
-  const isCreating = useSignal(false);
+  const dialog = useDialog<'new'>();
   const connection = useLive<{ topics: TopicsEvent }>('/_/topics/live', {
     topics: (event) => {
       const next = new Map(event.isFirst ? [] : topics.value);
@@ -50,36 +52,19 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
       topics.value = next;
     },
   });
-  const create = (): void => {
-    isCreating.value = true;
-  };
-  useKeys([{ keys: 'n', does: 'a new topic', run: create }]);
-  const text = query.value.get('q') ?? '';
+  useKeys([{ keys: 'n', does: 'a new topic', run: dialog.opener('new') }]);
+  const text = filterText();
   const withInternal = query.value.has('internal');
   const sort = query.value.get('sort') ?? '';
   const known = topics.value;
-  const found = listed(known ?? new Map(), text.toLowerCase(), withInternal, sort);
-  const head = (name: string, label: string, style = 'number'): JSX.Element => (
-    <span class={style}>
-      <button type="button" class="plain" aria-pressed={sort === name} onClick={() => setQuery('sort', name)}>
-        {label}
-      </button>
-    </span>
-  );
+  const found = listed(known ?? new Map(), text, withInternal, sort);
   return (
     <>
       <Lost connection={connection.value} />
       <div class="tools">
-        <Search label="Find a topic" value={text} onInput={(value) => setQuery('q', value)} />
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={withInternal}
-            onChange={(event) => setQuery('internal', event.currentTarget.checked ? '1' : '')}
-          />
-          Internal topics
-        </label>
-        <button type="button" onClick={create}>
+        <Filter label="Find a topic" />
+        <Switch name="internal" label="Internal topics" />
+        <button type="button" onClick={dialog.opener('new')}>
           New topic
         </button>
       </div>
@@ -91,24 +76,18 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
         columns="var(--topic-columns)"
         head={
           <>
-            {head('', 'Topic', '')}
-            {head('partitions', 'Partitions', 'number wide')}
-            {head('records', 'Records')}
-            {head('size', 'Size')}
-            {head('speed', 'Per second', 'number wide')}
+            <SortBy name="" label="Topic" />
+            <SortBy name="partitions" label="Partitions" class="number wide" />
+            <SortBy name="records" label="Records" class="number" />
+            <SortBy name="size" label="Size" class="number" />
+            <SortBy name="speed" label="Per second" class="number wide" />
             <span class="wide">Read by</span>
           </>
         }
         row={topicCells}
         empty={known === undefined ? <Loading /> : <NoTopics hello={hello} isEmpty={text === ''} />}
       />
-      {isCreating.value && (
-        <NewTopicDialog
-          onClose={() => {
-            isCreating.value = false;
-          }}
-        />
-      )}
+      {dialog.name === 'new' && <NewTopicDialog onClose={dialog.close} />}
     </>
   );
 }
@@ -116,8 +95,8 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
 function topicCells(topic: TopicSummary): JSX.Element {
   return (
     <>
-      <span title={`${topic.name} ${trouble(topic)}`}>
-        {topic.name} <span class="problem">{trouble(topic)}</span>
+      <span title={`${topic.name} ${partitionProblems(topic)}`}>
+        {topic.name} <span class="problem">{partitionProblems(topic)}</span>
       </span>
       <span class="number wide">{count(topic.partitionCount)}</span>
       <span class="number">{count(topic.recordCount)}</span>
@@ -128,16 +107,6 @@ function topicCells(topic: TopicSummary): JSX.Element {
       </span>
     </>
   );
-}
-
-/** The numbers of partitions with trouble; empty when there are none. */
-export function trouble({ offline, underReplicated }: TopicSummary): string {
-  return [
-    offline > 0 ? `${count(offline)} without a leader` : '',
-    underReplicated > 0 ? `${count(underReplicated)} out of sync` : '',
-  ]
-    .filter((text) => text !== '')
-    .join(', ');
 }
 
 function NoTopics({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
