@@ -1,9 +1,9 @@
-import { OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
 import { type DescribedGroup, describeGroups, type GroupFacts, withOffsets } from '../inspect/groups.ts';
 import { withLags } from '../inspect/lag.ts';
-import { type LogOffsets, offsetsAt, readLogOffsets, type TopicFacts } from '../inspect/topics.ts';
+import { type LogOffsets, readLogOffsets, type TopicFacts } from '../inspect/topics.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import { collectShareConfigs } from './collect-share-configs.ts';
 import type { ExaminedGroup } from './facts.ts';
@@ -86,7 +86,7 @@ async function collectLogs(
   for (const part of inParts(askable, PARTITIONS_AT_ONCE)) {
     for (const [name, log] of succeeded(await readLogOffsets(client, part, { timeoutMs }))) logs.set(name, log);
     // The end comes before the stable end. Otherwise records that arrive meanwhile would look like an open transaction.
-    const stableEnds = await offsetsAt(client, part, OffsetSpec.LATEST, { timeoutMs, readCommitted: true });
+    const stableEnds = await listOffsetsAt(client, part, OffsetSpec.LATEST, { timeoutMs, readCommitted: true });
     for (const [name, { offset }] of succeeded(stableEnds)) {
       if (offset < (logs.get(name)?.endOffset ?? offset)) heldNames.add(name);
     }
@@ -97,7 +97,7 @@ async function collectLogs(
 /** The time of the newest record in the topics of a group. */
 export async function newestRecordMs(client: KafkaClient, { partitions }: GroupFacts): Promise<number | undefined> {
   const withLogs = partitions.filter(({ log }) => log !== undefined).slice(0, PARTITIONS_AT_ONCE);
-  const found = succeeded(await offsetsAt(client, withLogs, OffsetSpec.MAX_TIMESTAMP, { timeoutMs: QUESTION_MS }));
+  const found = succeeded(await listOffsetsAt(client, withLogs, OffsetSpec.MAX_TIMESTAMP, { timeoutMs: QUESTION_MS }));
   const newest = Math.max(...[...found.values()].map(({ timestamp }) => timestamp));
   return newest > 0 ? newest : undefined;
 }

@@ -119,7 +119,7 @@ const HURRIED_GROUPS_MS = 2000;
 
 export interface DoctorOptions {
   readonly terminal: Terminal;
-  /** The things that only a broker knows, when the doctor works inside one. */
+  /** The facts that only a broker knows, when the doctor works inside one. */
   readonly inside?: InsideFacts | undefined;
 }
 

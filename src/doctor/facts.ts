@@ -80,17 +80,17 @@ export interface ExaminedGroup extends GroupFacts {
   readonly newestRecordMs?: number | undefined;
 }
 
-/** The way of a group since an earlier look. */
+/** The progress of a group since an earlier look. */
 export interface ProgressFacts {
   /** The time since the group was first seen with its present committed offsets. */
-  readonly standingMs: number;
+  readonly stalledMs: number;
   /** The time between the two looks, and what happened in it. */
   readonly elapsedMs: number;
   readonly committedRecords: number;
   readonly newRecords: number;
 }
 
-/** The things that only a broker itself knows. */
+/** The facts that only a broker itself knows. */
 export interface InsideFacts {
   readonly nodeId: number;
   /** All topics. A broker has them in its memory; the answer to a client would take it a while. */
@@ -112,15 +112,15 @@ export interface InsideFacts {
   deliveries(groupId: string): readonly PartitionDeliveries[];
 }
 
-/** The things that the launcher of a cluster knows. */
+/** The state of the node processes, which only the launcher of a cluster knows. */
 export interface ProcessFacts {
   /** The nodes that cannot take part: their processes are stopped or frozen, or they are cut off. */
-  readonly absent: ReadonlySet<number>;
+  readonly unavailable: ReadonlySet<number>;
   /** The command that brings nodes back; null when all of them take part. */
-  wayBack(ids: readonly number[]): string | null;
+  recoveryCommand(ids: readonly number[]): string | null;
 }
 
-/** How often a client was lost by its group, and when last. */
+/** The number of times that a group has lost a client, and the last time. */
 export interface LossFacts {
   readonly count: number;
   readonly lastMs: number;

@@ -15,9 +15,9 @@ interface Memory {
   readonly start: Look;
   readonly committed: number;
   /** The time at which these committed offsets were first seen, while records waited. */
-  readonly standsSinceMs: number;
+  readonly stalledSinceMs: number;
   /** The records between the last two starts. */
-  readonly pace: Omit<ProgressFacts, 'standingMs'> | undefined;
+  readonly pace: Omit<ProgressFacts, 'stalledMs'> | undefined;
 }
 
 const MAX_GROUPS = 1000;
@@ -35,21 +35,17 @@ export class GroupProgress {
     if (members.length === 0 || !isWaiting) return undefined;
     const committed = sumOf(group, (partition) => partition.committed ?? 0);
     const end = sumOf(group, ({ log }) => log?.endOffset ?? 0);
-    const standsSinceMs = last?.committed === committed ? last.standsSinceMs : nowMs;
+    const stalledSinceMs = last?.committed === committed ? last.stalledSinceMs : nowMs;
     let { start = { atMs: nowMs, committed, end }, pace } = last ?? {};
     const elapsedMs = nowMs - start.atMs;
     if (elapsedMs >= MIN_PAUSE_MS) {
       pace = { elapsedMs, committedRecords: committed - start.committed, newRecords: end - start.end };
       start = { atMs: nowMs, committed, end };
     }
-    this.#groups.set(groupId, { start, committed, standsSinceMs, pace });
-    if (this.#groups.size > MAX_GROUPS) {
-      for (const oldest of this.#groups.keys()) {
-        this.#groups.delete(oldest);
-        break;
-      }
-    }
-    return { elapsedMs: 0, committedRecords: 0, newRecords: 0, ...pace, standingMs: nowMs - standsSinceMs };
+    this.#groups.set(groupId, { start, committed, stalledSinceMs, pace });
+    const [oldest] = this.#groups.keys();
+    if (this.#groups.size > MAX_GROUPS && oldest !== undefined) this.#groups.delete(oldest);
+    return { elapsedMs: 0, committedRecords: 0, newRecords: 0, ...pace, stalledMs: nowMs - stalledSinceMs };
   }
 }
 

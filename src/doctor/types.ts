@@ -4,7 +4,7 @@ export interface Finding {
   readonly rule: string;
   /** `problem`: something does not work. `warning`: it will not work later, or not as expected. `note`: all is well, but it helps to know. */
   readonly severity: 'problem' | 'warning' | 'note';
-  /** The things that the finding is about. The page links to them and shows the finding beside them. */
+  /** The subjects of the finding. The page links to them and shows the finding beside them. */
   readonly about: {
     readonly topic?: string;
     readonly partition?: number;

@@ -76,16 +76,19 @@ export async function describeGroups(
   return results;
 }
 
+/** A group as far as `listGroups` describes it. Brokers before Kafka 3.8 do not tell the type. */
+export function listedGroup({ groupId, protocolType, groupState: state, ...listing }: GroupListing): DescribedGroup {
+  const groupType = listing.groupType.toLowerCase() || 'classic';
+  return { groupId, protocolType, state, groupType, partitionAssignor: '', members: [] };
+}
+
 /** Reads the groups that `listGroups` has found. A group that cannot be described has the state from the list. */
 export async function readListedGroups(
   client: KafkaClient,
   listings: readonly GroupListing[],
   options: CallOptions = {},
 ): Promise<GroupFacts[]> {
-  const listed = listings.map(({ groupId, protocolType, groupState: state, groupType }): DescribedGroup => {
-    const type = groupType.toLowerCase() || 'classic';
-    return { groupId, protocolType, state, groupType: type, partitionAssignor: '', members: [] };
-  });
+  const listed = listings.map(listedGroup);
   const idsOf = (type: RegExp) => listed.flatMap(({ groupId, groupType }) => (type.test(groupType) ? groupId : []));
   const results = await Promise.all([
     describeConsumerGroups(client, idsOf(/^(?!share$|streams$)/), options),

@@ -3,7 +3,7 @@ import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { type ListOffsetsOptions, listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import {
   type CallOptions,
   type KafkaClient,
@@ -82,26 +82,15 @@ export async function readTopics(
   return topics;
 }
 
-/** Looks up the same time or {@link OffsetSpec} in several partitions; results by `topic-partition`. */
-export function offsetsAt(
-  client: KafkaClient,
-  partitions: readonly TopicPartition[],
-  timestamp: number,
-  options?: Parameters<typeof listOffsets>[2],
-) {
-  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
-  return listOffsets(client, queries, options);
-}
-
 /** The start and the end of partitions, by `topic-partition`. A partition without a leader takes the whole time limit. */
 export async function readLogOffsets(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
-  options?: Parameters<typeof listOffsets>[2],
+  options?: ListOffsetsOptions,
 ): Promise<Results<string, LogOffsets>> {
   const [starts, ends] = await Promise.all([
-    offsetsAt(client, partitions, OffsetSpec.EARLIEST, options),
-    offsetsAt(client, partitions, OffsetSpec.LATEST, options),
+    listOffsetsAt(client, partitions, OffsetSpec.EARLIEST, options),
+    listOffsetsAt(client, partitions, OffsetSpec.LATEST, options),
   ]);
   const logs: Results<string, LogOffsets> = new Map();
   for (const [name, end] of ends) {

@@ -4,7 +4,7 @@ import type { Slices } from '../base/slices.ts';
 import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
-import { listOffsets, OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { TopicPartition } from '../client/types.ts';
 import { nameText } from '../doctor/words.ts';
@@ -131,9 +131,8 @@ export class GroupMetrics {
   }
 
   async #askLeaders(partitions: readonly TopicPartition[]): Promise<void> {
-    const queries = partitions.map((partition) => ({ ...partition, timestamp: OffsetSpec.LATEST }));
     try {
-      const found = await listOffsets(await this.#context.admin(), queries);
+      const found = await listOffsetsAt(await this.#context.admin(), partitions, OffsetSpec.LATEST);
       const ends = new Map<string, number>();
       for (const [name, result] of found) if (!(result instanceof Error)) ends.set(name, result.offset);
       this.#remoteEnds = ends;

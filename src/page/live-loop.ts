@@ -13,8 +13,6 @@ export class LiveLoop {
   readonly streams = new Set<EventStream>();
   readonly #context: PageContext;
   readonly #update: () => Promise<void>;
-  /** The text of the last event that each browser has got from {@link sendIfChanged}. */
-  readonly #sent = new WeakMap<EventStream, string>();
   #timer: Timer | undefined;
   #isUpdating = false;
   /** True when a browser came during an update. */
@@ -37,14 +35,6 @@ export class LiveLoop {
     });
     this.#timer?.cancel();
     void this.#run();
-  }
-
-  /** Sends an event to the browsers whose last one was different. */
-  sendIfChanged(event: string, data: unknown): void {
-    const text = JSON.stringify(data);
-    for (const stream of this.streams) {
-      if (this.#sent.get(stream) !== text && stream.send(event, data)) this.#sent.set(stream, text);
-    }
   }
 
   async #run(): Promise<void> {
@@ -76,4 +66,16 @@ export class LiveLoop {
   #tell(event: 'lost' | 'back'): void {
     for (const stream of this.streams) stream.send(event, {});
   }
+}
+
+/** A loop for one event that has the whole state of a screen. A browser gets the event whenever it has changed. */
+export function liveEvent<T>(context: PageContext, name: string, read: () => T | Promise<T>): LiveLoop {
+  const sent = new WeakMap<EventStream, string>();
+  const loop = new LiveLoop(context, async () => {
+    const event = await read();
+    const text = JSON.stringify(event);
+    for (const stream of loop.streams)
+      if (sent.get(stream) !== text && stream.send(name, event)) sent.set(stream, text);
+  });
+  return loop;
 }

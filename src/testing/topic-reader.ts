@@ -1,10 +1,9 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
-import { OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { Fetcher } from '../client/consumer/fetcher.ts';
 import { allSucceeded } from '../client/results.ts';
 import { partitionName, type TopicPartition } from '../client/types.ts';
-import { offsetsAt } from '../inspect/topics.ts';
 import type { TopicDecoder } from '../registry/index.ts';
 import { ReadRecord, type StoredRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
@@ -113,7 +112,9 @@ export class TopicReader {
   }
 
   async #offsets(timestamp: number) {
-    return allSucceeded(await offsetsAt(this.#fetcher.client, this.#partitions, timestamp, { readCommitted: true }));
+    return allSucceeded(
+      await listOffsetsAt(this.#fetcher.client, this.#partitions, timestamp, { readCommitted: true }),
+    );
   }
 }
 

@@ -105,7 +105,7 @@ test('a client that asks for a topic with a misspelled name again and again', as
   ]);
 });
 
-test('a Streams application that asks for its internal topics before it creates them has no trouble', async () => {
+test('a Streams application that asks for its internal topics before it creates them has no problem', async () => {
   const { broker, log } = await startWithLog({ config: { 'auto.create.topics.enable': false } });
   const ask = async (clientId: string, name: string) => {
     const options = { clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING, retry: { retries: 0 } };

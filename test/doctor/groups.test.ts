@@ -1,4 +1,4 @@
-/** Goal: the doctor says in one sentence why a group does not advance. Each test makes the trouble with real consumers. */
+/** Goal: the doctor says in one sentence why a group does not advance. Each test makes the problem with real consumers. */
 import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';

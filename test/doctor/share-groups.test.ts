@@ -27,78 +27,78 @@ async function scene(groupConfigs: Record<string, string> = {}) {
   const heartbeat = (memberEpoch: number) =>
     answer(bootstrapServers, [76, 1, { groupId: 'jobs', memberId: 'a', memberEpoch, subscribedTopicNames: ['jobs'] }]);
   await until('the member has the topic', async () => JSON.stringify(await heartbeat(0)).includes(queue.topicId));
-  const troubles = async () => {
+  const problems = async () => {
     const { findings } = (await (await fetch(`${url}/_/doctor?now`)).json()) as Diagnosis;
     return findings.filter(({ severity }) => severity !== 'note');
   };
-  return { bootstrapServers, queue, member: await queue.member('a'), heartbeat, troubles };
+  return { bootstrapServers, queue, member: await queue.member('a'), heartbeat, problems };
 }
 
-test('unfinished records are a trouble only without members', async () => {
-  const { queue, member, heartbeat, troubles } = await scene();
+test('unfinished records are a problem only without members', async () => {
+  const { queue, member, heartbeat, problems } = await scene();
   await queue.produce([3]);
   await member.acquire();
   await member.acknowledge({}, [0, 2, AcknowledgeType.release, AcknowledgeType.accept, AcknowledgeType.release]);
-  expect(await troubles()).toEqual([]);
+  expect(await problems()).toEqual([]);
   await heartbeat(-1);
-  const { sentence } = await findingOf('group-without-members', troubles);
+  const { sentence } = await findingOf('group-without-members', problems);
   expect(sentence).toBe('Nobody reads for group jobs: its application does not run. 2 records wait for it.');
 });
 
 test('records wait for a stopped group that has not yet stored a start offset', async () => {
-  const { queue, heartbeat, troubles } = await scene();
+  const { queue, heartbeat, problems } = await scene();
   await heartbeat(-1);
   await queue.produce([3]);
   const sentence = 'Nobody reads for group jobs: its application does not run. 3 records wait for it.';
-  expect(await troubles()).toMatchObject([{ sentence }]);
+  expect(await problems()).toMatchObject([{ sentence }]);
 });
 
 test('a dead-letter topic with a forbidden name is reported after a letter was dropped', async () => {
-  const { queue, member, troubles } = await scene({ 'errors.deadletterqueue.topic.name': 'failed' });
+  const { queue, member, problems } = await scene({ 'errors.deadletterqueue.topic.name': 'failed' });
   await queue.createTopic('failed', { configs: [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }] });
   await queue.produce([1]);
   await member.acquire();
   await member.acknowledge({}, [0, 0, AcknowledgeType.reject]);
-  expect((await findingOf('dead-letters-refused', troubles)).sentence).toContain('does not start with "dlq."');
+  expect((await findingOf('dead-letters-refused', problems)).sentence).toContain('does not start with "dlq."');
 });
 
 test('the command of the doctor allows dead letters in a topic that exists', async () => {
-  const { queue, member, troubles } = await scene({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
+  const { queue, member, problems } = await scene({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
   await queue.createTopic('dlq.jobs', {});
   await queue.produce([1]);
   await member.acquire();
   await member.acknowledge({}, [0, 0, AcknowledgeType.reject]);
-  const { command } = await findingOf('dead-letters-dropped', troubles);
+  const { command } = await findingOf('dead-letters-dropped', problems);
   expect(await runCaptured(configs, command?.split(' configs ')[1]?.split(' ') ?? [])).toMatchObject({ code: 0 });
-  await expect.poll(troubles).toEqual([]);
+  await expect.poll(problems).toEqual([]);
 });
 
 test('a record that keeps coming back', async () => {
-  const { queue, member, troubles } = await scene();
+  const { queue, member, problems } = await scene();
   await queue.produce([1]);
   for (let delivery = 1; delivery <= 3; delivery++) {
-    expect(await troubles()).toEqual([]);
+    expect(await problems()).toEqual([]);
     await member.acquire();
     await member.acknowledge({}, [0, 0, AcknowledgeType.release]);
   }
-  const { sentence, command } = await findingOf('record-comes-back', troubles);
+  const { sentence, command } = await findingOf('record-comes-back', problems);
   expect(sentence).toMatch(/offset 0 of jobs-0 .* 3 of 5 times.* no dead-letter topic/);
   expect(command).toMatch(/ottla consume .* jobs --partition 0 --offset 0 --max 1$/);
 });
 
 test('dead letters are dropped until their topic is created', async () => {
-  const { queue, member, heartbeat, troubles } = await scene({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
+  const { queue, member, heartbeat, problems } = await scene({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
   await queue.produce([1]);
   await member.acquire();
   // The broker forgets the dropped letter when the last member has gone.
   await member.acknowledge({ shareSessionEpoch: -1 }, [0, 0, AcknowledgeType.reject]);
   await heartbeat(-1);
-  const { severity, sentence, command } = await findingOf('dead-letters-dropped', troubles);
+  const { severity, sentence, command } = await findingOf('dead-letters-dropped', problems);
   expect(severity).toBe('problem');
   expect(sentence).toContain('topic dlq.jobs does not exist');
   expect(command).toContain('--create --topic dlq.jobs --config errors.deadletterqueue.group.enable=true');
   await queue.createTopic('dlq.jobs', { configs: [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }] });
-  await expect.poll(troubles).toEqual([]);
+  await expect.poll(problems).toEqual([]);
 });
 
 test.each([

@@ -26,64 +26,64 @@ async function scene(...topics: TopicDefinition[]) {
       return taskNames(thread.owned.activeTasks).length === 4;
     });
   const { doctor, ...rest } = await call(bootstrapServers);
-  const troubles = async () => (await doctor.examine()).findings.filter(({ severity }) => severity !== 'note');
-  return { bootstrapServers, heartbeat, run, troubles, ...rest };
+  const problems = async () => (await doctor.examine()).findings.filter(({ severity }) => severity !== 'note');
+  return { bootstrapServers, heartbeat, run, problems, ...rest };
 }
 
-test('a healthy first start has no trouble, also before the first commit after 30 seconds', async () => {
-  const { heartbeat, run, troubles, skip } = await scene(LINES);
+test('a healthy first start has no problem, also before the first commit after 30 seconds', async () => {
+  const { heartbeat, run, problems, skip } = await scene(LINES);
   await heartbeat();
-  expect(await troubles()).toEqual([]);
+  expect(await problems()).toEqual([]);
   await run();
-  await troubles();
+  await problems();
   skip(12_000);
-  expect(await troubles()).toEqual([]);
+  expect(await problems()).toEqual([]);
   skip(30_000);
-  expect(await troubles()).toMatchObject([{ rule: 'nothing-committed' }]);
+  expect(await problems()).toMatchObject([{ rule: 'nothing-committed' }]);
 });
 
 test('a missing source topic', async () => {
-  const { heartbeat, troubles, bootstrapServers } = await scene();
+  const { heartbeat, problems, bootstrapServers } = await scene();
   await heartbeat();
   const command = `ottla topics --bootstrap-server ${bootstrapServers} --create --topic lines`;
-  expect(await troubles()).toMatchObject([{ rule: 'topic-missing', about: { group: 'wc', topic: 'lines' }, command }]);
+  expect(await problems()).toMatchObject([{ rule: 'topic-missing', about: { group: 'wc', topic: 'lines' }, command }]);
 });
 
 test.each([
   ['wc-counts-repartition', '--delete --topic wc-counts-repartition'],
   ['wc-counts-changelog', '--delete-all-internal-topics'],
 ])('%s has the wrong number of partitions', async (name, command) => {
-  const { heartbeat, troubles } = await scene(LINES, { name, partitions: 1 });
+  const { heartbeat, problems } = await scene(LINES, { name, partitions: 1 });
   await heartbeat();
-  const findings = await troubles();
+  const findings = await problems();
   expect(findings).toMatchObject([{ rule: 'streams-topic-mismatch', severity: 'problem', about: { topic: name } }]);
   expect(findings[0]?.sentence).toContain(`${name} has 1 partition and needs 2`);
   expect(findings[0]?.command).toContain(command);
 });
 
 test('a group that stays not ready without a visible reason', async () => {
-  const { heartbeat, troubles, skip } = await scene(LINES);
+  const { heartbeat, problems, skip } = await scene(LINES);
   await heartbeat();
-  await troubles();
+  await problems();
   skip(6000);
-  expect(await troubles()).toMatchObject([{ rule: 'streams-not-ready', severity: 'warning', command: null }]);
+  expect(await problems()).toMatchObject([{ rule: 'streams-not-ready', severity: 'warning', command: null }]);
 });
 
 test('a stopped application with waiting records', async () => {
-  const { client, heartbeat, run, troubles } = await scene(LINES);
+  const { client, heartbeat, run, problems } = await scene(LINES);
   await run();
   await heartbeat({ memberEpoch: -1 });
   const offsets = [0, 1].map((partition) => ({ topic: 'lines', partition, offset: 0 }));
   await alterConsumerGroupOffsets(client, 'wc', offsets);
   const sentence = 'Nobody reads for group wc: its application does not run. 4 records wait for it.';
-  expect(await troubles()).toMatchObject([{ rule: 'group-without-members', sentence }]);
+  expect(await problems()).toMatchObject([{ rule: 'group-without-members', sentence }]);
 });
 
 test('nobody is told to create the internal topic that a consumer subscribes to', async () => {
-  const { bootstrapServers, troubles } = await scene(LINES);
+  const { bootstrapServers, problems } = await scene(LINES);
   const member = { groupId: 'wc', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 5000, topicPartitions: [] };
   await untilAnswered(bootstrapServers, [68, 1, { ...member, subscribedTopicNames: ['wc-counts-repartition'] }]);
-  const findings = await troubles();
+  const findings = await problems();
   expect(findings).toMatchObject([{ rule: 'topic-missing', command: null }]);
   expect(findings[0]?.sentence).toContain('do not create it by hand');
 });

@@ -71,7 +71,7 @@ export function* missingLeader({ cluster, inside }: Facts): Generator<Finding> {
   const processes = inside?.processes();
   const needed = Math.floor(ids.length / 2) + 1;
   // Without the launcher, nobody knows which controllers run.
-  const present = ids.filter((id) => processes?.absent.has(id) === false);
+  const present = ids.filter((id) => processes?.unavailable.has(id) === false);
   const isCounted = processes !== undefined && present.length < needed;
   const most = ids.length === 0 ? 'more than half of its controllers' : `${needed} of its ${ids.length} controllers`;
   const reason = isCounted
@@ -83,7 +83,7 @@ export function* missingLeader({ cluster, inside }: Facts): Generator<Finding> {
     about: {},
     sentence: `No controller leads the cluster: ${reason}. Until then topics, leaders and configs cannot change, and what the cluster tells about itself may be old.`,
     evidence: isCounted ? [`missing: ${listed(ids.filter((id) => !present.includes(id)))}`] : [],
-    command: processes?.wayBack(ids) ?? null,
+    command: processes?.recoveryCommand(ids) ?? null,
   };
 }
 
@@ -115,7 +115,7 @@ export function* missingBrokers({ cluster, inside }: Facts): Generator<Finding> 
         `its address is ${address}`,
         ...(led.length + copies.length > 0 ? [names(led.length > 0 ? led : copies)] : []),
       ],
-      command: processes?.wayBack([id]) ?? null,
+      command: processes?.recoveryCommand([id]) ?? null,
     };
   }
 }

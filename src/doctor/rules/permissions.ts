@@ -25,7 +25,7 @@ const FIRST_LOOKS: ReadonlySet<string | undefined> = new Set([
 ]);
 /** `ottla ui` shows all that its user may describe. For some groups and topics, only a try can tell. */
 const UI_CLIENT_ID = 'ottla-ui';
-/** The name of the requests that read from the schema registry, in a problem. */
+/** The name under which a broker remembers a refused read from the schema registry. */
 export const SCHEMA_LOOKUP = 'a lookup of schemas';
 /** The first request of a serializer only reads. */
 export const SERIALIZER_ADVICE = 'A serializer that registers its schema also needs WRITE: add --operation Write.';

@@ -94,20 +94,20 @@ export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts):
   const progress = progressOf(group);
   if (progress === undefined || group.members.length === 0 || group.state === 'NotReady') return;
   if (lag === 0) {
-    yield* withoutCommits(group, progress.standingMs, terminal);
+    yield* withoutCommits(group, progress.stalledMs, terminal);
     return;
   }
-  const { standingMs, elapsedMs, committedRecords, newRecords } = progress;
+  const { stalledMs, elapsedMs, committedRecords, newRecords } = progress;
   const finding = { about: { group: group.groupId }, command: null };
   const name = nameText(group.groupId);
-  if (standingMs >= minPauseMs(group)) {
+  if (stalledMs >= minPauseMs(group)) {
     const { evidence, command } = nextRecordHint(group, terminal);
     yield {
       ...finding,
       command,
       rule: 'group-stands-still',
-      severity: standingMs > LONG_PAUSE_MS ? 'problem' : 'warning',
-      sentence: `Group ${name} has committed nothing for ${durationText(standingMs)}, although ${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')} for it. Its application is busy with a record, or it reads without committing.`,
+      severity: stalledMs > LONG_PAUSE_MS ? 'problem' : 'warning',
+      sentence: `Group ${name} has committed nothing for ${durationText(stalledMs)}, although ${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')} for it. Its application is busy with a record, or it reads without committing.`,
       evidence: [counted(group.members.length, 'member'), ...evidence],
     };
     return;
@@ -128,10 +128,10 @@ export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts):
 }
 
 /** A group that reads and never commits begins again after each restart. */
-function* withoutCommits(group: GroupFacts, standingMs: number, terminal: Terminal): Generator<Finding> {
+function* withoutCommits(group: GroupFacts, stalledMs: number, terminal: Terminal): Generator<Finding> {
   const { groupId, partitions } = group;
   const records = recordsWithoutCommit(group);
-  if (partitions.some(({ committed }) => committed !== null) || records === 0 || standingMs < minPauseMs(group)) return;
+  if (partitions.some(({ committed }) => committed !== null) || records === 0 || stalledMs < minPauseMs(group)) return;
   const { evidence, command } = nextRecordHint(group, terminal);
   yield {
     rule: 'nothing-committed',

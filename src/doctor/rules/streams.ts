@@ -69,7 +69,7 @@ export function* notReady(group: GroupFacts, facts: Facts): Generator<Finding> {
   for (const topic of causes) yield mismatch(groupId, topic, countOf, facts);
   if (causes.length > 0) return;
   // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
-  const isLasting = (facts.progressOf(group)?.standingMs ?? 0) >= MIN_PAUSE_MS;
+  const isLasting = (facts.progressOf(group)?.stalledMs ?? 0) >= MIN_PAUSE_MS;
   const reason = isLasting
     ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."
     : 'That is normal for some seconds at the first start, while the broker creates its internal topics.';

@@ -2,7 +2,7 @@ import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { type Answer, type EventStream, HttpError } from '../../http/answer.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
-import { LiveLoop } from '../live-loop.ts';
+import { LiveLoop, liveEvent } from '../live-loop.ts';
 import { findConnection, summariseClient, summariseClients } from './client-summaries.ts';
 import type { Wiretap } from './wiretap.ts';
 
@@ -27,7 +27,7 @@ export const clients: PagePart = (context) => {
       path: '/_/clients/live',
       handle: async () => {
         const loaded = await loadTap();
-        list ??= clientList(context, broker, loaded);
+        list ??= liveEvent<ClientsEvent>(context, 'clients', () => summariseClients(broker, loaded));
         return observing(loaded, (stream) => list?.add(stream));
       },
     },
@@ -59,13 +59,6 @@ function observing(tap: Wiretap, follow: (stream: EventStream) => void): Answer 
       follow(stream);
     },
   };
-}
-
-function clientList(context: PageContext, broker: BrokerView, tap: Wiretap): LiveLoop {
-  const loop = new LiveLoop(context, async () => {
-    loop.sendIfChanged('clients', summariseClients(broker, tap) satisfies ClientsEvent);
-  });
-  return loop;
 }
 
 function followClient(

@@ -15,8 +15,8 @@ export function processFacts(context: PageContext): ProcessFacts | undefined {
   const options = directory === defaultFolder('cluster', process.env) ? [] : ['--data-dir', directory];
   const line = (...words: string[]): string => shellLine(context.terminal.command, 'cluster', ...words, ...options);
   return {
-    absent: new Set(cluster.nodes.flatMap(({ id }) => (running.has(id) && !hindered.has(id) ? [] : id))),
-    wayBack(ids) {
+    unavailable: new Set(cluster.nodes.flatMap(({ id }) => (running.has(id) && !hindered.has(id) ? [] : id))),
+    recoveryCommand(ids) {
       const stopped = ids.filter((id) => !running.has(id));
       const paused = ids.filter((id) => hindered.get(id) === 'paused');
       const isCut = ids.some((id) => hindered.get(id) === 'cut off' && cluster.cutOffFrom(id).length > 0);

@@ -5,7 +5,7 @@ import { type Logs, withLags } from '../../inspect/lag.ts';
 import type { LogOffsets } from '../../inspect/topics.ts';
 import type { GroupsEvent, TimelineEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
-import { LiveLoop } from '../live-loop.ts';
+import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { registryDecoding } from '../records/schema-decoding.ts';
 import { readGroup } from './group-detail.ts';
@@ -71,7 +71,7 @@ async function presentOffsets(logs: ClusterLogs): Promise<Logs> {
 
 function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
   const rates = new CommitRates(() => context.clock.monotonicMs());
-  const loop = new LiveLoop(context, async () => {
+  return liveEvent<GroupsEvent>(context, 'groups', async () => {
     const found = await readGroups(await context.admin());
     const offsets = await presentOffsets(logs);
     const summaries = (await withLags(await context.admin(), found, offsets)).map((facts) =>
@@ -79,20 +79,17 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
     );
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-    loop.sendIfChanged('groups', { groups: summaries } satisfies GroupsEvent);
+    return { groups: summaries };
   });
-  return loop;
 }
 
 function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, stream: EventStream): void {
   const rates = new CommitRates(() => context.clock.monotonicMs());
   const timeline = context.broker === undefined ? undefined : new Timeline(context.broker, groupId, stream);
-  const loop = new LiveLoop(context, async () => {
+  liveEvent(context, 'group', async () => {
     timeline?.sendNews();
-    const group = await readGroup(context, groupId, await presentOffsets(logs), rates);
-    loop.sendIfChanged('group', group);
-  });
-  loop.add(stream);
+    return readGroup(context, groupId, await presentOffsets(logs), rates);
+  }).add(stream);
 }
 
 /** Sends the events of a group that the coordinator in this broker remembers. */

@@ -4,6 +4,7 @@ import { describeConsumerGroups, type GroupDescription } from '../../client/admi
 import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
 import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
+import { allSucceeded } from '../../client/results.ts';
 import { comparePartitions } from '../../client/types.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { OffsetChange, OffsetReset, RecordSummary } from '../api.ts';
@@ -60,8 +61,7 @@ export async function planReset(
   { topic, partition, to }: OffsetReset,
 ): Promise<OffsetChange[]> {
   await refuseWhileActive(client, groupId, 'its offsets can be changed');
-  const committed = (await listConsumerGroupOffsets(client, new Map([[groupId, undefined]]))).get(groupId);
-  if (committed instanceof KafkaError) throw committed;
+  const committed = allSucceeded(await listConsumerGroupOffsets(client, new Map([[groupId, undefined]]))).get(groupId);
   const topics = new Set(topic === null ? [...(committed ?? new Map()).values()].map((entry) => entry.topic) : [topic]);
   const chosen = (await logs.refresh()).filter(
     (log) => topics.has(log.topic) && (partition === null || log.partition === partition),
@@ -123,21 +123,17 @@ export async function applyReset(
   changes: readonly OffsetChange[],
 ): Promise<void> {
   const offsets = changes.map(({ topic, partition, to }) => ({ topic, partition, offset: to }));
-  let results: Awaited<ReturnType<typeof alterConsumerGroupOffsets>>;
-  try {
-    results = await alterConsumerGroupOffsets(client, groupId, offsets);
-  } catch (error) {
+  const results = await alterConsumerGroupOffsets(client, groupId, offsets).catch(async (error: unknown) => {
     // A member has joined in the meantime.
     await refuseWhileActive(client, groupId, 'its offsets can be changed');
     throw error;
-  }
-  for (const result of results.values()) if (result instanceof KafkaError) throw result;
+  });
+  allSucceeded(results);
 }
 
 export async function deleteGroup(client: KafkaClient, groupId: string): Promise<void> {
   await refuseWhileActive(client, groupId, 'it can be deleted');
-  const result = (await deleteGroups(client, [groupId])).get(groupId);
-  if (result instanceof KafkaError) throw result;
+  allSucceeded(await deleteGroups(client, [groupId]));
 }
 
 async function refuseWhileActive(client: KafkaClient, groupId: string, then: string): Promise<void> {

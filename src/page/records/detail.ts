@@ -1,12 +1,11 @@
 import { isUtf8 } from 'node:buffer';
-import { KafkaError } from '../../base/kafka-error.ts';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
-import { listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
-import { type KafkaClient, partitionName } from '../../client/index.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { type ReadRecord, recordToJson } from '../../client/record-json.ts';
+import { listedGroup, withOffsets } from '../../inspect/groups.ts';
 import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
@@ -165,13 +164,13 @@ export async function readersOf(
   offset: number,
 ): Promise<RecordReader[]> {
   const { groups } = await listGroups(client, { timeoutMs: GROUPS_TIMEOUT_MS });
-  const asked = new Map(groups.slice(0, MAX_GROUPS).map(({ groupId }) => [groupId, undefined]));
-  if (asked.size === 0) return [];
-  const results = await listConsumerGroupOffsets(client, asked, { timeoutMs: GROUPS_TIMEOUT_MS });
+  const listed = groups.slice(0, MAX_GROUPS).map(listedGroup);
+  const committing = listed.filter(({ groupType }) => groupType !== 'share');
   const readers: RecordReader[] = [];
-  for (const [groupId, offsets] of results) {
-    if (offsets instanceof KafkaError || ![...offsets.values()].some((entry) => entry.topic === topic)) continue;
-    const committedOffset = offsets.get(partitionName(topic, partition))?.committed?.offset ?? null;
+  for (const { groupId, partitions } of await withOffsets(client, committing, { timeoutMs: GROUPS_TIMEOUT_MS })) {
+    const ofTopic = partitions.filter((entry) => entry.topic === topic);
+    if (ofTopic.length === 0) continue;
+    const committedOffset = ofTopic.find((entry) => entry.partition === partition)?.committed ?? null;
     const hasRead = committedOffset !== null && committedOffset > offset;
     readers.push({ groupId, committedOffset, hasRead, behind: hasRead ? 0 : offset - (committedOffset ?? 0) });
   }

@@ -1,7 +1,7 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
-import { listOffsets, OffsetSpec } from '../../client/admin/topics/offsets.ts';
+import { listOffsets, listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
 import * as batch from '../../records/record-batch.ts';
@@ -234,8 +234,9 @@ export class ClusterLogs {
 
   async #refreshOffsets(client: KafkaClient, timestamp: number): Promise<void> {
     if (this.#remote.size === 0) return;
-    const queries = [...this.#remote.values()].map(({ topic, partition }) => ({ topic, partition, timestamp }));
-    const results = await listOffsets(client, queries, { timeoutMs: timeoutMs(client) });
+    const results = await listOffsetsAt(client, [...this.#remote.values()], timestamp, {
+      timeoutMs: timeoutMs(client),
+    });
     const errors = [...results.values()].filter(isRetriable);
     // Some partitions may have no leader. When no partition of another Kafka has one, the Kafka is gone.
     if (errors.length === results.size && this.#context.broker === undefined) throw errors[0];

@@ -1,14 +1,14 @@
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../client/admin/configs.ts';
+import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { succeeded } from '../../client/results.ts';
 import { inTopicUnits } from '../../configs/config-tables.ts';
 import { TOPIC_TEXTS } from '../../configs/documentation/topic-texts.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import type { EventStream } from '../../http/answer.ts';
-import { offsetsAt } from '../../inspect/topics.ts';
 import type { TopicConfig, TopicDetail } from '../api.ts';
 import type { PageContext } from '../context.ts';
-import { LiveLoop } from '../live-loop.ts';
+import { liveEvent } from '../live-loop.ts';
 import { cleanupSentences } from './cleanup.ts';
 import { readableValue } from './readable-value.ts';
 import type { TopicReaders } from './readers.ts';
@@ -17,11 +17,7 @@ import { GrowthRates, readTopicStates, summaryOf, type TopicState } from './topi
 /** Sends the state of one topic to a browser whenever it changes. */
 export function followTopic(context: PageContext, readers: TopicReaders, name: string, stream: EventStream): void {
   const rates = new GrowthRates();
-  const loop = new LiveLoop(context, async () => {
-    const detail = await describeTopic(context, readers, rates, name);
-    loop.sendIfChanged('topic', detail);
-  });
-  loop.add(stream);
+  liveEvent(context, 'topic', () => describeTopic(context, readers, rates, name)).add(stream);
 }
 
 /** The state of a topic; null when it does not exist. */
@@ -97,7 +93,7 @@ async function oldestRecordMs(client: KafkaClient, { name, partitions }: TopicSt
   const places = filled.map(({ partition }) => ({ topic: name, partition }));
   let oldestMs: number | undefined;
   // The first record with a time of 0 or later is the first record that has a time.
-  for (const { timestamp } of succeeded(await offsetsAt(client, places, 0)).values()) {
+  for (const { timestamp } of succeeded(await listOffsetsAt(client, places, 0)).values()) {
     if (timestamp >= 0) oldestMs = Math.min(timestamp, oldestMs ?? timestamp);
   }
   return oldestMs;

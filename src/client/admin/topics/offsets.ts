@@ -26,6 +26,7 @@ export interface OffsetAndTimestamp {
 
 const FIRST_VERSION_WITH_ISOLATION_LEVEL = 2;
 
+export type ListOffsetsOptions = CallOptions & { readonly readCommitted?: boolean };
 type OffsetQuery = TopicPartition & { readonly timestamp: number };
 
 // The lowest version of ListOffsets that has all special timestamps of the queries.
@@ -44,7 +45,7 @@ function minVersionFor(queries: Iterable<OffsetQuery>): number {
 export function listOffsets(
   client: KafkaClient,
   partitions: readonly OffsetQuery[],
-  options: CallOptions & { readonly readCommitted?: boolean } = {},
+  options: ListOffsetsOptions = {},
 ): Promise<Results<string, OffsetAndTimestamp>> {
   return callLeaders(client, partitions, {
     name: 'listOffsets',
@@ -78,6 +79,17 @@ export function listOffsets(
       return results;
     },
   });
+}
+
+/** Looks up the same time or {@link OffsetSpec} in all partitions. */
+export function listOffsetsAt(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+  options: ListOffsetsOptions = {},
+): Promise<Results<string, OffsetAndTimestamp>> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
+  return listOffsets(client, queries, options);
 }
 
 /** Deletes records before `beforeOffset` (-1 = the high watermark); the result is the new low watermark. */

@@ -1,8 +1,9 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { listOffsets, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
+import { succeeded } from '../../../client/results.ts';
+import { readLogOffsets } from '../../../inspect/topics.ts';
 import { askBeforeDeletion, askName, askText, numberProblem } from '../../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import type { Deletion } from './deletions.ts';
@@ -18,19 +19,10 @@ async function rangesOf(admin: KafkaClient, topic: string): Promise<Range[]> {
   const described = (await describeTopics(admin, [topic])).get(topic);
   if (described === undefined || described instanceof KafkaError) throw described ?? new Error(`no topic ${topic}`);
   const partitions = described.partitions.map(({ partition }) => ({ topic, partition }));
-  const [starts, ends] = await Promise.all(
-    [OffsetSpec.EARLIEST, OffsetSpec.LATEST].map((timestamp) =>
-      listOffsets(
-        admin,
-        partitions.map((partition) => ({ ...partition, timestamp })),
-      ),
-    ),
-  );
+  const logs = succeeded(await readLogOffsets(admin, partitions));
   return partitions.flatMap(({ partition }) => {
-    const name = partitionName(topic, partition);
-    const [start, end] = [starts?.get(name), ends?.get(name)];
-    if (start === undefined || end === undefined || start instanceof KafkaError || end instanceof KafkaError) return [];
-    return start.offset === end.offset ? [] : [{ partition, start: start.offset, end: end.offset }];
+    const { startOffset: start = 0, endOffset: end = 0 } = logs.get(partitionName(topic, partition)) ?? {};
+    return start === end ? [] : [{ partition, start, end }];
   });
 }
 

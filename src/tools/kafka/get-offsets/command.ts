@@ -1,7 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { listOffsets } from '../../../client/admin/topics/offsets.ts';
+import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
@@ -68,12 +68,7 @@ async function fetchOffsets(line: GetOffsetsLine, io: ToolIo): Promise<Partition
     if (partitions.length === 0) {
       throw new TerseError('Could not match any topic-partitions with the specified filters');
     }
-    const results = await asExecution(
-      listOffsets(
-        admin,
-        partitions.map((partition) => ({ ...partition, timestamp })),
-      ),
-    );
+    const results = await asExecution(listOffsetsAt(admin, partitions, timestamp));
     const sorted = partitions.sort((a, b) =>
       partitionName(a.topic, a.partition) < partitionName(b.topic, b.partition) ? -1 : 1,
     );

@@ -2,7 +2,7 @@ import { logDate } from '../../../base/java/log-date.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { listOffsets } from '../../../client/admin/topics/offsets.ts';
+import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { fetchReplicas } from '../../../client/consumer/replica-fetch.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
 import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
@@ -61,9 +61,8 @@ async function initialOffsets(
   partitions: readonly ReplicatedPartition[],
   timestamp: number,
 ): Promise<Map<string, number>> {
-  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
   const offsets = new Map<string, number>();
-  for (const [name, result] of await listOffsets(admin, queries)) {
+  for (const [name, result] of await listOffsetsAt(admin, partitions, timestamp)) {
     if (result instanceof KafkaError) throw result;
     if (result.offset < 0) {
       throw new JavaException('java.lang.NullPointerException', `${name} has no record at or after time ${timestamp}`);

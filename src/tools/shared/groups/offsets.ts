@@ -2,7 +2,7 @@ import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { listConsumerGroupOffsets, type OffsetAndMetadata } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
-import { listOffsets } from '../../../client/admin/topics/offsets.ts';
+import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { partitionName, type Result, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { logLine } from '../java/log-line.ts';
@@ -48,9 +48,8 @@ export async function logOffsets(
 ): Promise<Map<string, number>> {
   const offsets = new Map<string, number>();
   if (partitions.length === 0) return offsets;
-  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
   const { client, timeoutMs } = context;
-  const results = await orRuntimeException(listOffsets(client, queries, { timeoutMs }));
+  const results = await orRuntimeException(listOffsetsAt(client, partitions, timestamp, { timeoutMs }));
   for (const [name, result] of results) {
     refuseInvalidTopic(context, name, result);
     const found = valueOrThrow(result);
