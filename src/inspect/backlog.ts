@@ -144,6 +144,7 @@ async function fetchCommitted(
 
 /** Counts by the headers of the batches; no record is opened. */
 function countIn({ records, abortedTransactions }: Fetched, offset: number, endOffset: number) {
+  if (records === null) return { count: 0, nextOffset: offset };
   const abortedStarts = new Map<number, number[]>();
   for (const { producerId, firstOffset } of (abortedTransactions ?? []).toSorted(
     (a, b) => a.firstOffset - b.firstOffset,
@@ -151,14 +152,8 @@ function countIn({ records, abortedTransactions }: Fetched, offset: number, endO
     getOrInsert(abortedStarts, producerId, () => []).push(firstOffset);
   let count = 0;
   let nextOffset = offset;
-  for (let at = 0; records !== null && at + batch.BATCH_HEADER_SIZE <= records.length && nextOffset < endOffset; ) {
-    const sizeBytes = batch.batchSizeBytes(records, at);
-    if (
-      sizeBytes < batch.BATCH_HEADER_SIZE ||
-      at + sizeBytes > records.length ||
-      batch.magic(records, at) !== batch.CURRENT_MAGIC
-    )
-      break;
+  for (const at of batch.batchesIn(records)) {
+    if (nextOffset >= endOffset || batch.magic(records, at) !== batch.CURRENT_MAGIC) break;
     const from = Math.max(offset, batch.baseOffset(records, at));
     nextOffset = batch.lastOffset(records, at) + 1;
     const starts = batch.isTransactional(records, at) ? abortedStarts.get(batch.producerId(records, at)) : undefined;
@@ -167,7 +162,6 @@ function countIn({ records, abortedTransactions }: Fetched, offset: number, endO
     if (isAborted && batch.isControl(records, at)) starts?.shift();
     if (!isAborted && !batch.isControl(records, at))
       count += Math.max(0, Math.min(batch.recordCount(records, at), Math.min(nextOffset, endOffset) - from));
-    at += sizeBytes;
   }
   return { count, nextOffset };
 }

@@ -176,3 +176,13 @@ export function writeBatchHeader(buffer: Buffer, at: number, sizeBytes: number, 
   buffer.writeInt32BE(header.recordCount, at + RECORD_COUNT_AT);
   writeCrc(buffer, at);
 }
+
+/** The positions of the complete batches in bytes from a log. A fetch can end within a batch. */
+export function* batchesIn(bytes: Buffer): Generator<number, undefined> {
+  for (let at = 0; at + BATCH_HEADER_SIZE <= bytes.length; ) {
+    const sizeBytes = batchSizeBytes(bytes, at);
+    if (sizeBytes < BATCH_HEADER_SIZE || at + sizeBytes > bytes.length) return;
+    yield at;
+    at += sizeBytes;
+  }
+}

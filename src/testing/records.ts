@@ -110,12 +110,11 @@ export class ReadRecord implements StoredRecord {
     this.partition = partition;
     this.offset = cursor.offset;
     this.timestamp = cursor.timestamp;
-    this.#keyBytes = copyOf(cursor, cursor.keyStart, cursor.keyLength);
-    this.#valueBytes = copyOf(cursor, cursor.valueStart, cursor.valueLength);
+    this.#keyBytes = copyOf(cursor.key());
+    this.#valueBytes = copyOf(cursor.value());
     this.key = this.#keyBytes?.toString() ?? null;
     this.value = this.#valueBytes?.toString() ?? null;
-    // The buffer of the cursor is used again.
-    this.#headers = cursor.headers().map(({ key, value }) => ({ key, value: value && Buffer.from(value) }));
+    this.#headers = cursor.headers().map(({ key, value }) => ({ key, value: copyOf(value) }));
     this.headers = Object.fromEntries(this.#headers.map(({ key, value }) => [key, value?.toString() ?? null]));
   }
 
@@ -153,6 +152,7 @@ function textOf(json: string): string {
   return typeof content === 'string' ? content : json;
 }
 
-function copyOf({ buffer }: RecordCursor, start: number, length: number): Buffer | null {
-  return length < 0 ? null : Buffer.from(buffer.subarray(start, start + length));
+/** The buffer of a cursor is used again. */
+function copyOf(bytes: Buffer | null): Buffer | null {
+  return bytes && Buffer.from(bytes);
 }

@@ -4,7 +4,8 @@ import { afterEach, expect, test } from 'vitest';
 import type { Broker } from '../../src/index.ts';
 import { withLag } from '../../src/inspect/lag.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
-import { CommitRates, partitionsOf, summaryOf } from '../../src/page/groups/group-summary.ts';
+import { partitionsOf, summaryOf } from '../../src/page/groups/group-summary.ts';
+import { Rates } from '../../src/page/rates.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
 import { brokers } from '../broker/harness.ts';
@@ -129,7 +130,7 @@ test('a partition in which nothing was committed counts as unread, also when no 
   const group = withLag({ ...listing, partitionAssignor: '', members: [], partitions }, logs);
   const names = partitionsOf(group, logs).map(({ topic, partition }) => `${topic}-${partition}`);
   expect(names).toEqual(['orders-0', 'orders-1']);
-  expect(summaryOf(group, logs, new CommitRates(() => 0))).toMatchObject({ lag: 1, isLagPartial: true });
+  expect(summaryOf(group, logs, new Rates(), 0)).toMatchObject({ lag: 1, isLagPartial: true });
 });
 
 test('the offsets of a group without commits can be set in a topic that is named', async () => {

@@ -79,11 +79,7 @@ export async function fetchReplicas(
 export function* batchHeaders(
   records: Buffer,
 ): Generator<{ readonly lastOffset: number; readonly checksum: number }, undefined> {
-  for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
-    const size = batch.batchSizeBytes(records, at);
-    if (size < batch.BATCH_HEADER_SIZE || at + size > records.length) return undefined;
+  for (const at of batch.batchesIn(records)) {
     yield { lastOffset: batch.lastOffset(records, at), checksum: batch.storedCrc(records, at) };
-    at += size;
   }
-  return undefined;
 }

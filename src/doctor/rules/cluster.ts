@@ -17,12 +17,9 @@ const NO_SPACE_BYTES = 20_000_000;
 /** ottla refuses records before the last bytes are used, see `log/directories/disk-reserve.ts`. */
 const RESERVED_BYTES = 5_300_000;
 
-interface PlacedPartition {
+interface PlacedPartition extends PartitionFacts {
   readonly topic: TopicFacts;
   readonly partition: number;
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
-  readonly leader: number;
 }
 
 function partitionsWith(

@@ -1,4 +1,3 @@
-import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
@@ -10,22 +9,23 @@ import { type Logs, withLags } from '../../inspect/lag.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { otherPages } from '../hello.ts';
-import { type CommitRates, partitionsOf, readGroups, summaryOf } from './group-summary.ts';
+import type { Rates } from '../rates.ts';
+import { partitionsOf, readGroups, summaryOf } from './group-summary.ts';
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(
   context: PageContext,
   groupId: string,
   logs: Logs,
-  rates: CommitRates,
+  rates: Rates,
 ): Promise<GroupDetail | null> {
   const { broker, clock } = context;
   const client = await context.admin();
   const [facts] = await withLags(client, await readGroups(client, groupId), logs);
   if (facts === undefined) return null;
   const coordinator = facts.coordinator?.id ?? -1;
-  const summary = summaryOf(facts, logs, rates);
-  const tool = summary.type === 'Share' || summary.type === 'Streams' ? summary.type.toLowerCase() : 'consumer';
+  const summary = summaryOf(facts, logs, rates, clock.monotonicMs());
+  const tool = facts.groupType === 'classic' ? 'consumer' : facts.groupType;
   return {
     ...summary,
     describeCommand: commandLine(context.terminal, `${tool}-groups`, '--describe', '--group', groupId),
@@ -41,7 +41,7 @@ export async function readGroup(
         partitionCount: assignment.length,
       }),
     ),
-    partitions: partitionDetails(facts, logs, broker && new ReadingTimes(broker, clock, groupId)),
+    partitions: partitionDetails(context, facts, logs),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
     notReadyReason: notReadyReason(broker, facts),
     deliveries: await readDeliveries(context, facts),
@@ -69,7 +69,8 @@ async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<
   return explainDeliveries([...own, ...others], facts.members);
 }
 
-function partitionDetails(facts: GroupFacts, logs: Logs, times: ReadingTimes | undefined): GroupPartition[] {
+function partitionDetails(context: PageContext, facts: GroupFacts, logs: Logs): GroupPartition[] {
+  const lastFetchOf = fetchTimes(context);
   return partitionsOf(facts, logs)
     .map(({ topic, partition, committed, member, log, lag }): GroupPartition => {
       return {
@@ -80,45 +81,25 @@ function partitionDetails(facts: GroupFacts, logs: Logs, times: ReadingTimes | u
         endOffset: log === undefined ? null : Math.max(log.endOffset, committed ?? 0),
         lag: lag ?? null,
         memberId: member?.memberId ?? null,
-        lastCommitMs: times?.ofCommit(topic, partition) ?? null,
-        lastFetchMs: (member && times?.ofFetch(topic, partition, member)) ?? null,
+        lastCommitMs: context.broker?.commitTimeMs(facts.groupId, topic, partition) ?? null,
+        lastFetchMs: member === undefined ? null : lastFetchOf(partitionName(topic, partition), member),
       };
     })
     .sort(comparePartitions);
 }
 
-/** The times of commits and fetches, which only the brokers themselves know. */
-class ReadingTimes {
-  readonly #broker: BrokerView;
-  readonly #clock: Clock;
-  readonly #groupId: string;
-  readonly #readers = new Map<string, ConnectionView[]>();
-
-  constructor(broker: BrokerView, clock: Clock, groupId: string) {
-    this.#broker = broker;
-    this.#clock = clock;
-    this.#groupId = groupId;
-    for (const info of broker.connections()) {
-      for (const { topicName, partition } of info.fetched) {
-        getOrInsert(this.#readers, partitionName(topicName ?? '', partition), () => []).push(info);
-      }
+/** Finds the time of a member's last fetch from a partition, which only a broker knows. It knows members by client id and address. */
+function fetchTimes({ broker, clock }: PageContext) {
+  const readers = new Map<string, ConnectionView[]>();
+  for (const info of broker?.connections() ?? []) {
+    for (const { topicName, partition } of info.fetched) {
+      getOrInsert(readers, partitionName(topicName ?? '', partition), () => []).push(info);
     }
   }
-
-  ofCommit(topic: string, partition: number): number | undefined {
-    return this.#broker.commitTimeMs(this.#groupId, topic, partition);
-  }
-
-  /** The time of the last fetch by a member. Members are recognised by client id and address. */
-  ofFetch(
-    topic: string,
-    partition: number,
-    member: { readonly clientId: string; readonly host: string },
-  ): number | undefined {
-    const fetches = (this.#readers.get(partitionName(topic, partition)) ?? [])
+  return (name: string, member: { readonly clientId: string; readonly host: string }): number | null => {
+    const fetches = (readers.get(name) ?? [])
       .filter((info) => info.clientId === member.clientId && member.host === `/${info.remoteAddress}`)
       .map(({ lastFetchMs }) => lastFetchMs);
-    if (fetches.length === 0) return undefined;
-    return Math.round(this.#clock.nowMs() - (this.#clock.monotonicMs() - Math.max(...fetches)));
-  }
+    return fetches.length === 0 ? null : Math.round(clock.nowMs() - (clock.monotonicMs() - Math.max(...fetches)));
+  };
 }

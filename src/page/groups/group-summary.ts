@@ -4,6 +4,7 @@ import { type KafkaClient, partitionName } from '../../client/index.ts';
 import { type GroupFacts, type GroupPartitionFacts, readListedGroups } from '../../inspect/groups.ts';
 import { type Logs, totalLag } from '../../inspect/lag.ts';
 import type { GroupSummary } from '../api.ts';
+import type { Rates } from '../rates.ts';
 
 /** A coordinator that does not answer must not stop the screen. */
 const OPTIONS = { timeoutMs: 5000 };
@@ -44,7 +45,7 @@ export function partitionsOf(group: GroupFacts, logs: Logs): GroupPartitionFacts
 }
 
 /** @param group has its lags */
-export function summaryOf(group: GroupFacts, logs: Logs, rates: CommitRates): GroupSummary {
+export function summaryOf(group: GroupFacts, logs: Logs, rates: Rates, nowMs: number): GroupSummary {
   const { groupId, groupType, protocolType, state } = group;
   const partitions = partitionsOf(group, logs);
   const committedSum = partitions.reduce((sum, { committed }) => sum + (committed ?? 0), 0);
@@ -59,38 +60,6 @@ export function summaryOf(group: GroupFacts, logs: Logs, rates: CommitRates): Gr
     lag: partitions.some(({ lag }) => lag !== undefined) ? totalLag(group) : null,
     isLagPartial: partitions.some(({ committed, log }) => committed === null && (log?.endOffset ?? 0) > 0),
     // Offsets of a group without members change only when somebody sets them.
-    recordsPerSecond: memberCount === 0 ? 0 : rates.of(groupId, committedSum),
+    recordsPerSecond: memberCount === 0 ? 0 : rates.of(groupId, committedSum, nowMs),
   };
-}
-
-/** Consumers commit every few seconds, so the speed is an average of this time. */
-const AVERAGE_MS = 10_000;
-
-/** Measures how fast groups commit. */
-export class CommitRates {
-  readonly #monotonicMs: () => number;
-  readonly #samples = new Map<string, { readonly atMs: number; readonly sum: number }[]>();
-
-  constructor(monotonicMs: () => number) {
-    this.#monotonicMs = monotonicMs;
-  }
-
-  /** The committed records per second. `sum` is the sum of the group's committed offsets now. */
-  of(groupId: string, sum: number): number {
-    const atMs = this.#monotonicMs();
-    const samples = (this.#samples.get(groupId) ?? []).filter((sample) => atMs - sample.atMs <= AVERAGE_MS);
-    // The offsets were reset.
-    if (sum < (samples.at(-1)?.sum ?? 0)) samples.length = 0;
-    samples.push({ atMs, sum });
-    this.#samples.set(groupId, samples);
-    const [first] = samples;
-    if (first === undefined || first.atMs === atMs) return 0;
-    const rate = ((sum - first.sum) * 1000) / (atMs - first.atMs);
-    return rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate);
-  }
-
-  /** Forgets all other groups. */
-  keepOnly(groupIds: ReadonlySet<string>): void {
-    for (const groupId of this.#samples.keys()) if (!groupIds.has(groupId)) this.#samples.delete(groupId);
-  }
 }

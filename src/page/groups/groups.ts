@@ -6,11 +6,15 @@ import type { LogOffsets } from '../../inspect/topics.ts';
 import type { GroupsEvent, TimelineEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
+import { Rates } from '../rates.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { registryDecoding } from '../records/schema-decoding.ts';
 import { readGroup } from './group-detail.ts';
-import { CommitRates, readGroups, summaryOf } from './group-summary.ts';
+import { readGroups, summaryOf } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
+
+/** Consumers commit every few seconds, so the speed of a group is an average of this time. */
+const AVERAGE_MS = 10_000;
 
 /** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */
 export const groups: PagePart = (context) => {
@@ -70,12 +74,12 @@ async function presentOffsets(logs: ClusterLogs): Promise<Logs> {
 }
 
 function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
-  const rates = new CommitRates(() => context.clock.monotonicMs());
+  const rates = new Rates(AVERAGE_MS);
   return liveEvent<GroupsEvent>(context, 'groups', async () => {
     const found = await readGroups(await context.admin());
     const offsets = await presentOffsets(logs);
     const summaries = (await withLags(await context.admin(), found, offsets)).map((facts) =>
-      summaryOf(facts, offsets, rates),
+      summaryOf(facts, offsets, rates, context.clock.monotonicMs()),
     );
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
@@ -84,7 +88,7 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
 }
 
 function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, stream: EventStream): void {
-  const rates = new CommitRates(() => context.clock.monotonicMs());
+  const rates = new Rates(AVERAGE_MS);
   const timeline = context.broker === undefined ? undefined : new Timeline(context.broker, groupId, stream);
   liveEvent(context, 'group', async () => {
     timeline?.sendNews();

@@ -11,7 +11,7 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { Content, RecordDetail, RecordReader } from '../api.ts';
 import { isText, LogRecord, wholeCharacters } from './log-record.ts';
-import { batchesIn, type ReadableLog } from './logs.ts';
+import type { ReadableLog } from './logs.ts';
 import type { Decoded, Decoding } from './schema-decoding.ts';
 
 const MAX_TEXT_BYTES = 1024 * 1024;
@@ -28,7 +28,7 @@ const MAX_GROUPS = 1000;
 function visitRecords(bytes: Buffer, visit: (cursor: RecordCursor, batchAt: number) => void): number | undefined {
   const cursor = new RecordCursor();
   let next: number | undefined;
-  for (const at of batchesIn(bytes)) {
+  for (const at of batch.batchesIn(bytes)) {
     next = batch.lastOffset(bytes, at) + 1;
     if (batch.isControl(bytes, at)) continue;
     cursor.open(bytes, at, MAX_BATCH_BYTES);

@@ -5,7 +5,6 @@ import type { Download } from '../../http/answer.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import { LogRecord } from './log-record.ts';
-import { batchesIn } from './logs.ts';
 import type { LogRange } from './newest-first.ts';
 import type { Query } from './query.ts';
 import type { Decoding } from './schema-decoding.ts';
@@ -42,7 +41,7 @@ async function* recordsOf(ranges: readonly LogRange[], slices: Slices): AsyncGen
     for (let at = from; at < end; ) {
       const bytes = await log.read(at, READ_BYTES);
       let next = at;
-      for (const start of batchesIn(bytes)) {
+      for (const start of batch.batchesIn(bytes)) {
         const isControl = batch.isControl(bytes, start);
         cursor.open(bytes, start);
         while (!isControl && cursor.next()) {

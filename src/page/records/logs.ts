@@ -4,7 +4,6 @@ import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
 import { listOffsets, listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
-import * as batch from '../../records/record-batch.ts';
 import type { TransactionState } from '../api.ts';
 import type { PageContext } from '../context.ts';
 
@@ -29,16 +28,6 @@ export interface ReadableLog {
   offsetAt(timeMs: number): number | undefined | Promise<number | undefined>;
   /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
   transactionStates?(records: readonly ProducedAt[]): Map<number, TransactionState>;
-}
-
-/** The positions of the complete batches in bytes from a log. */
-export function* batchesIn(bytes: Buffer): Generator<number, void> {
-  for (let at = 0; at + batch.BATCH_HEADER_SIZE <= bytes.length; ) {
-    const sizeBytes = batch.batchSizeBytes(bytes, at);
-    if (sizeBytes < batch.BATCH_HEADER_SIZE || at + sizeBytes > bytes.length) return;
-    yield at;
-    at += sizeBytes;
-  }
 }
 
 /** True for topics in which Kafka and the schema registry keep their own state. */

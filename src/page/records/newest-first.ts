@@ -3,7 +3,7 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary } from '../api.ts';
 import { LogRecord } from './log-record.ts';
-import { batchesIn, type ReadableLog } from './logs.ts';
+import type { ReadableLog } from './logs.ts';
 import type { Query } from './query.ts';
 import type { Decoding } from './schema-decoding.ts';
 import { summariesOf } from './transaction-states.ts';
@@ -199,7 +199,7 @@ export class NewestFirst {
       const bytes = read instanceof Promise ? await read : read;
       step.sizeBytes += bytes.length;
       let next = at;
-      for (const start of batchesIn(bytes)) {
+      for (const start of batch.batchesIn(bytes)) {
         if (next === from) step.from = Math.max(tail.from, Math.min(from, batch.baseOffset(bytes, start)));
         next = batch.lastOffset(bytes, start) + 1;
         step.oldestMs = Math.min(step.oldestMs, batch.baseTimestamp(bytes, start));

@@ -8,7 +8,7 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary, TransactionalRecord, TransactionState } from '../api.ts';
 import type { LogRecord } from './log-record.ts';
-import { batchesIn, type ProducedAt, type ReadableLog } from './logs.ts';
+import type { ProducedAt, ReadableLog } from './logs.ts';
 
 /** The search for markers on another broker ends after this many reads. */
 const MAX_READS = 8;
@@ -38,7 +38,7 @@ async function findMarkers(log: ReadableLog, records: readonly ProducedAt[]): Pr
   let waiting = records.toSorted((a, b) => a.offset - b.offset);
   for (let at = 0, reads = 0; waiting[0] !== undefined && reads < MAX_READS; reads++) {
     const bytes = await log.read(Math.max(at, waiting[0].offset), READ_BYTES);
-    for (const start of batchesIn(bytes)) {
+    for (const start of batch.batchesIn(bytes)) {
       at = batch.lastOffset(bytes, start) + 1;
       if (!batch.isControl(bytes, start)) continue;
       cursor.open(bytes, start, READ_BYTES);

@@ -9,14 +9,15 @@ import type { EventStream } from '../../http/answer.ts';
 import type { TopicConfig, TopicDetail } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { liveEvent } from '../live-loop.ts';
+import { Rates } from '../rates.ts';
 import { cleanupSentences } from './cleanup.ts';
 import { readableValue } from './readable-value.ts';
 import type { TopicReaders } from './readers.ts';
-import { GrowthRates, readTopicStates, summaryOf, type TopicState } from './topic-state.ts';
+import { readTopicStates, summaryOf, type TopicState } from './topic-state.ts';
 
 /** Sends the state of one topic to a browser whenever it changes. */
 export function followTopic(context: PageContext, readers: TopicReaders, name: string, stream: EventStream): void {
-  const rates = new GrowthRates();
+  const rates = new Rates();
   liveEvent(context, 'topic', () => describeTopic(context, readers, rates, name)).add(stream);
 }
 
@@ -24,7 +25,7 @@ export function followTopic(context: PageContext, readers: TopicReaders, name: s
 async function describeTopic(
   context: PageContext,
   readers: TopicReaders,
-  rates: GrowthRates,
+  rates: Rates,
   name: string,
 ): Promise<TopicDetail | null> {
   const [facts] = await readTopicStates(context, name);
@@ -35,8 +36,8 @@ async function describeTopic(
     hasConfigs ? topicConfigs(client, name) : [],
     oldestRecordMs(client, facts),
   ]);
-  const rate = rates.of(facts, context.clock.monotonicMs());
-  const summary = summaryOf(facts, rate, (await readers.known()).get(name) ?? []);
+  const nowMs = context.clock.monotonicMs();
+  const summary = summaryOf(facts, (await readers.known()).get(name) ?? [], rates, nowMs);
   const sizes = facts.partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
   const cleanup = cleanupSentences({
     config: (config) => configs.find((entry) => entry.name === config)?.value ?? '',

@@ -2,8 +2,9 @@ import type { EventStream } from '../../http/answer.ts';
 import type { TopicSummary, TopicsEvent } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import { LiveLoop } from '../live-loop.ts';
+import { Rates } from '../rates.ts';
 import type { TopicReaders } from './readers.ts';
-import { GrowthRates, readTopicStates, summaryOf } from './topic-state.ts';
+import { readTopicStates, summaryOf } from './topic-state.ts';
 
 const MAX_TOPICS_IN_EVENT = 1000;
 
@@ -18,7 +19,7 @@ interface Viewer {
 export class TopicFeed {
   readonly #context: PageContext;
   readonly #readers: TopicReaders;
-  readonly #rates = new GrowthRates();
+  readonly #rates = new Rates();
   readonly #viewers = new Set<Viewer>();
   readonly #loop: LiveLoop;
   #topics: ReadonlyMap<string, TopicSummary> | undefined;
@@ -49,7 +50,7 @@ export class TopicFeed {
     const nowMs = this.#context.clock.monotonicMs();
     const topics = new Map<string, TopicSummary>();
     for (const topic of found) {
-      const summary = summaryOf(topic, this.#rates.of(topic, nowMs), readers.get(topic.name) ?? []);
+      const summary = summaryOf(topic, readers.get(topic.name) ?? [], this.#rates, nowMs);
       const known = this.#topics?.get(topic.name);
       // An unchanged summary stays the same object, so that it is not sent again.
       topics.set(topic.name, known !== undefined && isSame(known, summary) ? known : summary);

@@ -4,6 +4,7 @@ import { succeeded } from '../../client/results.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes, readTopics, type TopicFacts } from '../../inspect/topics.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
+import type { Rates } from '../rates.ts';
 import { isInternalTopic } from '../records/logs.ts';
 
 /** The state of a partition, which its leader completes. */
@@ -58,34 +59,16 @@ async function findTopics(context: PageContext, name: string | undefined): Promi
   return (await (name === undefined ? readAllTopics(client) : readTopics(client, [name]))).values();
 }
 
-/** Measures how fast topics grow, from the ends of their partitions at two times. */
-export class GrowthRates {
-  #known = new Map<string, { readonly endOffsets: number; readonly atMs: number }>();
-
-  /** The new records per second since the last call for this topic; 0 at the first call. */
-  of({ topicId, partitions }: TopicState, nowMs: number): number {
-    const endOffsets = partitions.reduce((sum, { endOffset }) => sum + endOffset, 0);
-    const before = this.#known.get(topicId);
-    const elapsedMs = nowMs - (before?.atMs ?? nowMs);
-    const rate = before === undefined || elapsedMs <= 0 ? 0 : ((endOffsets - before.endOffsets) * 1000) / elapsedMs;
-    this.#known.set(topicId, { endOffsets, atMs: nowMs });
-    return Math.max(0, rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate));
-  }
-
-  /** Forgets topics that were deleted. */
-  keepOnly(topicIds: ReadonlySet<string>): void {
-    for (const id of this.#known.keys()) if (!topicIds.has(id)) this.#known.delete(id);
-  }
-}
-
-export function summaryOf(topic: TopicState, recordsPerSecond: number, groups: readonly string[]): TopicSummary {
+export function summaryOf(topic: TopicState, groups: readonly string[], rates: Rates, nowMs: number): TopicSummary {
   const { name, isInternal, partitions } = topic;
   let recordCount = 0;
+  let endOffsets = 0;
   let sizeBytes: number | null = null;
   let underReplicated = 0;
   let offline = 0;
   for (const { startOffset, endOffset, sizeBytes: size, leader, isr, replicas } of partitions) {
     recordCount += endOffset - startOffset;
+    endOffsets += endOffset;
     if (size !== null) sizeBytes = (sizeBytes ?? 0) + size;
     if (leader < 0) offline++;
     else if (isr.length < replicas.length) underReplicated++;
@@ -97,7 +80,7 @@ export function summaryOf(topic: TopicState, recordsPerSecond: number, groups: r
     isInternal,
     recordCount,
     sizeBytes,
-    recordsPerSecond,
+    recordsPerSecond: rates.of(topic.topicId, endOffsets, nowMs),
     underReplicated,
     offline,
     groups,

@@ -1,9 +1,9 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { messageOf } from '../../../../base/errors.ts';
 import { count } from '../../../../base/text/counts.ts';
 import type { ClusterNode, ClusterView, Hello, NodeCommand } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
+import { useAction } from '../../parts/hooks.ts';
 import { TableHead } from '../../parts/table.tsx';
 import { request } from '../../server.ts';
 import { majorityWarning } from './majority.ts';
@@ -33,6 +33,8 @@ const EXPLANATIONS: Readonly<Record<Action, string>> = {
 /** The actions after which the page of the node does not answer. */
 const ENDS_PAGE: ReadonlySet<Action> = new Set(['kill', 'stop', 'pause']);
 
+const send = (id: number, action: Action) => request<void>('POST', `/_/cluster/nodes/${id}`, { action });
+
 function stateOf({ state, isBroker, process }: ClusterNode): string {
   if (process !== null && process.state !== 'running') return process.state;
   const isKnown = isBroker || process !== null;
@@ -55,24 +57,15 @@ export function Nodes(props: {
   readonly isPast: boolean;
 }): JSX.Element {
   const { view, hello, isPast } = props;
-  const busy = useSignal('');
-  const problem = useSignal('');
+  const { run, problem, isBusy } = useAction();
+  const lastAction = useSignal('');
   const asked = useSignal<NodeAction | undefined>(undefined);
-  const run = async (id: number, action: Action): Promise<void> => {
-    busy.value = `${LABELS[action]}: node ${id}`;
-    problem.value = '';
-    try {
-      await request('POST', `/_/cluster/nodes/${id}`, { action });
-    } catch (error) {
-      problem.value = messageOf(error);
-    }
-    busy.value = '';
-  };
   const press = (id: number, action: Action): void => {
+    lastAction.value = `${LABELS[action]}: node ${id}`;
     const endsPage = id === hello.nodeId && ENDS_PAGE.has(action);
     const warning = majorityWarning(view.nodes, id, action);
     if (endsPage || warning !== undefined) asked.value = { id, action, endsPage, warning };
-    else void run(id, action);
+    else void run(() => send(id, action));
   };
   const hasActions = !isPast && view.nodes.some(({ process }) => process !== null);
   return (
@@ -113,7 +106,7 @@ export function Nodes(props: {
                         type="button"
                         title={EXPLANATIONS[action]}
                         aria-label={`${LABELS[action]} node ${node.id}`}
-                        disabled={busy.value !== ''}
+                        disabled={isBusy}
                         onClick={() => press(node.id, action)}
                       >
                         {LABELS[action]}
@@ -133,9 +126,9 @@ export function Nodes(props: {
         ))}
       </table>
       <p class="faint" role="status">
-        {busy.value}
+        {isBusy && lastAction.value}
       </p>
-      {problem.value !== '' && <p class="problem">{problem.value}</p>}
+      {problem !== '' && <p class="problem">{problem}</p>}
       {asked.value !== undefined && (
         <Confirmation
           {...asked.value}
@@ -180,7 +173,7 @@ function Confirmation(
       action={`${LABELS[action]} it`}
       isDangerous
       onClose={onClose}
-      onSubmit={() => request('POST', `/_/cluster/nodes/${id}`, { action })}
+      onSubmit={() => send(id, action)}
     >
       {warning !== undefined && <p>{warning}</p>}
       {endsPage && (

@@ -79,7 +79,18 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
         </div>
       </header>
       {problem !== undefined && <p class="problem">{problem}</p>}
-      {record !== undefined && <Description record={record} readers={readers} transaction={transaction} edit={edit} />}
+      {record !== undefined && (
+        <>
+          <Actions record={record} edit={edit} />
+          <Facts record={record} readers={readers} transaction={transaction} />
+          {record.value === null ? (
+            <p class="faint">No value. In a compacted topic this record deletes its key.</p>
+          ) : (
+            <ContentView content={record.value} />
+          )}
+          <p class="faint">{batchText(record)}</p>
+        </>
+      )}
       {dialog.name === 'edit' && record !== undefined && (
         <RecordForm topic={topic} original={record} onClose={dialog.close} />
       )}
@@ -87,33 +98,17 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
   );
 }
 
-interface DescriptionProps {
+interface FactsProps {
   readonly record: RecordDetail;
   readonly readers: readonly RecordReader[] | undefined;
   readonly transaction: RecordTransaction | undefined;
-  readonly edit: () => void;
-}
-
-function Description({ record, readers, transaction, edit }: DescriptionProps): JSX.Element {
-  return (
-    <>
-      <Actions record={record} edit={edit} />
-      <Facts record={record} readers={readers} transaction={transaction} />
-      {record.value === null ? (
-        <p class="faint">No value. In a compacted topic this record deletes its key.</p>
-      ) : (
-        <ContentView content={record.value} />
-      )}
-      <p class="faint">{batchText(record)}</p>
-    </>
-  );
 }
 
 function Neighbour({ href, label }: { readonly href: string | undefined; readonly label: string }): JSX.Element {
   return href === undefined ? <span class="faint">{label}</span> : <a href={href}>{label}</a>;
 }
 
-function Actions({ record, edit }: Pick<DescriptionProps, 'record' | 'edit'>): JSX.Element {
+function Actions({ record, edit }: { readonly record: RecordDetail; readonly edit: () => void }): JSX.Element {
   const { topic, partition, offset, value, command } = record;
   const query = `topic:${topic} partition:${partition} offset:${offset}`;
   return (
@@ -140,7 +135,7 @@ function Fact({ name, children }: { readonly name: string; readonly children: Co
   );
 }
 
-function Facts(props: Omit<DescriptionProps, 'edit'>): JSX.Element {
+function Facts(props: FactsProps): JSX.Element {
   const { key, headers, timestampMs, timestampType, writer, writerUnknown } = props.record;
   return (
     <dl class="facts">
@@ -200,7 +195,7 @@ function readerText({ committedOffset, hasRead, behind }: RecordReader, isCertai
   return `has not read it, ${counted(behind, 'record')} come before`;
 }
 
-function Readers({ readers, transaction }: Pick<DescriptionProps, 'readers' | 'transaction'>): JSX.Element {
+function Readers({ readers, transaction }: Pick<FactsProps, 'readers' | 'transaction'>): JSX.Element {
   if (readers === undefined) return <span class="faint">…</span>;
   if (readers.length === 0) return <span class="faint">no group has committed offsets in this topic</span>;
   const isCertain = transaction === undefined || transaction.state === 'committed';

@@ -60,7 +60,7 @@ export function differenceOf(before: string, after: string): readonly DiffLine[]
   return lines;
 }
 
-/** The reasons why the registry refuses a schema, as sentences. Its texts put them between details for programs. */
+/** The reasons why the registry refuses a schema, as sentences. Confluent's API has no field for them, only a text with details. */
 export function reasonsIn(text: string): readonly string[] {
   const [details = ''] = (text.split(', details: [')[1] ?? text).split(/, \{(?:oldSchema|validateFields)/);
   const problems = details.split('{errorType:').slice(1);
