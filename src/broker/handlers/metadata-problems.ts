@@ -23,7 +23,7 @@ export function noteProblems(services: BrokerServices, context: RequestContext, 
     isAllHere &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
     isAnyHere ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
   }
-  // A client that works with this broker has to come to the address that it gets now.
+  // A client that needs a partition of this broker must connect to the address in this response.
   const told = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
   if (isAnyHere && told !== undefined) noteAddress(services, context, told, isAllHere);
 }
@@ -41,16 +41,17 @@ function noteUnknownTopic({ listeners, image, logger }: BrokerServices, context:
   logger.warn(`${problem.sentence}${similar === undefined ? '' : `; ${similar} exists`}`);
 }
 
-/** @param mustCome true when the client can do nothing without coming to this address */
+/** @param mustConnect true when the client can do nothing without a connection to this address */
 export function noteAddress(
   { listeners: { problems } }: BrokerServices,
   { connection, clientId }: RequestContext,
   told: { readonly host?: string | undefined; readonly port?: number | undefined },
-  mustCome: boolean,
+  mustConnect: boolean,
 ): void {
-  // A client behind a forwarded port seems to use the right address already. Only its endless questions give it away.
-  const isGuess = !mustCome || isSameAddress(told.host ?? '', told.port ?? 0, connection);
-  if (isGuess && (connection.hasWorked || !problems.isLookingAround(connection))) return;
+  // A client behind a forwarded port seems to use the right address already. Only its repeated Metadata requests
+  // show that it cannot connect.
+  const isGuess = !mustConnect || isSameAddress(told.host ?? '', told.port ?? 0, connection);
+  if (isGuess && (connection.hasWorked || !problems.isOnlyAskingForMetadata(connection))) return;
   const describe = (): string =>
     `asks for the addresses of the brokers and then never comes: it was told ${told.host}:${told.port} and probably cannot reach that address from there`;
   problems.note('unreachable-address', connection, clientId, describe, {

@@ -49,7 +49,7 @@ export interface ProblemSubject {
   readonly denied?: Denied;
 }
 
-/** The facts that name a client in a sentence. */
+/** The address and the library of a client, for log lines. */
 export type ClientIdentity = Pick<ConnectionInfo, 'remoteAddress' | 'clientSoftwareName' | 'clientSoftwareVersion'>;
 
 /** Something that went wrong between one client and this broker, once or again and again. */
@@ -69,12 +69,12 @@ export interface ClientProblem {
 const MAX_PROBLEMS = 200;
 /** Clients choose their names, so long ones are cut. */
 const MAX_NAME_LENGTH = 100;
-/** A client can make up ever new names, so each kind of problem gets only so many warnings in a minute. */
+/** A client can use a new name each time, so the warnings in a minute are limited for each kind of problem. */
 const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 /** A client that fails this many times is in a loop, and does not only start too early. */
 export const LOOP_COUNT = 3;
-/** A client that waits for nothing asks for metadata every few minutes. Questions within this time of each other are a series. */
+/** A client that waits for nothing asks for metadata every few minutes. Requests within this time of each other are a series. */
 const LOOKUP_PAUSE_MS = 20_000;
 /** A healthy client asks up to three times at its start. */
 const MAX_HEALTHY_LOOKUPS = 4;
@@ -87,7 +87,7 @@ export class ClientProblems {
   readonly #clock: Clock;
   /** The problem that happened last is the last entry. */
   readonly #problems = new Map<string, ClientProblem>();
-  /** The series of questions for metadata of clients that have done nothing else, by address and client id. */
+  /** The series of Metadata requests of clients that have done nothing else, by address and client id. */
   readonly #lookups = new Map<string, { count: number; lastMs: number }>();
   readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
 
@@ -159,8 +159,8 @@ export class ClientProblems {
     return 1;
   }
 
-  /** Counts a question for metadata. True when the client has asked again and again, and has never read or written. */
-  isLookingAround({ remoteAddress, clientId }: ConnectionInfo): boolean {
+  /** Counts a Metadata request. True when the client has asked again and again, and has never read or written. */
+  isOnlyAskingForMetadata({ remoteAddress, clientId }: ConnectionInfo): boolean {
     const key = `${remoteAddress} ${cut(clientId)}`;
     const nowMs = this.#clock.monotonicMs();
     const known = this.#lookups.get(key);

@@ -103,7 +103,7 @@ export interface RegisteredHandler {
   readonly forwarded: boolean;
   /** True when a broker forwards the request without a change. */
   readonly isPassedOn: boolean;
-  /** True when clients use the API to find their way, before they do anything with records or groups. */
+  /** True for the APIs with which a client connects and finds brokers, before it uses records or groups. */
   readonly isIntroduction: boolean;
   /** True when a version uses request header version 2. */
   isFlexible(version: number): boolean;

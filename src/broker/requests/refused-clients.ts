@@ -19,7 +19,7 @@ const LIBRARIES: readonly { readonly pattern: RegExp; readonly works: string }[]
   { pattern: /^kafkajs/, works: 'KafkaJS from 1.15 on' },
 ];
 
-/** Notes a client that is too old for Kafka 4. Returns the sentence for the log, also for versions from the future. */
+/** Notes a client that is too old for Kafka 4. Returns the sentence for the log, also for a version that is too new. */
 export function unsupportedText(
   problems: ClientProblems,
   { name, versions }: RegisteredHandler,
