@@ -1,7 +1,6 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
-import type { Reporters } from './reporters.ts';
 
 const RUNNING = 3;
 const STARTING = 1;
@@ -54,11 +53,21 @@ export function writeBroker(exposition: Exposition, { node, metadata, onlineData
     .add(node.logDirs.length - onlineDataDirs().length);
 }
 
+/**
+ * True for the one broker that reports the facts about the whole cluster, because dashboards add up the series of all brokers. It
+ * is the active controller. That may have no HTTP port; then it is the first working broker.
+ */
+export function reportsForCluster({ node, metadata, quorum }: BrokerView): boolean {
+  const { leaderId } = quorum().leader;
+  const alive = [...metadata.brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id);
+  return node.nodeId === (leaderId !== undefined && alive.includes(leaderId) ? leaderId : Math.min(...alive));
+}
+
 /** The cluster's brokers, and the work of the controller. */
 export function writeCluster(
   exposition: Exposition,
   { node, metadata: image, quorum }: BrokerView,
-  reporters: Reporters,
+  isForCluster: boolean,
   uncleanElections: number,
 ): void {
   const us = image.brokers.get(node.nodeId)?.listeners[0];
@@ -67,7 +76,7 @@ export function writeCluster(
       .gauge('kafka_broker_info', 'The address of a broker')
       .add(1, labelsOf({ id: node.nodeId, address: `${us.host}:${us.port}` }));
   }
-  if (!reporters.isForCluster) return;
+  if (!isForCluster) return;
   let offline = 0;
   let imbalanced = 0;
   for (const { partitions } of image.topics()) {

@@ -7,6 +7,7 @@ import { CLUSTER_NAME } from '../protocol/acls.ts';
 import {
   countUncleanElections,
   QuorumMetrics,
+  reportsForCluster,
   unhealthyReason,
   writeBroker,
   writeCluster,
@@ -19,7 +20,6 @@ import { Exposition } from './exposition.ts';
 import { GroupMetrics, type MetricsContext } from './groups.ts';
 import { writeReplicas, writeTopics } from './partitions.ts';
 import { ProcessMetrics } from './process.ts';
-import { Reporters } from './reporters.ts';
 import { RequestMetrics } from './requests.ts';
 import { visibleMetrics } from './visible.ts';
 
@@ -38,11 +38,11 @@ const ACCESS: AccessRule = {
 /** The metrics for Prometheus. */
 export function metrics(context: MetricsContext & { readonly broker: BrokerView | undefined }): Mount {
   const { broker, clock } = context;
-  let collector: Collector | undefined;
+  let collect: (() => Promise<Buffer>) | undefined;
   const handle: Route['handle'] = async ({ permissions }) => {
     if (broker === undefined) throw new HttpError(404, 'only the broker itself has metrics, at its own address');
-    collector ??= new Collector(context, broker);
-    const all = await collector.collect();
+    collect ??= collector(context, broker);
+    const all = await collect();
     const content = permissions === undefined ? all : await visibleMetrics(all, permissions, new Slices(clock));
     return { content, contentType: 'text/plain; version=0.0.4; charset=utf-8' };
   };
@@ -64,54 +64,39 @@ function healthAnswer(broker: BrokerView | undefined): Answer {
   return { content: `${broker.isSecured ? 'not ready' : reason}\n`, contentType: TEXT, status: 503 };
 }
 
-/** Collects the metrics of a broker. */
-class Collector {
-  readonly #context: MetricsContext;
-  readonly #broker: BrokerView;
-  readonly #requests: RequestMetrics;
-  readonly #groups: GroupMetrics;
-  readonly #quorum = new QuorumMetrics();
-  readonly #process: ProcessMetrics;
-  readonly #uncleanElections: () => number;
-  #current: Promise<Buffer> | undefined;
-
-  constructor(context: MetricsContext, broker: BrokerView) {
-    this.#context = context;
-    this.#broker = broker;
-    this.#requests = new RequestMetrics(broker, context.clock);
-    this.#groups = new GroupMetrics(context, broker);
-    this.#process = new ProcessMetrics(context.clock);
-    this.#uncleanElections = countUncleanElections(broker);
-    context.onClose(() => this.#requests.close());
-  }
-
-  /** The metrics as text. Scrapes at the same time share one answer. */
-  collect(): Promise<Buffer> {
-    this.#current ??= this.#collect().finally(() => {
-      this.#current = undefined;
-    });
-    return this.#current;
-  }
-
-  async #collect(): Promise<Buffer> {
-    const { clock } = this.#context;
-    const broker = this.#broker;
+/** Starts to watch a broker. Returns the function that gives its metrics as text; scrapes at the same time share one answer. */
+function collector(context: MetricsContext, broker: BrokerView): () => Promise<Buffer> {
+  const { clock } = context;
+  const requests = new RequestMetrics(broker, clock);
+  const groups = new GroupMetrics(context, broker);
+  const quorum = new QuorumMetrics();
+  const ownProcess = new ProcessMetrics(clock);
+  const uncleanElections = countUncleanElections(broker);
+  context.onClose(() => requests.close());
+  const collect = async (): Promise<Buffer> => {
     const exposition = new Exposition();
     const slices = new Slices(clock);
-    const reporters = new Reporters(broker);
+    const isForCluster = reportsForCluster(broker);
     const partitions = [...broker.replicas()];
     writeTraffic(exposition, broker.traffic);
     writeBroker(exposition, broker);
-    writeCluster(exposition, broker, reporters, this.#uncleanElections());
+    writeCluster(exposition, broker, isForCluster, uncleanElections());
     writeConnections(exposition, broker);
     writeQuotas(exposition, broker);
-    this.#requests.write(exposition);
-    this.#quorum.write(exposition, broker, clock.monotonicMs());
+    requests.write(exposition);
+    quorum.write(exposition, broker, clock.monotonicMs());
     await writeReplicas(exposition, partitions, slices);
-    await writeTopics(exposition, broker, reporters, slices);
-    await this.#groups.write(exposition, slices);
+    await writeTopics(exposition, broker, isForCluster, slices);
+    await groups.write(exposition, slices);
     await writeClients(exposition, broker.clientMetrics(), slices);
-    await this.#process.write(exposition);
+    await ownProcess.write(exposition);
     return exposition.content;
-  }
+  };
+  let current: Promise<Buffer> | undefined;
+  return () => {
+    current ??= collect().finally(() => {
+      current = undefined;
+    });
+    return current;
+  };
 }

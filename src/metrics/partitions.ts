@@ -2,7 +2,6 @@ import type { Slices } from '../base/slices.ts';
 import type { BrokerView, ReplicaView } from '../broker/broker-view.ts';
 import type { TopicImage } from '../metadata/metadata-image.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
-import type { Reporters } from './reporters.ts';
 
 /** The number of partitions after which the time is checked. */
 const PARTITIONS_PER_CHECK = 64;
@@ -62,7 +61,7 @@ export async function writeReplicas(
 export async function writeTopics(
   exposition: Exposition,
   broker: BrokerView,
-  reporters: Reporters,
+  isForCluster: boolean,
   slices: Slices,
 ): Promise<void> {
   const gauge = (name: string, help: string) => exposition.gauge(`kafka_topic_${name}`, help);
@@ -74,15 +73,17 @@ export async function writeTopics(
   const replicas = gauge('partition_replicas', 'Replicas');
   const inSync = gauge('partition_in_sync_replica', 'Replicas in sync');
   const isUnderReplicated = gauge('partition_under_replicated_partition', '1 when a replica is not in sync');
+  // Each partition must be reported by one broker only.
+  const isReportedHere = (leaderId: number): boolean => (leaderId < 0 ? isForCluster : leaderId === broker.node.nodeId);
   // The topics may change during a rest.
   const topics: readonly TopicImage[] = [...broker.metadata.topics()];
   let written = 0;
   for (const { name: topic, partitions } of topics) {
     const first = partitions[0];
-    if (first !== undefined && reporters.isFor(first)) count.add(partitions.length, labelsOf({ topic }));
+    if (first !== undefined && isReportedHere(first.leader)) count.add(partitions.length, labelsOf({ topic }));
     for (const [partition, registration] of partitions.entries()) {
       if (++written % PARTITIONS_PER_CHECK === 0 && slices.isOver) await slices.rest();
-      if (!reporters.isFor(registration)) continue;
+      if (!isReportedHere(registration.leader)) continue;
       const labels = `{topic="${topic}",partition="${partition}"}`;
       const log = broker.replica(topic, partition)?.log;
       if (log !== undefined) {

@@ -5,12 +5,6 @@ import { ErrorCode } from '../protocol/error-codes.ts';
 import { produceRequest } from '../protocol/messages/00-produce.ts';
 import { Reader } from '../protocol/reader.ts';
 
-/** Options of an injected fault. */
-export interface FaultOptions {
-  /** The number of requests that fail; default 1. `Infinity` lasts until clear(). */
-  readonly times?: number;
-}
-
 const CLIENT_HANDLERS = ALL_HANDLERS.filter(({ listeners }) => listeners.includes('broker'));
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -31,7 +25,7 @@ export class Faults {
   /**
    * Answers the next requests of an API with an error. Throws KafkaError INVALID_REQUEST for names that Kafka does not have.
    */
-  add(api: string, errorName: string, { times = 1 }: FaultOptions): void {
+  add(api: string, errorName: string, times = 1): void {
     const original = CLIENT_HANDLERS.find(({ name }) => name === api);
     const handler = this.handlers.find(({ name }) => name === api);
     if (original === undefined || handler === undefined) {

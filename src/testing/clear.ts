@@ -44,10 +44,9 @@ async function clearTopics(client: KafkaClient): Promise<void> {
     topic instanceof KafkaError ? [] : topic.partitions.map(({ partition }) => ({ topic: topic.name, partition })),
   );
   const results = await deleteAll(client, partitions);
-  const compacted = partitions.filter(({ topic, partition }) => {
-    const result = results.get(partitionName(topic, partition));
-    return result instanceof KafkaError && result.errorName === 'POLICY_VIOLATION';
-  });
+  const compacted = partitions.filter(({ topic, partition }) =>
+    isPolicyViolation(results.get(partitionName(topic, partition))),
+  );
   if (compacted.length > 0) await clearCompacted(client, compacted);
   throwFirst([...results.values()].filter((result) => !isPolicyViolation(result)));
 }

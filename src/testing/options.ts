@@ -70,6 +70,12 @@ function wrongTopic(topics: unknown): string | undefined {
   return undefined;
 }
 
+/** Options of an injected fault. */
+export interface FaultOptions {
+  /** The number of requests that fail; default 1. `Infinity` lasts until clear(). */
+  readonly times?: number;
+}
+
 /** Options of `clear`. */
 export interface ClearOptions {
   /**

@@ -4,12 +4,19 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
-import { type FaultOptions, Faults } from '../node/faults.ts';
+import { Faults } from '../node/faults.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
 import { OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
-import { type ClearOptions, checkClear, checkOptions, reviewOptions, warnProcess } from './options.ts';
+import {
+  type ClearOptions,
+  checkClear,
+  checkOptions,
+  type FaultOptions,
+  reviewOptions,
+  warnProcess,
+} from './options.ts';
 import { brokerRefusals } from './refusals.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
 import { HELPER_CLIENT_ID, NetworkHelpers, type SuiteHelpers } from './suite-helpers.ts';
@@ -271,7 +278,7 @@ class EmbeddedBroker implements Broker {
   fail(api: string, errorName: string, options: FaultOptions = {}): void {
     this.#hold?.cancel();
     checkOptions('fail', options, ['times']);
-    this.#faults.add(api, errorName, options);
+    this.#faults.add(api, errorName, options.times);
   }
 
   async clear(options: ClearOptions = {}): Promise<void> {

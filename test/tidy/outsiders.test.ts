@@ -34,7 +34,8 @@ test.each([
 });
 
 test('only tests use the internals of a broker', () => {
-  expect(pathsWith(/\.internals\b(?!\.[A-Z]|\.log')|[{,] internals\b/)).toEqual([]);
+  // The names of Java's classes have this word, too.
+  expect(pathsWith(/(?<!org\.apache\.[\w.]+)\.internals\b|[{,] internals\b/)).toEqual([]);
 });
 
 test('only startNode starts a broker and builds its HTTP entry', () => {

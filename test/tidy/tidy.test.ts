@@ -112,7 +112,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     'configs',
     'base',
   ],
-  'index.ts': ['testing', 'node', 'cluster', 'base'],
+  'index.ts': ['testing', 'cluster', 'base'],
 };
 
 /** Folders of which only types may be imported: these parts are bundles of their own and get the broker's objects. */
