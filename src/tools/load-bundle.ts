@@ -20,7 +20,7 @@ import { beforeFlagsChange } from './flags-change.ts';
 /**
  * Loads the package's own bundles, and compiles as little as possible. Compiling would take a third of the start time.
  *
- * A bundle is put together from ranges of one file, which scripts/shared-lines.mjs writes. Its source and its compiled code are
+ * A bundle is put together from ranges of one file, which scripts/build/shared-lines.mjs writes. Its source and its compiled code are
  * then kept in one file in the user's cache folder. V8 rejects code from other flags; the bundle is then compiled as usual. V8
  * does not notice that the code belongs to another source. Therefore the name of a cache file contains the digest of all bundles.
  */

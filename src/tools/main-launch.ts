@@ -2,10 +2,10 @@ import { loadBundleFrom } from './load-bundle.ts';
 
 /** The entry of dist/launch.cjs, which every launcher in bin/ loads. */
 
-/** The tools that Kafka does not have; the build fills this in. `ottla` loads their bundles directly. */
+/** The tools with `startsDirectly` in tools.json; the build fills this in. `ottla` loads their bundles directly. */
 declare const DIRECT_TOOLS: readonly string[];
 
-/** The exports of a command's bundle. The bundle `ottla` has `runTool`; the others are named after the tools' folders. */
+/** The exports of a command's bundle. The bundle `ottla` has `runTool`; tools.json names the others. */
 interface Command {
   run(argv: readonly string[]): Promise<number>;
   runTool(name: string, argv: readonly string[]): Promise<number>;
@@ -16,7 +16,7 @@ export function loadBundle(name: string): unknown {
   return loadBundleFrom(`${__dirname}/bundles.txt`, name, require);
 }
 
-/** Runs `ottla`, or the tool of a folder, with the arguments of this process. */
+/** Runs `ottla`, or the tool of a bundle, with the arguments of this process. */
 export async function launch(bundle: string): Promise<void> {
   // Node 22 and newer keep the compiled code of the packages that are loaded later.
   if (Number.parseInt(process.versions.node, 10) >= 22) require('node:module').enableCompileCache?.();

@@ -29,7 +29,7 @@ import { until } from '../support/wait.ts';
 let shareLines: (bundles: Map<string, string>) => string;
 let loaderText: string;
 beforeAll(async () => {
-  ({ shareLines } = await import(pathToFileURL(join(repository, 'scripts/shared-lines.mjs')).href));
+  ({ shareLines } = await import(pathToFileURL(join(repository, 'scripts/build/shared-lines.mjs')).href));
   const entryPoints = [join(repository, 'src/tools/load-bundle.ts')];
   loaderText = buildSync({ entryPoints, bundle: true, platform: 'node', write: false }).outputFiles[0]?.text ?? '';
 });
