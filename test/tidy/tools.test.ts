@@ -1,0 +1,66 @@
+/** Goal: a tool is a folder with the name that its user types, and it shares code with other tools only through tools/shared. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { expect, test } from 'vitest';
+import list from '../../src/tools/tools.json' with { type: 'json' };
+
+const toolsFolder = join(import.meta.dirname, '../../src/tools');
+
+/** The tools that may import another tool, each with its reason. */
+const ALLOWED: Readonly<Record<string, string>> = {
+  'kafka/server-start -> ottla/serve': 'it translates its command line and runs ottla serve',
+  'ottla/topics -> kafka/topics': 'it passes all options of kafka-topics on to that tool',
+  'ottla/compose -> ottla/cluster': 'it runs clusters, and reports them as ottla cluster does',
+  'kafka/consumer-groups -> ottla/doctor': "at a terminal it prints the doctor's finding under the table of a group",
+  'kafka/streams-application-reset -> kafka/streams-groups':
+    'both find and delete the internal topics of a streams group',
+};
+
+/** The folder of the tool that a file belongs to; undefined for shared files. */
+function toolOf(path: string): string | undefined {
+  return /^(?:kafka|ottla)\/[^/]+(?=\/)/.exec(path)?.[0];
+}
+
+/** The imports into a tool from outside it, as `importer -> tool`. Paths are relative to src/tools. */
+function importsOfTools(files: ReadonlyMap<string, string>): string[] {
+  const found = [...files].flatMap(([path, text]) =>
+    [...text.matchAll(/(?:\bfrom |\bimport ?\(?\s*)'(\.[^']+)'/g)].flatMap(([, specifier = '']) => {
+      const tool = toolOf(posix.join(posix.dirname(path), specifier));
+      return tool === undefined || tool === toolOf(path) ? [] : `${toolOf(path) ?? path} -> ${tool}`;
+    }),
+  );
+  return [...new Set(found)].sort();
+}
+
+const sources = new Map(
+  readdirSync(toolsFolder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.ts'))
+    .map((path) => [path.replaceAll('\\', '/'), readFileSync(join(toolsFolder, path), 'utf8')]),
+);
+
+test('only the listed tools import another tool, and no shared file does', () => {
+  expect(importsOfTools(sources)).toEqual(Object.keys(ALLOWED).sort());
+});
+
+test('the check finds imports of values and of types, and late ones', () => {
+  const files = new Map([
+    ['kafka/acls/command.ts', "import { a } from '../topics/values.ts';\nimport { b } from './options.ts';"],
+    [
+      'kafka/cluster/command.ts',
+      "await import('../../ottla/cluster/print.ts');\nawait import('../../shared/tool.ts');",
+    ],
+    ['shared/groups/list.ts', "import type { C } from '../../kafka/groups/options.ts';"],
+  ]);
+  expect(importsOfTools(files)).toEqual([
+    'kafka/acls -> kafka/topics',
+    'kafka/cluster -> ottla/cluster',
+    'shared/groups/list.ts -> kafka/groups',
+  ]);
+});
+
+test("the list names every tool's folder, and each folder is named as the command is typed", () => {
+  const folders = Object.values(list).map(({ folder }) => folder);
+  const typed = Object.keys(list).map((name) => (name.startsWith('kafka-') ? name.replace('-', '/') : `ottla/${name}`));
+  expect(folders).toEqual(typed);
+  expect(new Set([...sources.keys()].flatMap((path) => toolOf(path) ?? []))).toEqual(new Set(folders));
+});
