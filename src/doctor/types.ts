@@ -42,6 +42,8 @@ export interface PartitionDeliveries {
   readonly deliveryCountLimit: number;
   /** The reason why the last dead letters were dropped. */
   readonly deadLetterProblem: string | null;
+  /** True when the configs showed that reason, too. A broker still remembers it after they are mended. */
+  readonly isDeadLetterConfigMissing: boolean;
   /** The first records that were delivered and are not finished. */
   readonly ranges: readonly {
     readonly firstOffset: number;

@@ -118,6 +118,7 @@ function decompressBlock(block: Buffer, room: number, dictionary: Buffer): Buffe
     return dictionary.length === 0 ? library().uncompressSync(sized) : library().uncompressSync(sized, dictionary);
   } catch (error) {
     const why = messageOf(error);
+    // The native package reports this only in its text.
     if (why.includes('too small')) throw new KafkaError('MESSAGE_TOO_LARGE', `an lz4 block exceeds ${room} bytes`);
     throw corrupt(why);
   }

@@ -319,6 +319,17 @@ describe('bans', () => {
       'tools/(?:kafka/dump-log/|load-bundle|ottla/(?:serve/fault-file|compose/project)|shared/local-nodes/running-nodes)',
     ].join('|')})`,
   );
+  /** Files that turn a foreign text without a code into a kind. */
+  const READERS_OF_FOREIGN_MESSAGES = new RegExp(
+    `^(?:${[
+      // OpenSSL and lz4
+      'network/tls(?:-context)?|broker/listeners/tls-acceptor|records/lz4-frame',
+      // The messages of SASL, and the details of a refusal in the format of Confluent's registry
+      'security/sasl/scram|page/app/screens/schemas/schema-text',
+      // It only keeps the command's name from standing twice in a line.
+      'tools/shared/tool',
+    ].join('|')})\\.ts$`,
+  );
   const BANS: Ban[] = [
     {
       what: 'clock outside base/',
@@ -370,6 +381,13 @@ describe('bans', () => {
       what: 'copy of messageOf or asError of base/errors.ts',
       pattern: /(\w+) instanceof Error \? (?:\1\.message : (?:String\()?\1\b|\1 : new Error\()/,
       except: /^base\/errors\.ts$/,
+      inStrings: true,
+    },
+    {
+      what: 'branch on the wording of a message; errors have a class, a code or a reason',
+      pattern:
+        /\b(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|(?:messageOf|MessageOf|Reason)\(\w+\)|String\(error\))\??\.(?:includes|startsWith|endsWith|match|search|indexOf)\(|\.(?:test|exec)\((?:[\w?]+\.)*(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|\w*(?:[mM]essageOf|Reason)\(\w+\)|String\(error\))\)|(?<!typeof [\w.]*)\bmessage [!=]== ['`][^'`]/,
+      except: READERS_OF_FOREIGN_MESSAGES,
       inStrings: true,
     },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },

@@ -165,6 +165,7 @@ function answerWithoutTls(socket: AcceptedStream, bytes: Buffer, handshake: Hand
 const NO_CERTIFICATE =
   "shows no certificate, and this listener requires one; give the client a key store whose certificate the broker's trust store knows";
 
+/** Matches the texts of OpenSSL, because Node gives no code to the failures of a handshake that it notices during a write. */
 function explain(error: Error): string {
   const reason = tlsReason(error);
   if (reason.includes('did not return a certificate')) return NO_CERTIFICATE;

@@ -21,7 +21,14 @@ export interface DeadLetterOptions extends FromNode<'clock' | 'logger' | 'config
 interface Shipment {
   readonly topic: string;
   readonly letters: DeadLetters;
-  readonly end: (problem?: string) => void;
+  readonly end: (problem?: Problem) => void;
+}
+
+/** The reason why dead letters were given up. */
+interface Problem {
+  readonly text: string;
+  /** True when the topic, its permission for dead letters or the group's config is missing. Any client can see that, too. */
+  readonly isMissingConfig?: true;
 }
 
 const ENABLE = 'errors.deadletterqueue.group.enable';
@@ -42,7 +49,7 @@ export class DeadLetterSender {
   readonly #waiting: { readonly records: readonly DeadRecords[]; readonly done: () => void }[] = [];
   /** The timer of the next step. It stays set until nothing is left to send. */
   #timer: Timer | undefined;
-  #lastProblem: string | undefined;
+  #lastProblem: Problem | undefined;
   #isClosed = false;
 
   constructor(options: DeadLetterOptions, groupId: string, partition: Partition, settings: () => DeliverySettings) {
@@ -53,7 +60,7 @@ export class DeadLetterSender {
   }
 
   /** The reason why the last letters were given up; undefined when they were written. */
-  get lastProblem(): string | undefined {
+  get lastProblem(): Problem | undefined {
     return this.#lastProblem;
   }
 
@@ -69,11 +76,11 @@ export class DeadLetterSender {
   #ship(): void {
     const taken = this.#waiting.splice(0);
     const { deadLetterTopic: topic = '', copiesRecords } = this.#settings();
-    const end = (problem?: string): void => {
+    const end = (problem?: Problem): void => {
       if (this.#isClosed) return;
-      if (problem !== undefined && problem !== this.#lastProblem) {
+      if (problem !== undefined && problem.text !== this.#lastProblem?.text) {
         const group = JSON.stringify(this.#groupId);
-        this.#options.logger.warn(`share group ${group} drops dead letters of ${this.#partition}: ${problem}`);
+        this.#options.logger.warn(`share group ${group} drops dead letters of ${this.#partition}: ${problem.text}`);
       }
       this.#lastProblem = problem;
       this.#timer = undefined;
@@ -104,18 +111,21 @@ export class DeadLetterSender {
     );
   }
 
-  #problemWith(topic: string): string | undefined {
+  #problemWith(topic: string): Problem | undefined {
     const { config, image } = this.#options;
     const prefix = config.string('errors.deadletterqueue.topic.name.prefix');
     const subject = `topic ${JSON.stringify(topic)}`;
-    if (topic === '') return 'the group no longer has a dead-letter topic';
-    if (topic.startsWith('__')) return `${subject} starts with "__"`;
-    if (!topic.startsWith(prefix)) return `${subject} does not start with ${JSON.stringify(prefix)}`;
+    const missing = (text: string): Problem => ({ text, isMissingConfig: true });
+    if (topic === '') return missing('the group no longer has a dead-letter topic');
+    if (topic.startsWith('__')) return { text: `${subject} starts with "__"` };
+    if (!topic.startsWith(prefix)) return { text: `${subject} does not start with ${JSON.stringify(prefix)}` };
     if (image.topic(topic) === undefined) {
-      return config.boolean(AUTO_CREATE) ? undefined : `${subject} does not exist, and ${AUTO_CREATE} is false`;
+      return config.boolean(AUTO_CREATE)
+        ? undefined
+        : missing(`${subject} does not exist, and ${AUTO_CREATE} is false`);
     }
     const isEnabled = image.configs(RESOURCE_TOPIC, topic).get(ENABLE)?.trim().toLowerCase() === 'true';
-    return isEnabled ? undefined : `${subject} does not have the config ${ENABLE}=true`;
+    return isEnabled ? undefined : missing(`${subject} does not have the config ${ENABLE}=true`);
   }
 
   #createTopic(shipment: Shipment): void {
@@ -123,7 +133,7 @@ export class DeadLetterSender {
       this.#options.channel,
       [{ name: shipment.topic, configs: { [ENABLE]: 'true', 'message.timestamp.type': 'CreateTime' } }],
       () => this.#later(0, () => this.#sendNext(shipment)),
-      (error) => shipment.end(`the topic was not created: ${JSON.stringify(String(error))}`),
+      (error) => shipment.end({ text: `the topic was not created: ${JSON.stringify(String(error))}` }),
     );
   }
 
@@ -140,7 +150,7 @@ export class DeadLetterSender {
       const backoffMs = errorInfo(code).retriable ? BACKOFFS_MS[attempt] : undefined;
       if (code === ErrorCode.NONE) this.#later(0, () => this.#sendNext(shipment));
       else if (backoffMs !== undefined) this.#later(backoffMs, () => this.#sendBatch(shipment, batch, attempt + 1));
-      else shipment.end(`topic ${shipment.topic} refuses them with ${errorNameOf(code)}`);
+      else shipment.end({ text: `topic ${shipment.topic} refuses them with ${errorNameOf(code)}` });
     });
   }
 

@@ -25,7 +25,8 @@ export function viewOf(leader: ShareLeader, settings: DeliverySettings, nowMs: n
     isFull: window.size >= settings.maxRecordLocks,
     maxRecordLocks: settings.maxRecordLocks,
     deliveryCountLimit: settings.deliveryCountLimit,
-    deadLetterProblem: leader.deadLetters.lastProblem ?? null,
+    deadLetterProblem: leader.deadLetters.lastProblem?.text ?? null,
+    isDeadLetterConfigMissing: leader.deadLetters.lastProblem?.isMissingConfig ?? false,
     ranges: open.slice(0, MAX_RANGES).map(({ firstOffset, lastOffset, deliveryCount, state, memberId, lockEndMs }) => ({
       firstOffset,
       lastOffset,

@@ -10,6 +10,7 @@ import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../../base/system/processes/signals.ts';
+import { UNKNOWN_PROPERTY_ENDING } from '../../configs/unknown-property.ts';
 import { type UserChanges, userChangesVariable } from '../../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
 
@@ -231,7 +232,7 @@ export class NodeProcess {
   }
 
   /** The warnings with this ending that the node printed between its last start and its ready event. */
-  startWarnings(ending = ' has no effect'): string[] {
+  startWarnings(ending = UNKNOWN_PROPERTY_ENDING): string[] {
     const lines = this.#linesSinceStart();
     const ready = lines.findIndex((line) => line.startsWith('{"event":"ready"'));
     return lines

@@ -6,8 +6,6 @@ import { commandLine, consumeLine, listed, nameText } from '../words.ts';
 
 /** A second delivery is normal after a member has stopped. */
 const SUSPICIOUS_DELIVERY_COUNT = 3;
-/** The problems of `DeadLetterSender` that the configs also show. A broker still remembers them after they are mended. */
-const CONFIG_PROBLEM = /does not exist|does not have the config|no longer has/;
 
 /** A dead-letter topic that brokers do not write to. The configs show it, also while the group has no members. */
 export function* droppedDeadLetters(
@@ -34,7 +32,7 @@ export function* droppedDeadLetters(
 /** Dead letters that were dropped for another reason. Only the leader of a partition can see that. */
 export function* refusedDeadLetters({ groupId }: GroupFacts, { inside }: Facts): Generator<Finding> {
   const dropping = (inside?.deliveries(groupId) ?? []).filter(
-    ({ deadLetterProblem }) => deadLetterProblem !== null && !CONFIG_PROBLEM.test(deadLetterProblem),
+    ({ deadLetterProblem, isDeadLetterConfigMissing }) => deadLetterProblem !== null && !isDeadLetterConfigMissing,
   );
   const [first] = dropping;
   if (first === undefined) return;

@@ -186,10 +186,10 @@ describe('dead letters', () => {
   });
 
   test.each([
-    ['dlq.missing', 'does not exist'],
-    ['jobs', 'does not start with "dlq."'],
-    ['dlq.plain', 'errors.deadletterqueue.group.enable=true'],
-  ])('the group goes on without topic %s, and the reason is shown', async (topic, reason) => {
+    ['dlq.missing', 'does not exist', true],
+    ['jobs', 'does not start with "dlq."', false],
+    ['dlq.plain', 'errors.deadletterqueue.group.enable=true', true],
+  ])('the group goes on without topic %s, and the reason is shown', async (topic, reason, isConfigMissing) => {
     const { queue, a, shareDelivery } = await start({ 'errors.deadletterqueue.topic.name': topic });
     await queue.createTopic('dlq.plain', {});
     await queue.produce([1]);
@@ -199,6 +199,7 @@ describe('dead letters', () => {
       shareDelivery.describe('jobs').find(({ startOffset }) => startOffset === 1),
     );
     expect(view.deadLetterProblem).toContain(reason);
+    expect(view.isDeadLetterConfigMissing).toBe(isConfigMissing);
   });
 });
 

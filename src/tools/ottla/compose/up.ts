@@ -14,6 +14,7 @@ import { type ComposeFile, normalProjectName } from '../../../cluster/compose/pr
 import { selectServices } from '../../../cluster/compose/project/selection.ts';
 import { ClusterError, type ClusterSpec } from '../../../cluster/layout.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
+import { unknownPropertyIn } from '../../../configs/unknown-property.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
@@ -248,8 +249,7 @@ function warningsOf(started: readonly Started[]): string[] {
   const services = new Map<string, string[]>();
   for (const { found } of started) {
     for (const [id, service] of found.serviceNames) {
-      const warnings = found.cluster.process(id).startWarnings();
-      const names = warnings.map((warning) => /^the property (\S+) is not known/.exec(warning)?.[1] ?? warning);
+      const names = found.cluster.process(id).startWarnings().map(unknownPropertyIn);
       if (names.length === 0) continue;
       const key = [...new Set(names)].join(', ');
       services.set(key, [...(services.get(key) ?? []), service]);

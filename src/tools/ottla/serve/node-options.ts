@@ -5,6 +5,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
+import { unknownPropertyWarning } from '../../../configs/unknown-property.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
@@ -18,7 +19,7 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
   const topics = options.topic.map(parseTopicSpec);
   const { properties, hasListeners } = brokerProperties(options, io);
   for (const name of properties.keys()) {
-    if (!isBrokerProperty(name)) logger.warn(`the property ${name} is not known to Kafka 4.4 and has no effect`);
+    if (!isBrokerProperty(name)) logger.warn(unknownPropertyWarning(name));
   }
   warnOfMissingNatives(logger);
   // The file of a cluster's node is the launcher's, which gives the user's consent in options.
