@@ -22,56 +22,49 @@ import { listed, nameText, type Terminal } from './words.ts';
 
 type ClusterRule = (facts: Facts) => Iterable<Finding>;
 
-/** Rules about the cluster, by their healthy state. */
-const CLUSTER_RULES: readonly (readonly [string, ClusterRule])[] = [
+/** Rules about the cluster, by their healthy state. Some read the metadata, which may be old without an active controller. */
+const CLUSTER_RULES: readonly (readonly [string, ClusterRule, 'metadata'?])[] = [
   ['a controller leads the cluster', clusterRules.missingLeader],
   ['all brokers answer', clusterRules.missingBrokers],
-  ['every partition has a leader', clusterRules.offlinePartitions],
-  ['producers with acks=all can write', clusterRules.tooFewInSync],
-  ['all copies of partitions are in sync', clusterRules.replicasOutOfSync],
+  ['every partition has a leader', clusterRules.offlinePartitions, 'metadata'],
+  ['producers with acks=all can write', clusterRules.tooFewInSync, 'metadata'],
+  ['all copies of partitions are in sync', clusterRules.replicasOutOfSync, 'metadata'],
   ['disks have space', clusterRules.disks],
   ['all controllers follow', clusterRules.missingControllers],
 ];
 
 type GroupRule = (group: ExaminedGroup, facts: Facts) => Iterable<Finding>;
 
+interface GroupRuleTraits {
+  /** Only a broker itself can check the rule. */
+  readonly isInside?: true;
+  /** The rule looks for the reason in the application, so it does not see the records that a transaction holds back. */
+  readonly blamesApplication?: true;
+  /** The types of groups for which the rule is not true. Members of a share group share partitions and commit no offsets. */
+  readonly notFor?: readonly string[];
+}
+
 /** Rules about single groups, by their healthy state. The first finding is the most likely reason when a group stands still. */
-const GROUP_RULES: readonly (readonly [string, GroupRule])[] = [
+const GROUP_RULES: readonly (readonly [string, GroupRule, GroupRuleTraits?])[] = [
   ['groups read topics that exist', groupRules.missingTopics],
   ['streams groups are ready', notReady],
   ['no group reads a topic with a misspelled name', groupRules.misspelledTopics],
   ['groups can reach their partitions', groupRules.unreadablePartitions],
   ['no transaction holds back a group', heldByTransaction],
   ['no transaction holds offsets of a group', offsetsInTransaction],
-  ['committed offsets lead to existing records', groupRules.offsetsOutOfRange],
+  ['committed offsets lead to existing records', groupRules.offsetsOutOfRange, { notFor: ['share'] }],
   ['groups with waiting records have members', groupRules.withoutMembers],
   ['dead-letter topics allow dead letters', droppedDeadLetters],
-  ['brokers can write dead letters', refusedDeadLetters],
-  ['no record keeps coming back to a share group', returningRecords],
-  ['members stay', crashingMembers],
-  ['members ask for records', membersThatDoNotFetch],
-  ['groups advance', slowGroups],
-  ['all members have partitions', groupRules.idleMembers],
+  ['brokers can write dead letters', refusedDeadLetters, { isInside: true }],
+  ['no record keeps coming back to a share group', returningRecords, { isInside: true }],
+  ['members stay', crashingMembers, { isInside: true, blamesApplication: true }],
+  ['members ask for records', membersThatDoNotFetch, { isInside: true, blamesApplication: true, notFor: ['share'] }],
+  ['groups advance', slowGroups, { blamesApplication: true, notFor: ['share'] }],
+  ['all members have partitions', groupRules.idleMembers, { notFor: ['share', 'streams'] }],
   ['members of a group read the same topics', groupRules.differentSubscriptions],
   ['groups are not dividing their partitions', groupRules.rebalancing],
   ['groups read to the end', groupRules.atTheEnd],
 ];
-
-/** The rules that look for the reason in the application. They do not see the records that a transaction holds back. */
-const APPLICATION_RULES: ReadonlySet<GroupRule> = new Set([crashingMembers, membersThatDoNotFetch, slowGroups]);
-
-/** The rules that are not true for a type of group. Members of a share group share partitions and commit no offsets. */
-const RULES_LEFT_OUT: Partial<Record<string, ReadonlySet<GroupRule>>> = {
-  share: new Set([groupRules.offsetsOutOfRange, groupRules.idleMembers, membersThatDoNotFetch, slowGroups]),
-  streams: new Set([groupRules.idleMembers]),
-};
-
-const INSIDE_GROUP_RULES: ReadonlySet<GroupRule> = new Set([
-  membersThatDoNotFetch,
-  crashingMembers,
-  refusedDeadLetters,
-  returningRecords,
-]);
 
 /** The names of the rules that only a broker itself can check. */
 export const INSIDE_RULES: ReadonlySet<string> = new Set([
@@ -86,14 +79,7 @@ export const INSIDE_RULES: ReadonlySet<string> = new Set([
 /** The healthy states that only a broker itself can check. */
 export const INSIDE_STATES: ReadonlySet<string> = new Set([
   ...Object.values(CLIENT_RULES),
-  ...GROUP_RULES.flatMap(([healthy, rule]) => (INSIDE_GROUP_RULES.has(rule) ? healthy : [])),
-]);
-
-/** The rules that read the metadata. Without an active controller these may be old. */
-const METADATA_RULES: ReadonlySet<ClusterRule> = new Set([
-  clusterRules.offlinePartitions,
-  clusterRules.tooFewInSync,
-  clusterRules.replicasOutOfSync,
+  ...GROUP_RULES.flatMap(([healthy, , traits]) => (traits?.isInside ? healthy : [])),
 ]);
 
 const UNKNOWN_CLUSTER: ClusterFacts = {
@@ -256,13 +242,13 @@ export class Doctor {
 function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>, hidden: Hidden | undefined): string[] {
   const { quorum, logDirs, silent } = cluster;
   const seesTopics = hidden === undefined || (!hidden.isCluster && hidden.topicCount === 0);
-  const isKnown = (rule: ClusterRule): boolean => {
+  const isKnown = (rule: ClusterRule, source: 'metadata' | undefined): boolean => {
     if (rule === clusterRules.disks) return logDirs !== undefined;
     if (rule === clusterRules.tooFewInSync && hidden?.hasConfigs === true) return false;
-    if (METADATA_RULES.has(rule)) return seesTopics && (quorum === undefined || quorum.leader !== undefined);
+    if (source === 'metadata') return seesTopics && (quorum === undefined || quorum.leader !== undefined);
     return rule === clusterRules.missingBrokers || quorum?.leader !== undefined;
   };
-  const states = CLUSTER_RULES.flatMap(([healthy, rule]) => (isKnown(rule) ? healthy : []));
+  const states = CLUSTER_RULES.flatMap(([healthy, rule, source]) => (isKnown(rule, source) ? healthy : []));
   // The groups of a broker that does not answer are not known.
   if (silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0)
     states.push(...GROUP_RULES.map(([healthy]) => healthy));
@@ -277,9 +263,9 @@ function isEmpty({ partitions }: ExaminedGroup, topic: string): boolean {
 /** The findings of all rules about a group. Adds the healthy states that are not true to `untrue`. */
 function findingsOf(group: ExaminedGroup, facts: Facts, untrue = new Set<string>()): Finding[] {
   const unheld = withoutHeldRecords(group, facts);
-  return GROUP_RULES.flatMap(([healthy, find]) => {
-    if (RULES_LEFT_OUT[group.groupType]?.has(find) === true) return [];
-    const found = [...find(APPLICATION_RULES.has(find) ? unheld : group, facts)];
+  return GROUP_RULES.flatMap(([healthy, find, { notFor = [], blamesApplication } = {}]) => {
+    if (notFor.includes(group.groupType)) return [];
+    const found = [...find(blamesApplication ? unheld : group, facts)];
     if (found.length > 0 && find !== groupRules.atTheEnd) untrue.add(healthy);
     return found;
   });

@@ -32,23 +32,15 @@ export interface Terminal {
   readonly principal?: string | undefined;
 }
 
-/** A line to paste into a terminal. `command` runs ottla; the other words are quoted where a shell needs it. */
-export function shellLine(command: string, ...words: readonly string[]): string {
-  return offeredCommand(command, words);
-}
-
 /** The options with which a tool reaches the cluster, quoted for a shell. */
 export function connectOptions({ bootstrapServers, options = [] }: Terminal): string {
-  return shellLine('--bootstrap-server', bootstrapServers, ...options);
+  return offeredCommand('--bootstrap-server', [bootstrapServers, ...options]);
 }
 
 /** A line to paste into a terminal that runs one of Kafka's tools. */
-export function commandLine(
-  { command, bootstrapServers, options = [] }: Terminal,
-  ...words: readonly string[]
-): string {
-  const [tool = '', ...args] = words;
-  return shellLine(command, tool, '--bootstrap-server', bootstrapServers, ...options, ...args);
+export function commandLine(terminal: Terminal, ...[tool = '', ...args]: readonly string[]): string {
+  const { command, bootstrapServers, options = [] } = terminal;
+  return offeredCommand(command, [tool, '--bootstrap-server', bootstrapServers, ...options, ...args]);
 }
 
 /** A line that shows records of a topic. The name of a topic may begin with a dash, like an option. */

@@ -56,6 +56,7 @@ describe('a streams group', () => {
     const commit = { groupId: 'count', memberId: 'a', generationIdOrMemberEpoch: thread.memberEpoch, topics: offsets };
     await untilAnswered(broker.bootstrapServers, [8, 9, commit]);
 
+    await broker.waitForGroup('count', { members: 1, lag: 2 });
     const summary = { type: 'Streams', state: 'Stable', memberCount: 1, lag: 2, topics: ['lines', 'names'] };
     expect(await firstEvent<GroupsEvent>(`${broker.url}/_/groups/live`, 'groups')).toMatchObject({ groups: [summary] });
     expect(await firstEvent<GroupDetail>(`${broker.url}/_/groups/count/live`, 'group')).toMatchObject({

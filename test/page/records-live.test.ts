@@ -86,7 +86,7 @@ async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[
     return [log, other, ...more];
   };
   const logs = { isRemote, refresh, unreadableTopics: [] };
-  const decoding = new Decoding(async () => async () => undefined);
+  const decoding = new Decoding(async () => ({ decoder: { decode: async () => undefined } }));
   const live = new LiveRecords({ clock, logs, decoding, keep: () => null });
   const query = await parseQuery('', 0);
   const open = async (): Promise<Tab> => {

@@ -61,7 +61,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
   client: ['network', 'protocol', 'records', 'base'],
   cluster: ['client', 'network', 'security', 'protocol', 'configs', 'base'],
   registry: ['client', 'network', 'protocol', 'records', 'base'],
-  inspect: ['client', 'protocol', 'records', 'base'],
+  inspect: ['client', 'network', 'protocol', 'records', 'base'],
   doctor: ['http', 'inspect', 'client', 'network', 'protocol', 'records', 'configs', 'base'],
   http: ['client', 'network', 'security', 'protocol', 'base'],
   metrics: ['http', 'inspect', 'doctor', 'client', 'security', 'metadata', 'protocol', 'base'],

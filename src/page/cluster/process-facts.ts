@@ -1,7 +1,7 @@
 import { defaultFolder } from '../../base/system/files/user-folders.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
 import { unavailableNodes } from '../../cluster/faults/unavailable-nodes.ts';
 import type { ProcessFacts } from '../../doctor/facts.ts';
-import { shellLine } from '../../doctor/words.ts';
 import type { PageContext } from '../context.ts';
 import { findCluster } from './node-commands.ts';
 
@@ -13,7 +13,8 @@ export function processFacts(context: PageContext): ProcessFacts | undefined {
   const hindered = unavailableNodes(cluster);
   const { directory } = cluster.layout;
   const options = directory === defaultFolder('cluster', process.env) ? [] : ['--data-dir', directory];
-  const line = (...words: string[]): string => shellLine(context.terminal.command, 'cluster', ...words, ...options);
+  const line = (...words: string[]): string =>
+    offeredCommand(context.terminal.command, ['cluster', ...words, ...options]);
   return {
     unavailable: new Set(cluster.nodes.flatMap(({ id }) => (running.has(id) && !hindered.has(id) ? [] : id))),
     recoveryCommand(ids) {

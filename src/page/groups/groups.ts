@@ -1,4 +1,3 @@
-import type { BrokerView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import type { EventStream, RouteRequest } from '../../http/answer.ts';
 import { type Logs, withLags } from '../../inspect/lag.ts';
@@ -8,7 +7,7 @@ import type { PageContext, PagePart } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import { Rates } from '../rates.ts';
 import { ClusterLogs } from '../records/logs.ts';
-import { registryDecoding } from '../records/schema-decoding.ts';
+import { Decoding } from '../records/schema-decoding.ts';
 import { readGroup } from './group-detail.ts';
 import { readGroups, summaryOf } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
@@ -19,7 +18,7 @@ const AVERAGE_MS = 10_000;
 /** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */
 export const groups: PagePart = (context) => {
   const logs = new ClusterLogs(context);
-  const decoding = registryDecoding(context);
+  const decoding = new Decoding(() => context.registry());
   const list = groupList(context, logs);
   const idOf = ({ params }: RouteRequest): string => params['group'] ?? '';
   return [
@@ -89,33 +88,15 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
 
 function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, stream: EventStream): void {
   const rates = new Rates(AVERAGE_MS);
-  const timeline = context.broker === undefined ? undefined : new Timeline(context.broker, groupId, stream);
+  /** The number of the last event that the browser has got; undefined before the first message. */
+  let lastNumber: number | undefined;
   liveEvent(context, 'group', async () => {
-    timeline?.sendNews();
+    // Only the coordinator remembers the events of a group.
+    const events = context.broker?.groupEvents(groupId, lastNumber ?? -1);
+    if (events !== undefined && (events.length > 0 || lastNumber === undefined)) {
+      const news: TimelineEvent = { isFirst: lastNumber === undefined, events };
+      if (stream.send('timeline', news)) lastNumber = events.at(-1)?.number ?? -1;
+    }
     return readGroup(context, groupId, await presentOffsets(logs), rates);
   }).add(stream);
-}
-
-/** Sends the events of a group that the coordinator in this broker remembers. */
-class Timeline {
-  readonly #broker: BrokerView;
-  readonly #groupId: string;
-  readonly #stream: EventStream;
-  #lastNumber = -1;
-  #isFirst = true;
-
-  constructor(broker: BrokerView, groupId: string, stream: EventStream) {
-    this.#broker = broker;
-    this.#groupId = groupId;
-    this.#stream = stream;
-  }
-
-  sendNews(): void {
-    const events = this.#broker.groupEvents(this.#groupId, this.#lastNumber);
-    if (events.length === 0 && !this.#isFirst) return;
-    const news: TimelineEvent = { isFirst: this.#isFirst, events };
-    if (!this.#stream.send('timeline', news)) return;
-    this.#isFirst = false;
-    this.#lastNumber = events.at(-1)?.number ?? this.#lastNumber;
-  }
 }

@@ -7,7 +7,7 @@ import { type KafkaClient, partitionName } from '../../client/index.ts';
 import { allSucceeded } from '../../client/results.ts';
 import { comparePartitions } from '../../client/types.ts';
 import { HttpError } from '../../http/answer.ts';
-import type { OffsetChange, OffsetReset, RecordSummary } from '../api.ts';
+import type { OffsetChange, OffsetReset } from '../api.ts';
 import { firstRecordFrom } from '../records/detail.ts';
 import type { ClusterLogs, ReadableLog } from '../records/logs.ts';
 import type { Decoding } from '../records/schema-decoding.ts';
@@ -106,12 +106,10 @@ export async function withRecords(
 ): Promise<OffsetChange[]> {
   const shown: OffsetChange[] = [];
   for (const [i, change] of changes.entries()) {
-    let nextRecord: RecordSummary | null = null;
     const log = i < MAX_PREVIEWS ? await logs.find(change.topic, change.partition) : undefined;
-    const record = log === undefined ? undefined : await firstRecordFrom(log, change.to);
+    const record = log && (await firstRecordFrom(log, change.to))?.record;
     await record?.decode(decoding);
-    if (record !== undefined) nextRecord = record.summary();
-    shown.push({ ...change, nextRecord });
+    shown.push({ ...change, nextRecord: record?.summary() ?? null });
   }
   return shown;
 }

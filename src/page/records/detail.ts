@@ -9,10 +9,11 @@ import { listedGroup, withOffsets } from '../../inspect/groups.ts';
 import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
+import type { DecodedRecord } from '../../registry/index.ts';
 import type { Content, RecordDetail, RecordReader } from '../api.ts';
 import { isText, LogRecord, wholeCharacters } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
-import type { Decoded, Decoding } from './schema-decoding.ts';
+import { type Decoding, formatOf } from './schema-decoding.ts';
 
 const MAX_TEXT_BYTES = 1024 * 1024;
 /** The bytes for the hexadecimal view. */
@@ -46,30 +47,26 @@ export interface FoundRecord {
 
 /** Reads one record. Returns undefined when there is none at this offset. */
 export async function findRecord(log: ReadableLog, offset: number): Promise<FoundRecord | undefined> {
-  if (offset < log.startOffset || offset >= log.endOffset) return undefined;
-  const bytes = await log.read(offset, 1);
-  let found: FoundRecord | undefined;
-  visitRecords(bytes, (cursor, batchAt) => {
-    if (cursor.offset === offset) {
-      found = { record: new LogRecord(log.topic, log.partition, cursor), bytes, batchAt };
-    }
-  });
-  return found;
+  const found = offset < log.startOffset ? undefined : await firstRecordFrom(log, offset, 1);
+  return found?.record.offset === offset ? found : undefined;
 }
 
 /** The first record at `offset` or after it; undefined at the end of the partition. */
-export async function firstRecordFrom(log: ReadableLog, offset: number): Promise<LogRecord | undefined> {
-  let at = offset;
-  for (let reads = 0; reads < MAX_READS && at < log.endOffset; reads++) {
-    let found: LogRecord | undefined;
-    const next = visitRecords(await log.read(at, 1), (cursor) => {
-      if (cursor.offset >= offset) found ??= new LogRecord(log.topic, log.partition, cursor);
+export async function firstRecordFrom(
+  log: ReadableLog,
+  offset: number,
+  maxReads = MAX_READS,
+): Promise<FoundRecord | undefined> {
+  let found: FoundRecord | undefined;
+  for (let at = offset, reads = 0; found === undefined && reads < maxReads && at < log.endOffset; reads++) {
+    const bytes = await log.read(at, 1);
+    const next = visitRecords(bytes, (cursor, batchAt) => {
+      if (cursor.offset >= offset)
+        found ??= { record: new LogRecord(log.topic, log.partition, cursor), bytes, batchAt };
     });
-    if (found !== undefined) return found;
-    if (next === undefined) return undefined;
-    at = next;
+    at = next ?? log.endOffset;
   }
-  return undefined;
+  return found;
 }
 
 async function offsetBefore(log: ReadableLog, offset: number): Promise<number | null> {
@@ -122,19 +119,20 @@ export async function describeRecord(
       leaderEpoch: batch.partitionLeaderEpoch(bytes, batchAt),
     },
     previousOffset: await offsetBefore(log, offset),
-    nextOffset: (await firstRecordFrom(log, offset + 1))?.offset ?? null,
+    nextOffset: (await firstRecordFrom(log, offset + 1))?.record.offset ?? null,
   };
 }
 
-function contentOf(bytes: Buffer | null, decoded: Decoded | undefined): Content | null {
+function contentOf(bytes: Buffer | null, decoded: DecodedRecord | undefined): Content | null {
   if (bytes === null) return null;
   const base64 = bytes.toString('base64', 0, MAX_HEX_BYTES);
-  const rest = { sizeBytes: bytes.length, base64, schema: decoded?.schema ?? null, problem: decoded?.problem ?? null };
+  const schema = decoded ? { id: decoded.schemaId, subject: decoded.subject, version: decoded.version } : null;
+  const rest = { sizeBytes: bytes.length, base64, schema, problem: decoded?.error ?? null };
   if (decoded?.json !== undefined) {
     const isCut = decoded.json.length > MAX_TEXT_BYTES;
     return {
       ...rest,
-      format: decoded.format,
+      format: formatOf(decoded),
       message: decoded.message,
       text: decoded.json.slice(0, MAX_TEXT_BYTES),
       isCut,

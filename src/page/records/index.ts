@@ -12,7 +12,7 @@ import { ClusterLogs, type ReadableLog } from './logs.ts';
 import { NewestFirst } from './newest-first.ts';
 import { parseQuery, type Query, QueryError } from './query.ts';
 import { rangesOf } from './ranges.ts';
-import { type Decoding, registryDecoding } from './schema-decoding.ts';
+import { Decoding } from './schema-decoding.ts';
 import { KeptSearches, search } from './search.ts';
 import { readNewRecord, sendRecord } from './sending.ts';
 import { presentStates, transactionStates } from './transaction-states.ts';
@@ -53,7 +53,7 @@ class RecordRoutes {
     this.#context = context;
     this.#logs = new ClusterLogs(context);
     this.#searches = new KeptSearches(random);
-    this.#decoding = registryDecoding(context);
+    this.#decoding = new Decoding(() => context.registry());
     this.#live = new LiveRecords({
       clock,
       logs: this.#logs,

@@ -1,8 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import type { RecordCursor, RecordHeader } from '../../records/record-cursor.ts';
+import type { DecodedRecord } from '../../registry/index.ts';
 import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
 import type { QueriedRecord } from './query-conditions.ts';
-import type { Decoded, Decoding } from './schema-decoding.ts';
+import { type Decoding, formatOf } from './schema-decoding.ts';
 
 /** The length of a key or value in a list. */
 const PREVIEW_BYTES = 240;
@@ -23,8 +24,8 @@ export class LogRecord implements QueriedRecord {
   /** The producer of a record in a transaction. Lists set it, because only the batch has it. */
   transactionalProducerId: number | undefined;
   /** The content of a key or value that was written with a schema. */
-  decodedKey: Decoded | undefined;
-  decodedValue: Decoded | undefined;
+  decodedKey: DecodedRecord | undefined;
+  decodedValue: DecodedRecord | undefined;
 
   constructor(topic: string, partition: number, cursor: RecordCursor) {
     this.topic = topic;
@@ -72,10 +73,10 @@ export class LogRecord implements QueriedRecord {
 
 function preview(
   bytes: Buffer | null,
-  decoded: Decoded | undefined,
+  decoded: DecodedRecord | undefined,
 ): { readonly text: string | null; readonly format: ContentFormat } {
   if (bytes === null) return { text: null, format: 'null' };
-  if (decoded?.json !== undefined) return { text: decoded.json.slice(0, PREVIEW_BYTES), format: decoded.format };
+  if (decoded?.json !== undefined) return { text: decoded.json.slice(0, PREVIEW_BYTES), format: formatOf(decoded) };
   const head = wholeCharacters(bytes, PREVIEW_BYTES);
   if (!isText(head)) {
     const hex = bytes.toString('hex', 0, PREVIEW_HEX_BYTES).replaceAll(/../g, '$& ').trimEnd();

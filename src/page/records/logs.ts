@@ -1,9 +1,10 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
-import { listOffsets, listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
+import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { fetchReplicas, type ReplicaRecords } from '../../client/consumer/replica-fetch.ts';
 import { isRetriable, type KafkaClient, partitionName } from '../../client/index.ts';
+import { succeeded } from '../../client/results.ts';
 import type { TransactionState } from '../api.ts';
 import type { PageContext } from '../context.ts';
 
@@ -132,10 +133,8 @@ class RemoteLog implements ReadableLog {
   }
 
   async offsetAt(timeMs: number): Promise<number | undefined> {
-    const { topic, partition } = this;
-    const results = await listOffsets(this.#client, [{ topic, partition, timestamp: timeMs }]);
-    const found = results.get(partitionName(topic, partition));
-    return found === undefined || found instanceof KafkaError || found.offset < 0 ? undefined : found.offset;
+    const [found] = succeeded(await listOffsetsAt(this.#client, [this], timeMs)).values();
+    return found === undefined || found.offset < 0 ? undefined : found.offset;
   }
 }
 

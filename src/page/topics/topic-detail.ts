@@ -1,3 +1,5 @@
+import { durationText } from '../../base/text/durations.ts';
+import { sizeText } from '../../base/text/sizes.ts';
 import { type ConfigEntry, ConfigResourceType, ConfigSource, describeConfigs } from '../../client/admin/configs.ts';
 import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
@@ -11,7 +13,6 @@ import type { PageContext } from '../context.ts';
 import { liveEvent } from '../live-loop.ts';
 import { Rates } from '../rates.ts';
 import { cleanupSentences } from './cleanup.ts';
-import { readableValue } from './readable-value.ts';
 import type { TopicReaders } from './readers.ts';
 import { readTopicStates, summaryOf, type TopicState } from './topic-state.ts';
 
@@ -79,6 +80,16 @@ function topicConfig({ name, value, source, synonyms, documentation }: ConfigEnt
     readable: readableValue(name, value),
     documentation: TOPIC_TEXTS[name] ?? documentation ?? '',
   };
+}
+
+const MAX_LONG = '9223372036854775807';
+
+/** A value with a unit for people, e.g. `7 days` for 604800000 in `retention.ms`; null when the value says it all. */
+function readableValue(name: string, value: string | null): string | null {
+  if (value === null || !/^[1-9]\d*$/.test(value))
+    return value === '-1' && /\.(?:ms|bytes)$/.test(name) ? 'no limit' : null;
+  if (/\.ms$/.test(name)) return value === MAX_LONG ? 'no limit' : durationText(Number(value), 'readable');
+  return /\.bytes$/.test(name) ? sizeText(Number(value)) : null;
 }
 
 const CONFIG_ORDER = Object.keys(TOPIC_TEXTS);

@@ -7,6 +7,7 @@ import {
   type PartitionReassignment,
 } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { operationFailed } from '../../shared/json-file.ts';
@@ -46,12 +47,9 @@ function terse(message: string): ToolExit {
   return new ToolExit(1, { stdout: `${message}\n` });
 }
 
-function byName<T extends { readonly topic: string; readonly partition: number }>(partitions: readonly T[]): T[] {
-  return [...partitions].sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
-}
-
 function names(partitions: readonly { readonly topic: string; readonly partition: number }[]): string {
-  return byName(partitions)
+  return partitions
+    .toSorted(comparePartitions)
     .map(({ topic, partition }) => partitionName(topic, partition))
     .join(',');
 }
@@ -78,7 +76,7 @@ async function generate(run: ReassignRun): Promise<void> {
     );
   }
   const proposed: PlannedPartition[] = topics.flatMap((topic) => {
-    const own = byName(current.filter((partition) => partition.topic === topic));
+    const own = current.filter((partition) => partition.topic === topic).sort(comparePartitions);
     const placed = placeReplicas(brokers, own.length, own[0]?.replicas.length ?? 0, io.random);
     return placed.map((replicas, partition) => ({
       topic,
@@ -141,7 +139,7 @@ function throwFailures(
   partitions: readonly { readonly topic: string; readonly partition: number }[],
   results: ReadonlyMap<string, KafkaError | undefined>,
 ): void {
-  const lines = byName(partitions).flatMap(({ topic, partition }) => {
+  const lines = partitions.toSorted(comparePartitions).flatMap(({ topic, partition }) => {
     const name = partitionName(topic, partition);
     const error = results.get(name);
     return error instanceof KafkaError ? [`${name}: ${javaMessageOf(error)}`] : [];
@@ -153,7 +151,7 @@ async function verify(run: ReassignRun): Promise<void> {
   const { admin, line, io } = run;
   const plan = planOf(run);
   const running = await asExecution(listPartitionReassignments(admin));
-  const states = await stateOf(admin, byName(plan), running);
+  const states = await stateOf(admin, plan.toSorted(comparePartitions), running);
   const documents: unknown[] = [];
   if (line.output === 'text') io.stdout.write('Status of partition reassignment:\n');
   for (const { partition, current, isRunning } of states) {
@@ -223,7 +221,7 @@ function reassignmentLine({
 }
 
 async function list({ admin, line, io }: ReassignRun): Promise<void> {
-  const running = byName(await asExecution(listPartitionReassignments(admin)));
+  const running = (await asExecution(listPartitionReassignments(admin))).toSorted(comparePartitions);
   if (line.output === 'json') printJson(io, running);
   else if (running.length === 0) io.stdout.write('No partition reassignments found.\n');
   else io.stdout.write(`Current partition reassignments:\n${running.map(reassignmentLine).join('')}`);

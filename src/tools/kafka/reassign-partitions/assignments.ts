@@ -3,6 +3,7 @@ import { describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { executionException } from '../../shared/java/errors.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
@@ -14,9 +15,7 @@ export interface CurrentPartition extends TopicPartition {
 
 /** Writes an assignment in the format of `--reassignment-json-file`, on one line. */
 export function assignmentJson(partitions: readonly PlannedPartition[]): string {
-  const sorted = [...partitions].sort((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
-  );
+  const sorted = partitions.toSorted(comparePartitions);
   return JSON.stringify({
     version: 1,
     partitions: sorted.map(({ topic, partition, replicas, logDirs }) => ({

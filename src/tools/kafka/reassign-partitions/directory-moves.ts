@@ -2,6 +2,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { plural } from '../../../base/text/counts.ts';
 import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { executionException } from '../../shared/java/errors.ts';
 import { LOOKUP } from '../../shared/names/wrong-names.ts';
@@ -36,10 +37,7 @@ function replicaName({ topic, partition, brokerId }: Omit<DirectoryMove, 'logDir
 }
 
 function byBroker<T extends Omit<DirectoryMove, 'logDir'>>(moves: readonly T[]): T[] {
-  return [...moves].sort((a, b) => {
-    if (a.brokerId !== b.brokerId) return a.brokerId - b.brokerId;
-    return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1;
-  });
+  return moves.toSorted((a, b) => a.brokerId - b.brokerId || comparePartitions(a, b));
 }
 
 /** Returns the planned moves between directories: the replicas for which the plan names a directory. */

@@ -13,7 +13,8 @@ import {
   deleteTopics,
   type NewPartitions,
 } from '../../../client/admin/topics/topic-changes.ts';
-import type { KafkaClient, Results } from '../../../client/index.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { allSucceeded } from '../../../client/results.ts';
 import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { commandFailed } from '../../shared/java/log-line.ts';
@@ -40,17 +41,6 @@ interface Run {
 const COLLISION_WARNING =
   "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +
   'To avoid issues it is best to use either, but not both.\n';
-
-function throwFirst<K>(results: Results<K, unknown>): void {
-  for (const result of results.values()) if (result instanceof KafkaError) throw result;
-}
-
-function valuesOf<K, T>(results: Results<K, T>): T[] {
-  return [...results.values()].map((result) => {
-    if (result instanceof KafkaError) throw result;
-    return result;
-  });
-}
 
 function countOf(names: readonly string[]): string {
   return names.length === 1 ? `topic ${names[0]}` : `${names.length} topics`;
@@ -145,13 +135,13 @@ async function alter(run: Run): Promise<void> {
   const names = await requiredTopics(run);
   if (names.length === 0) return;
   const changes = new Map<string, NewPartitions>();
-  const described = valuesOf(await describeTopics(admin, names));
+  const described = [...allSucceeded(await describeTopics(admin, names)).values()];
   for (const { name, partitions } of described) {
     const added =
       replicaAssignments === undefined ? undefined : [...replicaAssignments.values()].slice(partitions.length);
     changes.set(name, { totalCount, newAssignments: added });
   }
-  throwFirst(
+  allSucceeded(
     await withProgress(io, { what: `Extending ${countOf(names)}` }, () =>
       createPartitions(admin, changes, NO_QUOTA_RETRY),
     ),
@@ -163,7 +153,7 @@ async function remove(run: Run): Promise<void> {
   const { line, admin, io } = run;
   const names = await requiredTopics(run);
   if (names.length === 0) return;
-  throwFirst(
+  allSucceeded(
     await withProgress(io, { what: `Deleting ${countOf(names)}` }, () => deleteTopics(admin, names, NO_QUOTA_RETRY)),
   );
   if (line.output === 'json') printJson(io, { deleted: names });
@@ -175,7 +165,7 @@ async function describeOne(run: Run, topicId: string): Promise<TopicDescription[
     if (run.line.has('if-exists')) return [];
     throw illegalArgument(`TopicId '${topicId}' does not exist as expected`);
   }
-  return valuesOf(await describeTopicsById(run.admin, [topicId]));
+  return [...allSucceeded(await describeTopicsById(run.admin, [topicId])).values()];
 }
 
 async function describe(run: Run): Promise<void> {
@@ -187,7 +177,8 @@ async function describe(run: Run): Promise<void> {
   else {
     const names = await requiredTopics(run);
     const partitionSizeLimit = line.integerOf('partition-size-limit-per-response') ?? 2000;
-    descriptions = names.length === 0 ? [] : valuesOf(await describeTopics(admin, names, { partitionSizeLimit }));
+    descriptions =
+      names.length === 0 ? [] : [...allSucceeded(await describeTopics(admin, names, { partitionSizeLimit })).values()];
   }
   await printDescriptions(run, descriptions);
 }

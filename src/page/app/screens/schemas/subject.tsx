@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { messageOf } from '../../../../base/errors.ts';
 import { Dialog, Failed } from '../../parts/basics.tsx';
+import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useAction, useDialog } from '../../parts/hooks.ts';
 import { go, query, to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
@@ -253,20 +254,19 @@ function NewVersion(props: {
 }
 
 function Deletion(props: { readonly name: string; readonly path: string; readonly onClose: () => void }): JSX.Element {
-  const { run, problem } = useAction();
-  const remove = () => run(() => request('DELETE', props.path).then(() => go(to('schema-registry'))));
+  const remove = () => request('DELETE', props.path).then(() => go(to('schema-registry')));
   return (
-    <Dialog title={`Delete ${props.name}`} onClose={props.onClose}>
+    <FormDialog
+      title={`Delete ${props.name}`}
+      action="Delete the subject"
+      isDangerous
+      onSubmit={remove}
+      onClose={props.onClose}
+    >
       <p>
         Serializers cannot find the subject any more. Records that were written with it can still be read, because its
         schemas keep their ids.
       </p>
-      {problem !== '' && <p class="problem">{problem}</p>}
-      <div class="tools">
-        <button type="button" class="danger" onClick={remove}>
-          Delete the subject
-        </button>
-      </div>
-    </Dialog>
+    </FormDialog>
   );
 }
