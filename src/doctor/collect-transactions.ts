@@ -2,7 +2,7 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { coordinatorPartition } from '../base/java/hash.ts';
 import { partitionsByTopic } from '../client/admin/by-topic.ts';
 import { groupCall } from '../client/admin/groups/group-call.ts';
-import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { ifAnswered } from '../client/results.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import { type OpenTransaction, openTransactions, transactionalProducers, withOwners } from '../inspect/transactions.ts';
@@ -26,11 +26,9 @@ export async function collectTransactions(
 ): Promise<OpenTransaction[]> {
   const held = new Map(groups.flatMap((group) => group.held).map((at) => [partitionName(at.topic, at.partition), at]));
   const open = await readOpen(client, [...held.values()].slice(0, MAX_HELD_PARTITIONS));
-  return open.filter((transaction) => transaction === open.find((other) => isSamePartition(transaction, other)));
-}
-
-function isSamePartition(a: TopicPartition, b: TopicPartition): boolean {
-  return a.topic === b.topic && a.partition === b.partition;
+  return open.filter(
+    (transaction) => transaction === open.find((other) => comparePartitions(transaction, other) === 0),
+  );
 }
 
 /**
@@ -51,7 +49,10 @@ export async function collectPendingOffsets(
   });
   const open = await readOpen(client, placed);
   const suspects = placed
-    .map((place) => ({ group: place.group, transactions: open.filter((other) => isSamePartition(place, other)) }))
+    .map((place) => ({
+      group: place.group,
+      transactions: open.filter((other) => comparePartitions(place, other) === 0),
+    }))
     .filter(({ transactions }) => transactions.length > 0);
   const pending = new Map<string, OpenTransaction[]>();
   await Promise.all(

@@ -5,7 +5,7 @@ import { type CallOptions, type KafkaClient, partitionName, type TopicPartition 
 import { ifAnswered, succeeded } from '../client/results.ts';
 
 /** The answers only refine a view, so they are not worth a longer wait. */
-const QUICKLY: CallOptions = { timeoutMs: 2000 };
+export const QUICKLY: CallOptions = { timeoutMs: 2000 };
 
 export type PartitionProducer = TopicPartition & ProducerState;
 

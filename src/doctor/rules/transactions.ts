@@ -1,5 +1,6 @@
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
+import { comparePartitions } from '../../client/types.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import type { OpenTransaction } from '../../inspect/transactions.ts';
 import { type ExaminedGroup, type Facts, MIN_PAUSE_MS, nextOffsetOf } from '../facts.ts';
@@ -39,9 +40,7 @@ function adviceFor(open: OpenTransaction, facts: Facts): Pick<Finding, 'severity
 function holderOf(group: ExaminedGroup, entry: GroupPartitionFacts, facts: Facts): OpenTransaction | undefined {
   const nextOffset = nextOffsetOf(entry);
   if (nextOffset === undefined || group.share?.readsCommitted === false) return undefined;
-  const open = facts.transactions.find(
-    ({ topic, partition }) => topic === entry.topic && partition === entry.partition,
-  );
+  const open = facts.transactions.find((other) => comparePartitions(entry, other) === 0);
   // A waiting group may stand before the start of the transaction, because markers and aborted records lie between.
   return open !== undefined && (nextOffset >= open.startOffset || isLong(open, facts)) ? open : undefined;
 }

@@ -4,14 +4,13 @@ import { type KafkaClient, partitionName, type TopicPartition } from '../../../c
 import {
   type OpenTransaction,
   openTransactions,
+  QUICKLY,
   transactionalIds,
   transactionalProducers,
 } from '../../../inspect/transactions.ts';
 import { siblingTool } from '../groups/sibling-tools.ts';
 import type { ToolIo } from '../tool.ts';
 
-/** An explanation is not worth a longer wait. */
-const QUICKLY = { timeoutMs: 2000 };
 /** A transaction that is open at two checks in a row holds readers up long enough to be noticed. */
 const CHECK_INTERVAL_MS = 2000;
 
