@@ -13,15 +13,14 @@ import type { KafkaPrincipal } from '../security/principal.ts';
 import type { CountedQuota, Quota } from '../security/quotas/quota-table.ts';
 import type { NodeConfig } from './config/node-config.ts';
 import type { ClientProblem } from './listeners/client-problems.ts';
-import type { ConnectionInfo } from './listeners/connection-info.ts';
+import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.ts';
 import type { RequestObserver } from './listeners/listeners.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
 import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';
 import type { SharePartitionView } from './share/partition-view.ts';
 
 export type { ClientProblemKind, Denied } from './listeners/client-problems.ts';
-export type { ListenerInfo } from './listeners/connection-info.ts';
-export type { ClientProblem, QuorumStatus, Quota, ReportingClient, RequestObserver };
+export type { ClientProblem, ListenerInfo, QuorumStatus, Quota, ReportingClient, RequestObserver };
 
 export interface BrokerView {
   readonly node: NodeConfig;
@@ -34,6 +33,8 @@ export interface BrokerView {
   readonly firstListener: NodeConfig['listeners'][number];
   /** `host:port` of a listener for clients on this machine. */
   addressOf(listener: NodeConfig['listeners'][number]): string;
+  /** True when the clients of a listener log in, with SASL or with a certificate. */
+  requiresLogin(listener: ListenerInfo): boolean;
   /** True when clients need a login, TLS or permissions on any broker listener. */
   readonly isSecured: boolean;
 

@@ -1,3 +1,4 @@
+import { storageError } from '../base/system/files/storage-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
 import { RESOURCE_BROKER, RESOURCE_CLIENT_METRICS } from '../metadata/metadata-image.ts';
@@ -24,7 +25,6 @@ import type { NodeSecurity } from './security/node-security.ts';
 import { followQuotas } from './security/quotas.ts';
 import { ShareDelivery } from './share/share-delivery.ts';
 import { ShareState } from './share/share-state.ts';
-import { storageError } from './storage/data-dir.ts';
 import { openLogs } from './storage/open-logs.ts';
 import { Transactions } from './transactions/transactions.ts';
 

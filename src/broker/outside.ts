@@ -2,6 +2,7 @@
 
 import type { StreamsGroup } from '../groups/streams/streams-group.ts';
 import type { BrokerView } from './broker-view.ts';
+import { listenerSettings } from './config/listener-settings.ts';
 import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
@@ -20,6 +21,10 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     port,
     firstListener: first,
     addressOf: (listener) => clientAddress(listener, port),
+    requiresLogin: ({ name, securityProtocol }) =>
+      securityProtocol.startsWith('SASL') ||
+      (securityProtocol === 'SSL' &&
+        listenerSettings(context.config, name).string('ssl.client.auth').toLowerCase() === 'required'),
     isSecured:
       authorizer !== undefined ||
       node.listeners.some(({ type, securityProtocol }) => type === 'broker' && securityProtocol !== 'PLAINTEXT'),

@@ -113,7 +113,9 @@ describe('a doctor that is let in', () => {
     expect(checked).not.toContain('every partition has a leader');
     expect(findings[0]?.command).toContain('--command-config ADMIN.properties --add --allow-principal User:bob ');
     await runAsAdmin(findings[0]?.command);
-    expect((await diagnose('bob')).rules).toEqual(['clients-not-examined']);
+    const granted = await diagnose('bob');
+    expect(granted.rules).toEqual(['clients-not-examined']);
+    expect(granted.findings[0]?.evidence).toEqual(['only the users in super.users may see them']);
   });
 
   test('a refused client is named with the command that grants its permission', async () => {

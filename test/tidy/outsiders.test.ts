@@ -34,8 +34,15 @@ test.each([
 });
 
 test('only tests use the internals of a broker', () => {
-  // The names of Java's classes have this word, too.
-  expect(pathsWith(/(?<!org\.apache\.[\w.]+)\.internals\b|[{,] internals\b/)).toEqual([]);
+  // Texts with the names of Java's classes have this word, too.
+  expect(pathsWith(/(?<!['`][\w.]+)\.internals\b|[{,] internals\b/)).toEqual([]);
+});
+
+test("no file that is loaded on demand imports the code of the broker's entry", () => {
+  expect(pathsWith(/^import \{[^}]*\} from '[./]+\/broker\/index\.ts'/m).sort()).toEqual([
+    'node/faults.ts',
+    'node/start-node.ts',
+  ]);
 });
 
 test('only startNode starts a broker and builds its HTTP entry', () => {

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Logger } from '../../base/logger.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
+import { storageError } from '../../base/system/files/storage-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
@@ -11,7 +12,7 @@ import type { RaftEndpoint } from '../../raft/raft-types.ts';
 import type { HostAndPort, NodeConfig } from '../config/node-config.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import { NetworkRaftTransport } from '../peers/raft-transport.ts';
-import { type DataDirs, METADATA_DIRECTORY, type NewQuorum, storageError } from '../storage/data-dir.ts';
+import { type DataDirs, METADATA_DIRECTORY, type NewQuorum } from '../storage/data-dir.ts';
 
 /** A first voter of a new cluster's quorum, as in `--initial-controllers ID@HOST:PORT:DIRECTORY_ID`. */
 export interface InitialController {

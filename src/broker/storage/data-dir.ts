@@ -1,10 +1,9 @@
 import { join } from 'node:path';
-import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { randomUuid } from '../../base/random.ts';
-import { systemErrorOf } from '../../base/system/files/disk-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { storageError } from '../../base/system/files/storage-error.ts';
 import { isTextError } from '../../base/text/decode.ts';
 import { isUuid, type Uuid } from '../../base/uuid.ts';
 import { BOOTSTRAP_FEATURE_LEVELS } from '../../configs/features.ts';
@@ -219,21 +218,6 @@ function makeDirectory(fileSystem: FileSystem, directory: string): void {
   } catch (error) {
     throw storageError(directory, error);
   }
-}
-
-/** Converts a disk error to a KafkaError with a clear message. */
-export function storageError(directory: string, error: unknown): KafkaError {
-  if (error instanceof KafkaError) return error;
-  const code = systemErrorOf(error)?.code ?? '';
-  const why =
-    code === 'EACCES' || code === 'EPERM' || code === 'EROFS'
-      ? 'is not writable'
-      : code === 'ENOSPC' || code === 'EDQUOT'
-        ? 'is on a disk that is full'
-        : code === 'ENOTDIR' || code === 'EEXIST'
-          ? 'is not a folder'
-          : `cannot be used: ${messageOf(error)}`;
-  return new KafkaError('KAFKA_STORAGE_ERROR', `the data folder ${directory} ${why}`, { cause: error });
 }
 
 function checkIdentity(

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
+import { storageError } from '../../base/system/files/storage-error.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory, LogManagerOptions } from '../../log/log-manager-options.ts';
@@ -9,7 +10,6 @@ import { effectiveTopicConfig } from '../../metadata/configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { allDataDirs } from '../config/node-config.ts';
 import type { NodeContext } from '../config/node-context.ts';
-import { storageError } from './data-dir.ts';
 
 /**
  * Opens the logs in a broker's data dirs. Throws KafkaError KAFKA_STORAGE_ERROR.

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import { type BrokerServer, listenerSettings, storageError } from '../../broker/index.ts';
+import { storageError } from '../../base/system/files/storage-error.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
 
 export interface Protection {
   /** True when clients log in, with SASL or with a certificate: at some listener, and at all of them. */
@@ -96,16 +97,12 @@ export function writeState(fileSystem: FileSystem, directory: string, state: Sec
 }
 
 /** @param ownListener a listener that only ottla itself uses */
-export function protectionOf({ node, config }: BrokerServer, ownListener: string | undefined): Protection {
+export function protectionOf({ node, requiresLogin }: BrokerView, ownListener: string | undefined): Protection {
   const type = node.roles.has('broker') ? 'broker' : 'controller';
   const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== ownListener);
-  const hasLogin = ({ name, securityProtocol }: (typeof listeners)[number]): boolean =>
-    securityProtocol.startsWith('SASL') ||
-    (securityProtocol === 'SSL' &&
-      listenerSettings(config, name).string('ssl.client.auth').toLowerCase() === 'required');
   return {
-    login: listeners.some(hasLogin),
-    loginEverywhere: listeners.length > 0 && listeners.every(hasLogin),
+    login: listeners.some(requiresLogin),
+    loginEverywhere: listeners.length > 0 && listeners.every(requiresLogin),
     tls: listeners.some(({ securityProtocol }) => securityProtocol.endsWith('SSL')),
     acls: node.authorizer !== undefined,
   };

@@ -3,7 +3,8 @@
 import { join, resolve } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
-import { type BrokerServer, type BrokerServerOptions, storageError } from '../../broker/index.ts';
+import { storageError } from '../../base/system/files/storage-error.ts';
+import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
 import { checkChoice, isSecured, makeNodePassword } from '../../security/setup/choice.ts';
@@ -81,13 +82,13 @@ export function secureBroker(
     stored = state;
   };
   const stateOf = (server: BrokerServer, userNames: readonly string[]): SecurityState => {
-    const now = protectionOf(server, ownListener);
+    const now = protectionOf(server.view, ownListener);
     const isByProperties = users.length === 0 && (now.login || now.acls || (former?.isByProperties ?? !choice.tls));
     return { nodePassword, userNames, ...remembered(former, now, waiver), isByProperties };
   };
   let warning: string | undefined;
   const beforeOpening = (server: BrokerServer): void => {
-    warning = former && checkProtection(stateDirectory, former, protectionOf(server, ownListener), waiver);
+    warning = former && checkProtection(stateDirectory, former, protectionOf(server.view, ownListener), waiver);
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) remember(stateOf(server, [...names, ...droppedNames]));
   };

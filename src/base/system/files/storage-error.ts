@@ -1,0 +1,18 @@
+import { messageOf } from '../../errors.ts';
+import { KafkaError } from '../../kafka-error.ts';
+import { systemErrorOf } from './disk-error.ts';
+
+/** Converts an error of a data folder to a KafkaError with a clear message. */
+export function storageError(directory: string, error: unknown): KafkaError {
+  if (error instanceof KafkaError) return error;
+  const code = systemErrorOf(error)?.code ?? '';
+  const why =
+    code === 'EACCES' || code === 'EPERM' || code === 'EROFS'
+      ? 'is not writable'
+      : code === 'ENOSPC' || code === 'EDQUOT'
+        ? 'is on a disk that is full'
+        : code === 'ENOTDIR' || code === 'EEXIST'
+          ? 'is not a folder'
+          : `cannot be used: ${messageOf(error)}`;
+  return new KafkaError('KAFKA_STORAGE_ERROR', `the data folder ${directory} ${why}`, { cause: error });
+}
