@@ -21,8 +21,9 @@ import type { ServeOptions } from './properties.ts';
 function failure(error: unknown): string {
   if (isTextError(error)) return systemFailureOf(error) ?? error.message;
   if (!(error instanceof KafkaError) && !(error instanceof RangeError)) {
-    const { code, syscall } = error as NodeJS.ErrnoException;
-    if (syscall === 'mkdtemp') {
+    const { code, syscall, path } = error as NodeJS.ErrnoException;
+    // Before a temporary folder is made, the system's folder is searched for abandoned ones.
+    if (syscall === 'mkdtemp' || path === tmpdir()) {
       const why = systemFailure({ ...(error as NodeJS.ErrnoException), path: tmpdir(), message: String(error) });
       return `the temporary folder cannot be created (see ${TEMPORARY_FOLDER_VARIABLE}): ${why}`;
     }
