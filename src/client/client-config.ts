@@ -77,7 +77,7 @@ export class ClientConfig {
   readonly reconnectBackoffMs: number;
   readonly reconnectBackoffMaxMs: number;
   /** The certificate of the key store; known after the first TLS handshake. */
-  ownCertificate: X509Certificate | undefined;
+  clientCertificate: X509Certificate | undefined;
 
   /**
    * @param properties Kafka's property names with their values

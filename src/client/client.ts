@@ -4,11 +4,11 @@ import { silentLogger } from '../base/logger.ts';
 import type { Connection, Node } from '../network/connection.ts';
 import {
   closedError,
-  errorOf,
   isRetriable,
   isStaleMetadata,
   notServedByControllers,
   PeerError,
+  throwIfError,
   timeoutError,
 } from '../network/errors.ts';
 import type { VersionBounds } from '../network/node-versions.ts';
@@ -47,15 +47,13 @@ export interface Call<T> {
 }
 
 /** A call that consists of one request, for `KafkaClient.request`. */
-export interface RequestCall<Q extends Fields, P extends Fields> extends VersionBounds {
-  readonly name: string;
-  readonly node: NodeChoice;
-  readonly timeoutMs?: number | undefined;
-  readonly servedByControllers?: boolean;
+export interface RequestCall<Q extends Fields, P extends Fields> extends Omit<Call<unknown>, 'attempt'>, VersionBounds {
   readonly request: MessageSchema<Q>;
   readonly response: MessageSchema<P>;
   /** Creates the body for the remaining time and the chosen version. */
   readonly body: (timeoutMs: number, version: number) => InputFields<Q>;
+  /** Throws for a response that is a failure. A retriable KafkaError leads to another attempt. */
+  readonly check?: (response: DecodedFields<P>) => void;
 }
 
 /**
@@ -182,17 +180,17 @@ export class KafkaClient {
     return Math.max(1, Math.min(this.config.requestTimeoutMs, deadlineMs - this.environment.clock.nowMs()));
   }
 
-  /** Sends one request as a call. The caller must check the error codes of the response. */
+  /** Sends one request as a call. Without `check`, the caller must check the error codes of the response. */
   request<Q extends Fields, P extends Fields>(call: RequestCall<Q, P>): Promise<DecodedFields<P>> {
     const { request, response, body, minVersion, maxVersion } = call;
     return this.call({
       ...call,
-      attempt: (connection, timeoutMs) =>
-        connection.send(request, response, (version: number) => body(timeoutMs, version), {
-          timeoutMs,
-          minVersion,
-          maxVersion,
-        }),
+      attempt: async (connection, timeoutMs) => {
+        const bounds = { timeoutMs, minVersion, maxVersion };
+        const answer = await connection.send(request, response, (version: number) => body(timeoutMs, version), bounds);
+        call.check?.(answer);
+        return answer;
+      },
     });
   }
 
@@ -340,8 +338,7 @@ export class KafkaClient {
       }),
       { timeoutMs: this.#attemptMs(deadlineMs) },
     );
-    const error = errorOf(response.errorCode);
-    if (error !== undefined) throw error;
+    throwIfError(response.errorCode);
     if (response.brokers.length > 0) this.takeMetadata(response);
     this.#warnAboutTopics(response, correlationId);
     return response;

@@ -108,6 +108,11 @@ export function errorOf(code: number, message?: string | null): KafkaError | und
   return code === ErrorCode.NONE ? undefined : serverError(code, message);
 }
 
+/** Throws the error for a code in a response, unless it is NONE. */
+export function throwIfError(code: number, message?: string | null): void {
+  if (code !== ErrorCode.NONE) throw serverError(code, message);
+}
+
 /** Does the same as {@link errorOf} for a code that is not NONE. */
 export function serverError(code: number, message?: string | null): KafkaError {
   return new KafkaError(errorNameOf(code), message ?? errorInfo(code).message ?? errorNameOf(code));

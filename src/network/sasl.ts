@@ -17,7 +17,7 @@ import {
   signature,
 } from '../security/sasl/scram-keys.ts';
 import type { Connection } from './connection.ts';
-import { configError, disconnectError, errorOf, namedError, withReason } from './errors.ts';
+import { configError, disconnectError, errorOf, namedError, throwIfError, withReason } from './errors.ts';
 import { readJaasFile } from './jaas-file.ts';
 import type { Settings } from './settings.ts';
 
@@ -74,8 +74,7 @@ export async function authenticate(
       { authBytes },
       { timeoutMs },
     );
-    const error = errorOf(answer.errorCode, answer.errorMessage);
-    if (error !== undefined) throw error;
+    throwIfError(answer.errorCode, answer.errorMessage);
     // Kafka's clients use 85 to 95 percent of a session.
     if (answer.sessionLifetimeMs > 0) renewAtMs = sentAtMs + answer.sessionLifetimeMs * (0.85 + random.float() / 10);
     return answer.authBytes;

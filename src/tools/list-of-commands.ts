@@ -1,7 +1,6 @@
-/**
- * All commands with their lines in `ottla --help`. The list is separate so that the help does not load every command. A test
- * compares the lines with the tools' own summaries.
- */
+import { wrappedLines } from './shared/terminal/table-width.ts';
+
+/** All commands with their lines in `ottla --help`. The lines are here so that the help does not load every command. */
 export const COMMAND_GROUPS: readonly {
   readonly title: string;
   readonly commands: Readonly<Record<string, string>>;
@@ -112,17 +111,6 @@ function shortName(name: string): string {
   return TAKEN.has(name) ? name : name.replace(/^kafka-/, '');
 }
 
-/** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */
-function wrapped(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(word);
-  }
-  return lines;
-}
-
 /** The text of `ottla --help` for a terminal with `columns` columns. */
 export function listOfCommands(columns: number): string {
   const names = COMMAND_GROUPS.flatMap(({ commands }) => Object.keys(commands).map(shortName));
@@ -130,7 +118,7 @@ export function listOfCommands(columns: number): string {
   const groups = COMMAND_GROUPS.map(({ title, commands }) => {
     const indent = `\n${' '.repeat(width + 4)}`;
     const lines = Object.entries(commands).map(
-      ([name, does]) => `  ${shortName(name).padEnd(width)}  ${wrapped(does, columns - width - 5).join(indent)}\n`,
+      ([name, does]) => `  ${shortName(name).padEnd(width)}  ${wrappedLines(does, columns - width - 5).join(indent)}\n`,
     );
     return `${title}:\n${lines.join('')}`;
   });

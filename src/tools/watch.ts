@@ -12,7 +12,7 @@ const PATIENCE_MS = 2000;
 const ESCAPE = '\u001b[';
 /** Switches to the terminal's second screen, hides the cursor and cuts long lines at the edge. */
 const OTHER_SCREEN = `${ESCAPE}?1049h${ESCAPE}?25l${ESCAPE}?7l`;
-const OWN_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
+const NORMAL_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
 
 function recordingOutput(texts: string[]): ToolOutput {
   return {
@@ -85,7 +85,7 @@ export async function watch(io: ToolIo, run: (io: ToolIo) => Promise<number>): P
     noticeTimer?.cancel();
     unhook();
     view.close();
-    io.stdout.write(Buffer.from(OWN_SCREEN));
+    io.stdout.write(Buffer.from(NORMAL_SCREEN));
     draw(io, notice + last);
   }
   return 0;

@@ -18,8 +18,8 @@ describe('the list of commands', () => {
     expect([...listed.keys(), 'kafka-topic', 'topic', 'topics'].sort()).toEqual(toolNames());
   });
 
-  test('shows the summary that each tool declares', async () => {
-    for (const [name, summary] of listed) expect([name, (await loadTool(name))?.tool.summary]).toEqual([name, summary]);
+  test('names only tools that load, each under its name', async () => {
+    for (const name of listed.keys()) expect((await loadTool(name))?.tool.name).toBe(name);
   });
 
   test('is grouped, with examples first', async () => {

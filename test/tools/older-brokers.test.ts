@@ -42,7 +42,6 @@ function run(line: string, stdin = '') {
   const address = ['--bootstrap-server', broker.bootstrapServers];
   const tool = {
     name,
-    summary: '',
     run: (argv: readonly string[], io: Parameters<typeof runNamed>[2]) => runNamed(name, argv, io),
   };
   return runCaptured(tool, name === 'ottla' ? [...words, ...address] : [...address, ...words], {

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { errorOf, namedError } from '../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../network/errors.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts';
 import {
   incrementalAlterConfigsRequest,
@@ -176,7 +176,7 @@ interface ConfigAlteration {
 export async function incrementalAlterConfigs(
   client: KafkaClient,
   alterations: readonly ConfigAlteration[],
-  options: CallOptions & { readonly validateOnly?: boolean } = {},
+  options: CallOptions = {},
 ): Promise<(KafkaError | undefined)[]> {
   const results = new Map<string, KafkaError | undefined>();
   // Controllers do not forward requests. Only the active one can change configs, also those of another node.
@@ -206,7 +206,7 @@ function alterAt(
   client: KafkaClient,
   node: NodeChoice,
   alterations: readonly ConfigAlteration[],
-  options: CallOptions & { readonly validateOnly?: boolean },
+  options: CallOptions,
 ) {
   return client.request({
     name: 'incrementalAlterConfigs',
@@ -221,7 +221,7 @@ function alterAt(
         resourceName: resource.name,
         configs: ops.map(({ name, op, value }) => ({ name, configOperation: op, value })),
       })),
-      validateOnly: options.validateOnly ?? false,
+      validateOnly: false,
     }),
   });
 }
@@ -245,8 +245,7 @@ export async function listConfigResources(
         (version) => (version < FIRST_VERSION_WITH_RESOURCE_TYPES ? {} : { resourceTypes: types }),
         { timeoutMs, minVersion: onlyMetrics ? 0 : 1 },
       );
-      const error = errorOf(answer.errorCode);
-      if (error !== undefined) throw error;
+      throwIfError(answer.errorCode);
       return answer;
     },
   });

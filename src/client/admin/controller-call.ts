@@ -16,18 +16,8 @@ export function requestOfController<Q extends Fields, P extends Fields>(
   client: KafkaClient,
   call: ControllerCall<Q, P>,
 ): Promise<DecodedFields<P>> {
-  const { request, response, body, errorCodes, minVersion, maxVersion } = call;
-  return client.call({
-    ...call,
-    node: 'controller',
-    attempt: async (connection, timeoutMs) => {
-      const answer = await connection.send(request, response, (version: number) => body(timeoutMs, version), {
-        timeoutMs,
-        minVersion,
-        maxVersion,
-      });
-      if (errorCodes(answer).includes(ErrorCode.NOT_CONTROLLER)) throw namedError('NOT_CONTROLLER');
-      return answer;
-    },
-  });
+  const check = (response: DecodedFields<P>): void => {
+    if (call.errorCodes(response).includes(ErrorCode.NOT_CONTROLLER)) throw namedError('NOT_CONTROLLER');
+  };
+  return client.request({ ...call, node: 'controller', check });
 }

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { errorOf, namedError } from '../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../network/errors.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
 import {
@@ -53,8 +53,7 @@ async function listAt(
           ...(transactionalIdPattern === undefined ? {} : { transactionalIdPattern }),
         };
         const answer = await connection.send(listTransactionsRequest, listTransactionsResponse, body, { timeoutMs });
-        const error = errorOf(answer.errorCode);
-        if (error !== undefined) throw error;
+        throwIfError(answer.errorCode);
         return answer.transactionStates.map(({ transactionalId, producerId, transactionState }) => ({
           transactionalId,
           producerId,

@@ -1,5 +1,5 @@
 import type { Connection } from '../../network/connection.ts';
-import { errorOf } from '../../network/errors.ts';
+import { throwIfError } from '../../network/errors.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts';
 import type { KafkaClient } from '../client.ts';
 
@@ -17,8 +17,7 @@ export async function describeControllers(
     { endpointType: CONTROLLER_ENDPOINT },
     { timeoutMs, minVersion: 1 },
   );
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   const nodes = response.brokers.map(({ brokerId, host, port, rack }) => ({ id: brokerId, host, port, rack }));
   client.metadata.updateNodes(response.clusterId, response.controllerId, nodes);
   client.adoptBootstrapConnections();

@@ -124,7 +124,7 @@ async function connectToAny(
       if (!config.securityProtocol.endsWith('SSL')) return { socket, address };
       const { startTls } = await import('../../network/tls.ts');
       const secure = await startTls(socket, node.host, config.values, setupTimeoutMs, environment.clock);
-      if (config.showsCertificate) config.ownCertificate ??= secure.getX509Certificate();
+      if (config.showsCertificate) config.clientCertificate ??= secure.getX509Certificate();
       return { socket: secure, address };
     } catch (error) {
       if (signal.aborted) throw closedError();

@@ -2,7 +2,7 @@ import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { Connection, Node } from '../../network/connection.ts';
-import { errorOf, isRetriable, isStaleMetadata, timeoutError } from '../../network/errors.ts';
+import { errorOf, isRetriable, isStaleMetadata, throwIfError, timeoutError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type ProduceResponse, produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
@@ -371,8 +371,7 @@ export class ProducerSender {
       // Kafka's producer sends the largest int here when it has no transactional id.
       body: () => ({ transactionalId: null, transactionTimeoutMs: 0x7fffffff }),
     });
-    const error = errorOf(response.errorCode);
-    if (error !== undefined) throw error;
+    throwIfError(response.errorCode);
     return { producerId: response.producerId, epoch: response.producerEpoch };
   }
 }

@@ -74,8 +74,6 @@ export const EXIT_CODE_OF: Readonly<Record<Interrupt, number>> = { SIGHUP: 129, 
 export interface Tool {
   /** The name: Kafka's without `.sh`, such as `kafka-topics`, or that of one of ottla's own commands, such as `serve`. */
   readonly name: string;
-  /** One line for the list of commands. */
-  readonly summary: string;
   /** True when the tool answers `--output json` with a document. Other tools print records or a report line by line. */
   readonly answersInJson?: true;
   /** Runs with the arguments after the tool's name; resolves to the exit code. May throw {@link ToolExit}. */

@@ -18,7 +18,7 @@ async function answerOf(tool: Tool, argv: readonly string[]) {
 }
 
 function toolThat(run: (io: ToolIo) => Promise<number> | number): Tool {
-  return { name: 'kafka-test', summary: 'a tool', answersInJson: true, run: async (_argv, io) => run(io) };
+  return { name: 'kafka-test', answersInJson: true, run: async (_argv, io) => run(io) };
 }
 
 describe('a tool that answers in JSON', () => {

@@ -100,7 +100,6 @@ test("with stdout in a pipe, stdout gets Kafka's text and stderr a sentence for 
   }
   const failing: Tool = {
     name: 'x',
-    summary: '',
     run: async (_argv, io) => commandFailed(io, 'topic command', illegalArgument('the reason'), 'L'),
   };
   const io = new Mixed();
@@ -132,7 +131,7 @@ test('an unexpected failure is also reported without Java class names', async ()
   class Terminal extends TestIo {
     override readonly terminal = { stdin: true, stdout: true, stderr: true };
   }
-  const broken: Tool = { name: 'x', summary: '', run: () => Promise.reject(new Error('the reason')) };
+  const broken: Tool = { name: 'x', run: () => Promise.reject(new Error('the reason')) };
   const [person, script] = [new Terminal(), new TestIo()];
   expect([await runGuarded(broken, [], person), await runGuarded(broken, [], script)]).toEqual([1, 1]);
   expect(person.stderr.text).toBe('kafka-test: the reason\n');

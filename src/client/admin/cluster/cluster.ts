@@ -1,7 +1,7 @@
 import { asError } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Node } from '../../../network/connection.ts';
-import { errorOf } from '../../../network/errors.ts';
+import { throwIfError } from '../../../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../../protocol/messages/60-describe-cluster.ts';
 import { unregisterBrokerRequest, unregisterBrokerResponse } from '../../../protocol/messages/64-unregister-broker.ts';
@@ -39,7 +39,7 @@ export async function describeCluster(
   options: DescribeClusterOptions = {},
 ): Promise<ClusterDescription> {
   try {
-    return await describeByOwnRequest(client, options);
+    return await describeByDescribeCluster(client, options);
   } catch (error) {
     const isUnsupported = error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION';
     if (!isUnsupported || client.config.usesControllers || options.includeFencedBrokers === true) throw error;
@@ -47,7 +47,10 @@ export async function describeCluster(
   }
 }
 
-async function describeByOwnRequest(client: KafkaClient, options: DescribeClusterOptions): Promise<ClusterDescription> {
+async function describeByDescribeCluster(
+  client: KafkaClient,
+  options: DescribeClusterOptions,
+): Promise<ClusterDescription> {
   const response = await client.request({
     name: 'listNodes',
     node: 'any',
@@ -64,8 +67,7 @@ async function describeByOwnRequest(client: KafkaClient, options: DescribeCluste
       ...(options.includeFencedBrokers === true ? { includeFencedBrokers: true } : {}),
     }),
   });
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   const nodes = response.brokers.map(({ brokerId, host, port, rack, isFenced }) => ({
     id: brokerId,
     host,
@@ -113,23 +115,26 @@ function clusterDescription(
   };
 }
 
+const UNREGISTRATION = {
+  node: 'any',
+  servedByControllers: true,
+  check: (response: { errorCode: number; errorMessage: string | null }) =>
+    throwIfError(response.errorCode, response.errorMessage),
+} as const;
+
 /** Removes the registration of a broker that will not return. */
 export async function unregisterBroker(
   client: KafkaClient,
   brokerId: number,
   options: CallOptions = {},
 ): Promise<void> {
-  await client.call({
+  await client.request({
+    ...UNREGISTRATION,
     name: 'unregisterBroker',
-    node: 'any',
     timeoutMs: options.timeoutMs,
-    servedByControllers: true,
-    attempt: async (connection, timeoutMs) => {
-      const body = { brokerId };
-      const response = await connection.send(unregisterBrokerRequest, unregisterBrokerResponse, body, { timeoutMs });
-      const error = errorOf(response.errorCode, response.errorMessage);
-      if (error !== undefined) throw error;
-    },
+    request: unregisterBrokerRequest,
+    response: unregisterBrokerResponse,
+    body: () => ({ brokerId }),
   });
 }
 
@@ -139,19 +144,13 @@ export async function unregisterController(
   controllerId: number,
   options: CallOptions = {},
 ): Promise<void> {
-  await client.call({
+  await client.request({
+    ...UNREGISTRATION,
     name: 'unregisterController',
-    node: 'any',
     timeoutMs: options.timeoutMs,
-    servedByControllers: true,
-    attempt: async (connection, timeoutMs) => {
-      const body = { controllerId };
-      const response = await connection.send(unregisterControllerRequest, unregisterControllerResponse, body, {
-        timeoutMs,
-      });
-      const error = errorOf(response.errorCode, response.errorMessage);
-      if (error !== undefined) throw error;
-    },
+    request: unregisterControllerRequest,
+    response: unregisterControllerResponse,
+    body: () => ({ controllerId }),
   });
 }
 

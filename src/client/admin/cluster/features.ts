@@ -1,4 +1,4 @@
-import { errorOf, namedError } from '../../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
 import { SOFTWARE } from '../../../network/negotiation.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/messages/18-api-versions.ts';
 import { updateFeaturesRequest, updateFeaturesResponse } from '../../../protocol/messages/57-update-features.ts';
@@ -34,8 +34,7 @@ export async function describeFeatures(
     response: apiVersionsResponse,
     body: () => SOFTWARE,
   });
-  const error = errorOf(response.errorCode);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode);
   const finalized = response.finalizedFeatures.map(
     ({ name, minVersionLevel, maxVersionLevel }) => [name, { min: minVersionLevel, max: maxVersionLevel }] as const,
   );

@@ -1,5 +1,5 @@
 import { METADATA_TOPIC } from '../../../base/internal-topics.ts';
-import { errorOf, finalError, namedError } from '../../../network/errors.ts';
+import { errorOf, finalError, namedError, throwIfError } from '../../../network/errors.ts';
 import {
   type DescribeQuorumResponse,
   describeQuorumRequest,
@@ -61,14 +61,12 @@ export function describeMetadataQuorum(
 }
 
 function quorumInfo(response: DescribeQuorumResponse): QuorumInfo {
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   const partition = response.topics.find((topic) => topic.topicName === METADATA_TOPIC)?.partitions[0];
   if (partition === undefined) {
     throw namedError('UNKNOWN_SERVER_ERROR', `DescribeMetadataQuorum received no partition of ${METADATA_TOPIC}`);
   }
-  const partitionError = errorOf(partition.errorCode, partition.errorMessage);
-  if (partitionError !== undefined) throw partitionError;
+  throwIfError(partition.errorCode, partition.errorMessage);
   const nodes = response.nodes.map(
     ({ nodeId, listeners }) =>
       [nodeId, listeners.map(({ name, host, port }) => ({ listener: name, host, port }))] as const,
@@ -83,52 +81,40 @@ function quorumInfo(response: DescribeQuorumResponse): QuorumInfo {
   };
 }
 
+const VOTER_CHANGE = {
+  node: 'any',
+  servedByControllers: true,
+  // Only NOT_CONTROLLER leads to another attempt. After a timeout the caller must check whether the change took place.
+  check({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): void {
+    const error = errorOf(errorCode, errorMessage);
+    if (error !== undefined) throw finalError(error);
+  },
+} as const;
+
 /** Makes a controller a voter (KIP-853). */
 export async function addRaftVoter(
   client: KafkaClient,
   voterId: number,
   voterDirectoryId: Uuid,
   endpoints: readonly RaftVoterEndpoint[],
-  options: CallOptions & { readonly clusterId?: string | undefined } = {},
 ): Promise<void> {
-  const clusterId = options.clusterId ?? null;
   const listeners = endpoints.map(({ listener, host, port }) => ({ name: listener, host, port }));
-  await client.call({
+  await client.request({
+    ...VOTER_CHANGE,
     name: 'addRaftVoter',
-    node: 'any',
-    timeoutMs: options.timeoutMs,
-    servedByControllers: true,
-    attempt: async (connection, timeoutMs) => {
-      const body = { clusterId, timeoutMs, voterId, voterDirectoryId, listeners };
-      const response = await connection.send(addRaftVoterRequest, addRaftVoterResponse, body, { timeoutMs });
-      throwFinal(response.errorCode, response.errorMessage);
-    },
+    request: addRaftVoterRequest,
+    response: addRaftVoterResponse,
+    body: (timeoutMs) => ({ clusterId: null, timeoutMs, voterId, voterDirectoryId, listeners }),
   });
 }
 
 /** Removes a controller from the voters (KIP-853). */
-export async function removeRaftVoter(
-  client: KafkaClient,
-  voterId: number,
-  voterDirectoryId: Uuid,
-  options: CallOptions & { readonly clusterId?: string | undefined } = {},
-): Promise<void> {
-  const clusterId = options.clusterId ?? null;
-  await client.call({
+export async function removeRaftVoter(client: KafkaClient, voterId: number, voterDirectoryId: Uuid): Promise<void> {
+  await client.request({
+    ...VOTER_CHANGE,
     name: 'removeRaftVoter',
-    node: 'any',
-    timeoutMs: options.timeoutMs,
-    servedByControllers: true,
-    attempt: async (connection, timeoutMs) => {
-      const body = { clusterId, voterId, voterDirectoryId };
-      const response = await connection.send(removeRaftVoterRequest, removeRaftVoterResponse, body, { timeoutMs });
-      throwFinal(response.errorCode, response.errorMessage);
-    },
+    request: removeRaftVoterRequest,
+    response: removeRaftVoterResponse,
+    body: () => ({ clusterId: null, voterId, voterDirectoryId }),
   });
-}
-
-// Only NOT_CONTROLLER leads to another attempt. After a timeout the caller must check whether the change took place.
-function throwFinal(errorCode: number, errorMessage: string | null): void {
-  const error = errorOf(errorCode, errorMessage);
-  if (error !== undefined) throw finalError(error);
 }

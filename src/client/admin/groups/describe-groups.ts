@@ -47,19 +47,15 @@ export interface GroupDescription {
   readonly members: readonly GroupMember[];
   readonly groupEpoch: number | undefined;
   readonly targetAssignmentEpoch: number | undefined;
-  readonly authorizedOperations: number | undefined;
 }
 
-type DescribeOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
 type Descriptions = Results<string, GroupDescription>;
-
-const NOT_ASKED_FOR = -0x80000000;
 
 /** Describes consumer groups of both protocols: with ConsumerGroupDescribe, or DescribeGroups for classic groups. */
 export function describeConsumerGroups(
   client: KafkaClient,
   groupIds: readonly string[],
-  options: DescribeOptions = {},
+  options: CallOptions = {},
 ): Promise<Descriptions> {
   const classic = new Set<string>();
   return callCoordinators<GroupDescription>(client, 'GROUP', groupIds, {
@@ -69,8 +65,7 @@ export function describeConsumerGroups(
     attempt: async (connection, ids, timeoutMs) => {
       const canAsk = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
       const modern = canAsk ? ids.filter((groupId) => !classic.has(groupId)) : [];
-      const results: Descriptions =
-        modern.length > 0 ? await describeModern(connection, modern, timeoutMs, options) : new Map();
+      const results: Descriptions = modern.length > 0 ? await describeModern(connection, modern, timeoutMs) : new Map();
       const isClassic = (groupId: string): boolean => {
         const result = results.get(groupId);
         return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_INSTEAD.has(result.errorName));
@@ -78,7 +73,7 @@ export function describeConsumerGroups(
       const rest = ids.filter(isClassic);
       for (const groupId of rest) classic.add(groupId);
       if (rest.length === 0) return results;
-      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, options)) {
+      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs)) {
         // The first refusal is the clearer one: "not a consumer group" instead of "not a classic group".
         if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
       }
@@ -97,13 +92,8 @@ async function describeClassic(
   connection: Connection,
   groups: readonly string[],
   timeoutMs: number,
-  options: DescribeOptions,
 ): Promise<Descriptions> {
-  const body = {
-    groups,
-    ...(options.includeAuthorizedOperations === true ? { includeAuthorizedOperations: true } : {}),
-  };
-  const response = await connection.send(describeGroupsRequest, describeGroupsResponse, body, { timeoutMs });
+  const response = await connection.send(describeGroupsRequest, describeGroupsResponse, { groups }, { timeoutMs });
   const results: Descriptions = new Map();
   for (const group of response.groups) {
     const error = errorOf(group.errorCode, group.errorMessage);
@@ -146,7 +136,6 @@ function classicDescription(group: DescribeGroupsResponse['groups'][number], coo
     })),
     groupEpoch: undefined,
     targetAssignmentEpoch: undefined,
-    authorizedOperations: operationsOf(group.authorizedOperations),
   };
 }
 
@@ -170,10 +159,6 @@ function decodeSubscription(metadata: Buffer): string[] {
   }
 }
 
-function operationsOf(bits: number): number | undefined {
-  return bits === NOT_ASKED_FOR ? undefined : bits;
-}
-
 type Assigned = ConsumerGroupDescribeResponse['groups'][number]['members'][number]['assignment'];
 
 function partitionsOf(assignment: Pick<Assigned, 'topicPartitions'>): TopicPartition[] {
@@ -186,12 +171,11 @@ async function describeModern(
   connection: Connection,
   groupIds: readonly string[],
   timeoutMs: number,
-  options: DescribeOptions,
 ): Promise<Descriptions> {
   const response = await connection.send(
     consumerGroupDescribeRequest,
     consumerGroupDescribeResponse,
-    { groupIds, includeAuthorizedOperations: options.includeAuthorizedOperations ?? false },
+    { groupIds, includeAuthorizedOperations: false },
     { timeoutMs },
   );
   const results: Descriptions = new Map();
@@ -230,6 +214,5 @@ export function modernDescription(
     })),
     groupEpoch: group.groupEpoch,
     targetAssignmentEpoch: group.assignmentEpoch,
-    authorizedOperations: operationsOf(group.authorizedOperations),
   };
 }

@@ -21,7 +21,6 @@ export interface CommittedOffset extends TopicPartition {
 }
 
 type GroupOffsets = Map<string, CommittedOffset>;
-type FetchOptions = CallOptions & { readonly requireStable?: boolean };
 
 // Version 10 uses topic ids instead of names. Kafka's Admin client uses names, too.
 const LAST_VERSION_WITH_NAMES = 9;
@@ -34,7 +33,7 @@ const FIRST_VERSION_WITH_SEVERAL_GROUPS = 8;
 export function listConsumerGroupOffsets(
   client: KafkaClient,
   groups: ReadonlyMap<string, readonly TopicPartition[] | undefined>,
-  options: FetchOptions = {},
+  options: CallOptions = {},
 ): Promise<Results<string, GroupOffsets>> {
   return callCoordinators(client, 'GROUP', [...groups.keys()], {
     name: 'listConsumerGroupOffsets',
@@ -44,8 +43,8 @@ export function listConsumerGroupOffsets(
       const brokerGroups = new Map(ids.map((id) => [id, groups.get(id)]));
       const version = connection.versions.choose(offsetFetchRequest, { maxVersion: LAST_VERSION_WITH_NAMES });
       return version < FIRST_VERSION_WITH_SEVERAL_GROUPS
-        ? fetchOneByOne(connection, brokerGroups, timeoutMs, options)
-        : fetchBatched(connection, brokerGroups, timeoutMs, options);
+        ? fetchOneByOne(connection, brokerGroups, timeoutMs)
+        : fetchBatched(connection, brokerGroups, timeoutMs);
     },
   });
 }
@@ -59,14 +58,12 @@ async function fetchBatched(
   connection: Connection,
   groups: ReadonlyMap<string, readonly TopicPartition[] | undefined>,
   timeoutMs: number,
-  options: FetchOptions,
 ): Promise<Results<string, GroupOffsets>> {
   const response = await connection.send(
     offsetFetchRequest,
     offsetFetchResponse,
     {
       groups: [...groups].map(([groupId, partitions]) => ({ groupId, topics: topicsToFetch(partitions) })),
-      requireStable: options.requireStable ?? false,
     },
     { timeoutMs, maxVersion: LAST_VERSION_WITH_NAMES },
   );
@@ -77,14 +74,12 @@ async function fetchOneByOne(
   connection: Connection,
   groups: ReadonlyMap<string, readonly TopicPartition[] | undefined>,
   timeoutMs: number,
-  options: FetchOptions,
 ): Promise<Results<string, GroupOffsets>> {
   const results: Results<string, GroupOffsets> = new Map();
   for (const [groupId, partitions] of groups) {
     const body = {
       groupId,
       topics: topicsToFetch(partitions),
-      ...(options.requireStable === true ? { requireStable: true } : {}),
     };
     const bounds = { timeoutMs, maxVersion: FIRST_VERSION_WITH_SEVERAL_GROUPS - 1 };
     const response = await connection.send(offsetFetchRequest, offsetFetchResponse, body, bounds);

@@ -1,6 +1,6 @@
 import { asError } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { errorOf, withReason } from '../../../network/errors.ts';
+import { throwIfError, withReason } from '../../../network/errors.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../../protocol/messages/16-list-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { CallOptions } from '../../types.ts';
@@ -63,8 +63,7 @@ async function listAt(client: KafkaClient, brokerId: number, options: ListGroups
         ...(types.length > 0 ? { typesFilter: typesFor(version, types) } : {}),
       };
       const answer = await connection.send(listGroupsRequest, listGroupsResponse, body, { timeoutMs });
-      const error = errorOf(answer.errorCode);
-      if (error !== undefined) throw error;
+      throwIfError(answer.errorCode);
       return answer;
     },
   });

@@ -1,5 +1,5 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
-import { errorOf, namedError } from '../../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
 import type { Acl } from '../../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../../protocol/messages/29-describe-acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../../protocol/messages/30-create-acls.ts';
@@ -53,8 +53,7 @@ export async function describeAcls(
     response: describeAclsResponse,
     body: () => filterFields(filter),
   });
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   return response.resources.flatMap(({ resourceType, resourceName, patternType, acls }) =>
     acls.map(({ principal, host, operation, permissionType }) => ({
       resourceType,

@@ -1,5 +1,5 @@
 /** The admin client's calls about delegation tokens (KIP-48). Each rejects with the KafkaError of the response. */
-import { errorOf } from '../../../network/errors.ts';
+import { throwIfError } from '../../../network/errors.ts';
 import {
   createDelegationTokenRequest,
   createDelegationTokenResponse,
@@ -64,8 +64,7 @@ function partiesOf(
 }
 
 function checkedResponse<T extends { readonly errorCode: number }>(response: T): T {
-  const error = errorOf(response.errorCode);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode);
   return response;
 }
 

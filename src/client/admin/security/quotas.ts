@@ -1,6 +1,6 @@
 import { inHashMapOrder, javaStringHash } from '../../../base/java/hash.ts';
 import type { KafkaError } from '../../../base/kafka-error.ts';
-import { errorOf, namedError } from '../../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
 import {
   describeClientQuotasRequest,
   describeClientQuotasResponse,
@@ -50,8 +50,7 @@ export async function describeClientQuotas(
     response: describeClientQuotasResponse,
     body: () => ({ components: filter.map(filterField), strict: options.strict ?? false }),
   });
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   return (response.entries ?? []).map(({ entity, values }) => ({
     entity: new Map(entity.map(({ entityType, entityName }) => [entityType, entityName])),
     // Kafka's tools print the values in the order of a Java HashMap that has just the necessary capacity.
@@ -75,7 +74,7 @@ function entityKey(entity: QuotaEntity): string {
 export async function alterClientQuotas(
   client: KafkaClient,
   alterations: readonly QuotaAlteration[],
-  options: CallOptions & { readonly validateOnly?: boolean } = {},
+  options: CallOptions = {},
 ): Promise<(KafkaError | undefined)[]> {
   const entries = alterations.map(({ entity, ops }) => ({
     entity: [...entity].map(([entityType, entityName]) => ({ entityType, entityName })),
@@ -86,7 +85,7 @@ export async function alterClientQuotas(
     timeoutMs: options.timeoutMs,
     request: alterClientQuotasRequest,
     response: alterClientQuotasResponse,
-    body: () => ({ entries, validateOnly: options.validateOnly ?? false }),
+    body: () => ({ entries, validateOnly: false }),
     errorCodes: (answer) => answer.entries.map((entry) => entry.errorCode),
   });
   const results = new Map(

@@ -1,6 +1,6 @@
 import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { errorOf, namedError } from '../../../network/errors.ts';
+import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
@@ -35,8 +35,7 @@ export async function describeUserScramCredentials(
     response: describeUserScramCredentialsResponse,
     body: () => ({ users: users.length === 0 ? null : users.map((name) => ({ name })) }),
   });
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   return new Map(
     response.results.map(({ user, errorCode, errorMessage, credentialInfos }) => {
       const infos = credentialInfos.map(({ mechanism, iterations }) => ({ mechanism, iterations }));

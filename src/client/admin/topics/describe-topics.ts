@@ -29,15 +29,13 @@ export interface TopicDescription {
   readonly isInternal: boolean;
   /** Ordered by partition number. */
   readonly partitions: readonly TopicPartitionInfo[];
-  /** Bits of the ACL operations; undefined when not requested. */
-  readonly authorizedOperations: number | undefined;
 }
 
 type DescribedTopic = DescribeTopicPartitionsResponse['topics'][number];
 type DescribedPartition = DescribedTopic['partitions'][number];
-type DescribeOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
 
-const NOT_ASKED_FOR = -0x80000000;
+type PagedOptions = CallOptions & { readonly partitionSizeLimit?: number };
+
 const DEFAULT_PARTITION_LIMIT = 2000;
 
 /**
@@ -47,7 +45,7 @@ const DEFAULT_PARTITION_LIMIT = 2000;
 export async function describeTopics(
   client: KafkaClient,
   topics: readonly string[],
-  options: DescribeOptions & { readonly partitionSizeLimit?: number } = {},
+  options: PagedOptions = {},
 ): Promise<Results<string, TopicDescription>> {
   const results: Results<string, TopicDescription> = new Map();
   for (const topic of topics) {
@@ -69,20 +67,21 @@ function notFound(topic: string): KafkaError {
 async function describeNamed(
   client: KafkaClient,
   names: readonly string[],
-  options: DescribeOptions & { readonly partitionSizeLimit?: number },
+  options: PagedOptions,
 ): Promise<Results<string, TopicDescription>> {
   try {
     return await describeByCursor(client, names, options);
   } catch (error) {
     if (!(error instanceof KafkaError) || error.errorName !== 'UNSUPPORTED_VERSION') throw error;
-    return describeByMetadata(client, names, options);
+    const topics = names.map((name) => ({ name }));
+    return describeThroughMetadata(client, topics, options, (topic) => topic.name ?? '');
   }
 }
 
 async function describeByCursor(
   client: KafkaClient,
   names: readonly string[],
-  options: DescribeOptions & { readonly partitionSizeLimit?: number },
+  options: PagedOptions,
 ): Promise<Results<string, TopicDescription>> {
   const described = new Map<string, DescribedTopic>();
   let cursor: DescribeTopicPartitionsResponse['nextCursor'] = null;
@@ -108,7 +107,7 @@ async function describeByCursor(
   const nodeOf = nodesOf(client);
   const results: Results<string, TopicDescription> = new Map();
   for (const [name, topic] of described) {
-    results.set(name, errorOf(topic.errorCode) ?? description(topic, topic.partitions, nodeOf, options));
+    results.set(name, errorOf(topic.errorCode) ?? description(topic, topic.partitions, nodeOf));
   }
   return results;
 }
@@ -121,24 +120,11 @@ function mergeTopic(described: Map<string, DescribedTopic>, topic: DescribedTopi
   else known.partitions.push(...topic.partitions);
 }
 
-async function describeByMetadata(
-  client: KafkaClient,
-  names: readonly string[],
-  options: DescribeOptions,
-): Promise<Results<string, TopicDescription>> {
-  return describeThroughMetadata(
-    client,
-    names.map((name) => ({ name })),
-    options,
-    (topic) => topic.name ?? '',
-  );
-}
-
 /** Describes topics by id. An unknown id has the result UNKNOWN_TOPIC_ID. */
 export async function describeTopicsById(
   client: KafkaClient,
   topicIds: readonly Uuid[],
-  options: DescribeOptions = {},
+  options: CallOptions = {},
 ): Promise<Results<Uuid, TopicDescription>> {
   const topics = topicIds.map((topicId) => ({ topicId, name: null }));
   return describeThroughMetadata(client, topics, options, (topic) => topic.topicId);
@@ -147,7 +133,7 @@ export async function describeTopicsById(
 async function describeThroughMetadata(
   client: KafkaClient,
   topics: readonly { readonly name: string | null; readonly topicId?: Uuid }[],
-  options: DescribeOptions,
+  options: CallOptions,
   keyOf: (topic: { readonly name: string | null; readonly topicId: Uuid }) => string,
 ): Promise<Results<string, TopicDescription>> {
   const response = await client.request({
@@ -159,7 +145,6 @@ async function describeThroughMetadata(
     body: (_timeoutMs, version) => ({
       topics,
       ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
-      ...(options.includeAuthorizedOperations === true ? { includeTopicAuthorizedOperations: true } : {}),
     }),
   });
   client.takeMetadata(response);
@@ -167,7 +152,7 @@ async function describeThroughMetadata(
   const results: Results<string, TopicDescription> = new Map();
   for (const topic of response.topics) {
     const partitions = topic.partitions.map((data) => ({ ...data, eligibleLeaderReplicas: null, lastKnownElr: null }));
-    results.set(keyOf(topic), errorOf(topic.errorCode) ?? description(topic, partitions, nodeOf, options));
+    results.set(keyOf(topic), errorOf(topic.errorCode) ?? description(topic, partitions, nodeOf));
   }
   return results;
 }
@@ -178,19 +163,15 @@ function nodesOf(client: KafkaClient): (id: number) => Node {
 }
 
 function description(
-  topic: Pick<DescribedTopic, 'name' | 'topicId' | 'isInternal' | 'topicAuthorizedOperations'>,
+  topic: Pick<DescribedTopic, 'name' | 'topicId' | 'isInternal'>,
   partitions: readonly DescribedPartition[],
   nodeOf: (id: number) => Node,
-  options: DescribeOptions,
 ): TopicDescription {
-  const operations = topic.topicAuthorizedOperations;
   return {
     name: topic.name ?? '',
     topicId: topic.topicId,
     isInternal: topic.isInternal,
     partitions: partitions.map((data) => partitionInfo(data, nodeOf)).sort((a, b) => a.partition - b.partition),
-    authorizedOperations:
-      options.includeAuthorizedOperations === true && operations !== NOT_ASKED_FOR ? operations : undefined,
   };
 }
 

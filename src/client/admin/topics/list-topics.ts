@@ -1,4 +1,4 @@
-import { errorOf } from '../../../network/errors.ts';
+import { throwIfError } from '../../../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
 import type { KafkaClient } from '../../client.ts';
 import { FIRST_VERSION_WITH_NULL_TOPICS } from '../../metadata.ts';
@@ -26,8 +26,7 @@ export async function listTopics(
         (version) => ({ topics: version < FIRST_VERSION_WITH_NULL_TOPICS ? [] : null }),
         { timeoutMs },
       );
-      const error = errorOf(answer.errorCode);
-      if (error !== undefined) throw error;
+      throwIfError(answer.errorCode);
       return answer;
     },
   });

@@ -1,4 +1,4 @@
-import { errorOf } from '../../../network/errors.ts';
+import { errorOf, throwIfError } from '../../../network/errors.ts';
 import { electLeadersRequest, electLeadersResponse } from '../../../protocol/messages/43-elect-leaders.ts';
 import {
   alterPartitionReassignmentsRequest,
@@ -43,8 +43,7 @@ export async function electLeaders(
     }),
     errorCodes: (answer) => [answer.errorCode],
   });
-  const error = errorOf(response.errorCode);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode);
   const results: Results<string, undefined> = new Map();
   for (const { topic, partitionResult } of response.replicaElectionResults) {
     for (const { partitionId, errorCode, errorMessage } of partitionResult) {
@@ -114,8 +113,7 @@ export async function listPartitionReassignments(
     body: (timeoutMs) => ({ timeoutMs, topics }),
     errorCodes: (answer) => [answer.errorCode],
   });
-  const error = errorOf(response.errorCode, response.errorMessage);
-  if (error !== undefined) throw error;
+  throwIfError(response.errorCode, response.errorMessage);
   return response.topics.flatMap(({ name, partitions: ongoing }) =>
     ongoing.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
       topic: name,

@@ -37,13 +37,11 @@ export interface TopicChangeOptions extends CallOptions {
   readonly retryOnQuotaViolation?: boolean;
 }
 
-type CreationOptions = TopicChangeOptions & { readonly validateOnly?: boolean };
-
 /** Repeats a change for the topics that the controller refuses because of `controller_mutation_rate` (KIP-599). */
 async function withQuotaRetries<T>(
   client: KafkaClient,
-  options: CreationOptions,
-  change: (isDue: (name: string) => boolean, options: CreationOptions) => Promise<Results<string, T>>,
+  options: TopicChangeOptions,
+  change: (isDue: (name: string) => boolean, options: TopicChangeOptions) => Promise<Results<string, T>>,
 ): Promise<Results<string, T>> {
   const { clock } = client.environment;
   const deadlineMs = clock.nowMs() + (options.timeoutMs ?? client.config.defaultApiTimeoutMs);
@@ -72,7 +70,7 @@ function isError(result: unknown, errorName: string): boolean {
 export function createTopics(
   client: KafkaClient,
   topics: readonly NewTopic[],
-  options: CreationOptions = {},
+  options: TopicChangeOptions = {},
 ): Promise<Results<string, CreatedTopic>> {
   return withQuotaRetries(client, options, (isDue, attempt) =>
     requestTopics(
@@ -86,7 +84,7 @@ export function createTopics(
 async function requestTopics(
   client: KafkaClient,
   topics: readonly NewTopic[],
-  options: CreationOptions,
+  options: TopicChangeOptions,
 ): Promise<Results<string, CreatedTopic>> {
   const response = await requestOfController(client, {
     name: 'createTopics',
@@ -96,7 +94,7 @@ async function requestTopics(
     body: (timeoutMs) => ({
       topics: topics.map(creatableTopic),
       timeoutMs,
-      validateOnly: options.validateOnly ?? false,
+      validateOnly: false,
     }),
     errorCodes: (answer) => answer.topics.map((topic) => topic.errorCode),
   });
@@ -160,7 +158,7 @@ async function requestDeletion(
 export function createPartitions(
   client: KafkaClient,
   topics: ReadonlyMap<string, NewPartitions>,
-  options: CreationOptions = {},
+  options: TopicChangeOptions = {},
 ): Promise<Results<string, undefined>> {
   return withQuotaRetries(client, options, (isDue, attempt) =>
     requestPartitions(client, new Map([...topics].filter(([name]) => isDue(name))), attempt),
@@ -170,7 +168,7 @@ export function createPartitions(
 async function requestPartitions(
   client: KafkaClient,
   topics: ReadonlyMap<string, NewPartitions>,
-  options: CreationOptions,
+  options: TopicChangeOptions,
 ): Promise<Results<string, undefined>> {
   const response = await requestOfController(client, {
     name: 'createPartitions',
@@ -184,7 +182,7 @@ async function requestPartitions(
         assignments: newAssignments?.map((brokerIds) => ({ brokerIds })) ?? null,
       })),
       timeoutMs,
-      validateOnly: options.validateOnly ?? false,
+      validateOnly: false,
     }),
     errorCodes: (answer) => answer.results.map((topic) => topic.errorCode),
   });

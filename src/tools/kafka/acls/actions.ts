@@ -12,22 +12,18 @@ import {
   describeAcls,
 } from '../../../client/admin/security/acls.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution } from '../../shared/connection/admin-session.ts';
+import { type AdminRun, asExecution } from '../../shared/connection/admin-session.ts';
 import { executionException, JavaException } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { askBeforeDeletion, canAsk, draw } from '../../shared/terminal/terminal.ts';
 import { printLine, ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { aclTable } from './acl-table.ts';
 import { aclJson, aclKey, entryText, patternText } from './acl-text.ts';
-import type { AclsLine } from './command.ts';
+import type { AclsLine } from './options.ts';
 import { patternTypeName, principalsOf, type ResourceEntries, requestedAcls, resourcesOf } from './requested-acls.ts';
 import { slipsIn } from './slips.ts';
 
-interface Run {
-  readonly admin: KafkaClient;
-  readonly line: AclsLine;
-  readonly io: ToolIo;
-}
+type Run = AdminRun<AclsLine>;
 
 const ANY_ENTRY = { principal: null, host: null, operation: AclOperation.ANY, permissionType: AclPermission.ANY };
 const ANY_RESOURCE = { resourceType: AclResource.ANY, resourceName: null, patternType: AclPattern.ANY };

@@ -1,11 +1,9 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { addressOf, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { type Tool, ToolExit } from '../../shared/tool.ts';
-import { ACLS_OPTIONS } from './options.ts';
-
-export type AclsLine = CommandLine<typeof ACLS_OPTIONS>;
+import { ACLS_OPTIONS, type AclsLine } from './options.ts';
 
 const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   name: 'kafka-acls',
@@ -65,7 +63,6 @@ function reasonForPeople(error: unknown): string {
 
 export const tool: Tool = {
   name: 'kafka-acls',
-  summary: 'say who may do what',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

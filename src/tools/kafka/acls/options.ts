@@ -1,3 +1,4 @@
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const ACLS_OPTIONS = {
@@ -88,3 +89,5 @@ export const ACLS_OPTIONS = {
     'Specifies a user principal as a resource in relation with the operation. For instance one could grant CreateTokens or DescribeTokens permission on a given user principal.',
   ),
 } satisfies OptionDeclarations;
+
+export type AclsLine = CommandLine<typeof ACLS_OPTIONS>;

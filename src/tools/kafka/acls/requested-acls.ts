@@ -13,7 +13,7 @@ import {
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { parsePrincipal } from '../../shared/java/principal.ts';
 import { JoptError } from '../../shared/options/jopt-error.ts';
-import type { AclsLine } from './command.ts';
+import type { AclsLine } from './options.ts';
 
 /** A resource that the command line names. */
 export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;

@@ -57,7 +57,6 @@ async function printVersions(line: ApiVersionsLine, io: ToolIo): Promise<void> {
 
 export const tool: Tool = {
   name: 'kafka-broker-api-versions',
-  summary: 'show which requests brokers understand',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -8,13 +8,13 @@ import {
   listConfigResources,
 } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { type AdminRun, addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { commandFailed } from '../../shared/java/log-line.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { writeTable } from '../../shared/terminal/terminal.ts';
+import type { Tool } from '../../shared/tool.ts';
 import { printLine } from '../../shared/tool.ts';
 import { CLIENT_METRICS_OPTIONS } from './options.ts';
 
@@ -37,11 +37,7 @@ const SPEC: CommandLineSpec<typeof CLIENT_METRICS_OPTIONS> = {
 const ACTIONS = ['alter', 'delete', 'describe', 'list'] as const;
 const MAX_WAIT_MS = 30_000;
 
-interface Run {
-  readonly admin: KafkaClient;
-  readonly line: MetricsLine;
-  readonly io: ToolIo;
-}
+type Run = AdminRun<MetricsLine>;
 
 function check(line: MetricsLine): void {
   line.oneAction(ACTIONS, '--alter, --delete, --describe or --list.');
@@ -140,13 +136,10 @@ async function describe({ admin, line, io }: Run): Promise<void> {
     }
     printLine(io, `Client metrics configs for ${name} are:`);
     if (io.terminal.stdout) {
-      draw(
+      await writeTable(
         io,
-        await terminalTable(
-          ['Config', 'Value'],
-          configs.map((config) => [config.name, config.value ?? '']),
-          io.columns,
-        ),
+        ['Config', 'Value'],
+        configs.map((config) => [config.name, config.value ?? '']),
       );
     } else for (const config of configs) printLine(io, `  ${config.name}=${config.value}`);
   }
@@ -164,7 +157,6 @@ const RUN = { alter, delete: remove, describe, list };
 
 export const tool: Tool = {
   name: 'kafka-client-metrics',
-  summary: 'say which metrics clients should send',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -5,15 +5,14 @@ import {
   unregisterBroker,
   unregisterController,
 } from '../../../client/admin/cluster/cluster.ts';
-import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { asExecution, messageAndTrace, type SubcommandRun, withAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, javaMessageOf } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
 import { argparseUsage } from '../../shared/options/argparse/help.ts';
 import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
-import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
+import { writeTable } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { apiVersionsOf, apiVersionsText } from '../../shared/versions/api-versions-text.ts';
 import { CLUSTER_PARSER } from './options.ts';
@@ -27,15 +26,7 @@ const SPEC: ArgparseSpec = {
   ],
 };
 
-type Parsed = ParsedArguments & { readonly output: 'text' | 'json' };
-
-interface Run {
-  readonly admin: KafkaClient;
-  readonly parsed: Parsed;
-  readonly io: ToolIo;
-}
-
-async function clusterId({ admin, parsed, io }: Run): Promise<void> {
+async function clusterId({ admin, parsed, io }: SubcommandRun): Promise<void> {
   const { clusterId: id } = await asExecution(describeCluster(admin));
   if (parsed.output === 'json') printJson(io, { clusterId: id });
   else if (id === '') io.stdout.write('No cluster ID found. The Kafka version is probably too old.\n');
@@ -44,7 +35,7 @@ async function clusterId({ admin, parsed, io }: Run): Promise<void> {
 
 const ADMIN_LOGGER = 'org.apache.kafka.clients.admin.KafkaAdminClient';
 
-async function unregister({ admin, parsed, io }: Run, kind: 'broker' | 'controller'): Promise<void> {
+async function unregister({ admin, parsed, io }: SubcommandRun, kind: 'broker' | 'controller'): Promise<void> {
   const id = parsed.numberOf('id') ?? 0;
   try {
     await (kind === 'broker' ? unregisterBroker(admin, id) : unregisterController(admin, id));
@@ -73,7 +64,7 @@ const NARROW: Readonly<Record<string, { leaveOut: number }>> = {
 const WIDTH_WITHOUT_NODES = 100;
 const WIDTH_WITHOUT_RACKS = 10;
 
-async function listEndpoints({ admin, parsed, io }: Run): Promise<void> {
+async function listEndpoints({ admin, parsed, io }: SubcommandRun): Promise<void> {
   const includeFencedBrokers = parsed.has('include-fenced-brokers');
   const ofControllers = parsed.has('bootstrap-controller');
   if (includeFencedBrokers && ofControllers) {
@@ -98,13 +89,10 @@ async function listEndpoints({ admin, parsed, io }: Run): Promise<void> {
     type,
   ]);
   if (io.terminal.stdout) {
-    draw(
+    await writeTable(
       io,
-      await terminalTable(
-        headers.map((title) => ({ title, ...NARROW[title] })),
-        rows,
-        io.columns,
-      ),
+      headers.map((title) => ({ title, ...NARROW[title] })),
+      rows,
     );
     return;
   }
@@ -124,7 +112,7 @@ async function listEndpoints({ admin, parsed, io }: Run): Promise<void> {
   }
 }
 
-async function apiVersions({ admin, parsed, io }: Run): Promise<void> {
+async function apiVersions({ admin, parsed, io }: SubcommandRun): Promise<void> {
   const nodes = await asExecution(describeApiVersions(admin));
   if (parsed.output === 'json') {
     printJson(
@@ -145,7 +133,7 @@ async function apiVersions({ admin, parsed, io }: Run): Promise<void> {
   }
 }
 
-const RUN: Readonly<Record<string, (run: Run) => Promise<void>>> = {
+const RUN: Readonly<Record<string, (run: SubcommandRun) => Promise<void>>> = {
   'cluster-id': clusterId,
   unregister: (run) => unregister(run, 'broker'),
   'unregister-controller': (run) => unregister(run, 'controller'),
@@ -168,7 +156,6 @@ function configFileOf(parsed: ParsedArguments, io: ToolIo): string | undefined {
 
 export const tool: Tool = {
   name: 'kafka-cluster',
-  summary: 'show the id and the nodes of a cluster, unregister nodes',
   answersInJson: true,
   async run(argv, io) {
     const parsed = parseArgparse(SPEC, argv, io);

@@ -15,8 +15,8 @@ import { printJson } from '../../shared/json-output.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { printLine } from '../../shared/tool.ts';
-import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
+import type { ConfigsLine } from './options.ts';
 import { alterQuotas } from './quotas.ts';
 import { checkBrokerId, configsOf, isResourceType, type ResourceEntityType, resourceTypeOf } from './resources.ts';
 

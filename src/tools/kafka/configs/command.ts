@@ -1,13 +1,11 @@
 import { addressOf } from '../../shared/connection/admin-session.ts';
 import { JavaException, javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { withoutSecrets } from '../../shared/refusals/without-secrets.ts';
 import { type Tool, ToolExit } from '../../shared/tool.ts';
 import { checkLine } from './entities.ts';
 import { CONFIGS_OPTIONS } from './options.ts';
-
-export type ConfigsLine = CommandLine<typeof CONFIGS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof CONFIGS_OPTIONS> = {
   name: 'kafka-configs',
@@ -48,7 +46,6 @@ function isPlain(error: unknown): boolean {
 
 export const tool: Tool = {
   name: 'kafka-configs',
-  summary: 'describe and change the configs of topics, brokers, groups, users and clients',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -17,10 +17,10 @@ import { addressOf, asExecution, withAdmin } from '../../shared/connection/admin
 import { javaClassOf, javaMessageOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { wrongBrokerText } from '../../shared/names/wrong-names.ts';
-import { draw, isWatched, terminalTable } from '../../shared/terminal/terminal.ts';
+import { isWatched, writeTable } from '../../shared/terminal/terminal.ts';
 import { printLine, sayFailure, type ToolIo } from '../../shared/tool.ts';
-import type { ConfigsLine } from './command.ts';
 import { type Entities, nounOf } from './entities.ts';
+import type { ConfigsLine } from './options.ts';
 import { quotaFilter } from './quotas.ts';
 import { configsOf, isResourceType, type ResourceEntityType } from './resources.ts';
 
@@ -91,7 +91,7 @@ async function printEntity(
     entry.isSensitive ? '(hidden)' : String(entry.value),
     (SOURCE_NAMES.get(entry.source) ?? 'UNKNOWN').toLowerCase().replaceAll('_', ' '),
   ]);
-  draw(io, await terminalTable(CONFIG_COLUMNS, rows, io.columns));
+  await writeTable(io, CONFIG_COLUMNS, rows);
 }
 
 async function describeResources(

@@ -2,8 +2,7 @@ import { isIP } from 'node:net';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import type { Choices } from '../../shared/options/command-line.ts';
 import { ToolExit } from '../../shared/tool.ts';
-import type { ConfigsLine } from './command.ts';
-import type { CONFIGS_OPTIONS } from './options.ts';
+import type { CONFIGS_OPTIONS, ConfigsLine } from './options.ts';
 
 type ConfigsName = keyof typeof CONFIGS_OPTIONS;
 

@@ -5,6 +5,7 @@ import {
 } from '../../../configs/client-metrics-configs.ts';
 import { BROKER_TABLE, isDynamic } from '../../../configs/config-tables.ts';
 import { GROUP_CONFIGS } from '../../../configs/group-configs.ts';
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 import { configList, TOPIC_CONFIG_LIST } from '../../shared/topics/config-names.ts';
 
@@ -50,3 +51,5 @@ export const CONFIGS_OPTIONS = {
   group: text('', "The group's ID."),
   'client-metrics': text('', 'The client metrics config resource name.'),
 } satisfies OptionDeclarations;
+
+export type ConfigsLine = CommandLine<typeof CONFIGS_OPTIONS>;

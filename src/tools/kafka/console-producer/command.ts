@@ -96,7 +96,6 @@ async function produceWithProgress(progress: Progress, line: ProducerLine, io: T
 
 export const tool: Tool = {
   name: 'kafka-console-producer',
-  summary: 'send each line of the input as a record',
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     try {

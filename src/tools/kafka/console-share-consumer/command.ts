@@ -118,7 +118,6 @@ async function open(line: Line, properties: Properties, formatter: MessageFormat
 
 export const tool: Tool = {
   name: 'kafka-console-share-consumer',
-  summary: 'print records as a member of a share group, like from a queue',
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     return runConsole(line, io, LOGGER, async () => {

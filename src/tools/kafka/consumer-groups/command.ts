@@ -149,7 +149,6 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 /** kafka-consumer-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
 export const tool: Tool = {
   name: 'kafka-consumer-groups',
-  summary: 'list, describe and delete consumer groups, reset or delete their offsets',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

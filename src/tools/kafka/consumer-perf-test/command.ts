@@ -195,7 +195,6 @@ class PerfRun {
 
 export const tool: Tool = {
   name: 'kafka-consumer-perf-test',
-  summary: 'measure how fast records can be consumed',
   async run(argv, io) {
     const line = parseCommandLine(specFor(io), argv, io);
     checkLine(line, io);

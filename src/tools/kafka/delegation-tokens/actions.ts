@@ -5,20 +5,15 @@ import {
   expireDelegationToken,
   renewDelegationToken,
 } from '../../../client/admin/security/delegation-tokens.ts';
-import type { KafkaClient } from '../../../client/index.ts';
-import { messageAndTrace } from '../../shared/connection/admin-session.ts';
+import { type AdminRun, messageAndTrace } from '../../shared/connection/admin-session.ts';
 import { executionException, illegalArgument } from '../../shared/java/errors.ts';
 import { parsePrincipal } from '../../shared/java/principal.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { ToolExit, type ToolIo } from '../../shared/tool.ts';
-import type { TokensLine } from './command.ts';
+import { ToolExit } from '../../shared/tool.ts';
+import type { TokensLine } from './options.ts';
 import { dateForPeople, javaList, kafkaDate, kafkaTable, printNewToken, printTokens, tokenJson } from './print.ts';
 
-interface Run {
-  readonly admin: KafkaClient;
-  readonly line: TokensLine;
-  readonly io: ToolIo;
-}
+type Run = AdminRun<TokensLine>;
 
 /** Sentences for a person at a terminal, by the name of the broker's error. */
 const REASONS: Readonly<Record<string, string>> = {

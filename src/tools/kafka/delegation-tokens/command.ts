@@ -1,10 +1,8 @@
 import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
-import { DELEGATION_TOKENS_OPTIONS } from './options.ts';
-
-export type TokensLine = CommandLine<typeof DELEGATION_TOKENS_OPTIONS>;
+import { DELEGATION_TOKENS_OPTIONS, type TokensLine } from './options.ts';
 
 const LOGIN = '--bootstrap-server localhost:9092 --command-config client.properties';
 
@@ -39,7 +37,6 @@ function check(line: TokensLine, io: ToolIo): void {
 
 export const tool: Tool = {
   name: 'kafka-delegation-tokens',
-  summary: 'create, renew and expire delegation tokens',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

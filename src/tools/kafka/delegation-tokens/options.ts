@@ -1,3 +1,4 @@
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const DELEGATION_TOKENS_OPTIONS = {
@@ -43,3 +44,5 @@ export const DELEGATION_TOKENS_OPTIONS = {
   },
   hmac: { takes: 'optional argument', type: 'String', description: 'HMAC of the delegation token' },
 } satisfies OptionDeclarations;
+
+export type TokensLine = CommandLine<typeof DELEGATION_TOKENS_OPTIONS>;

@@ -89,7 +89,6 @@ async function run(line: DeleteRecordsLine, io: ToolIo): Promise<number> {
 
 export const tool: Tool = {
   name: 'kafka-delete-records',
-  summary: 'delete the oldest records of partitions',
   answersInJson: true,
   async run(argv, io) {
     // At a terminal the tool asks for everything that it needs, so a call without arguments does not print the help.

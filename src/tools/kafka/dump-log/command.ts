@@ -1,9 +1,7 @@
 import { javaTrace, reasonOf } from '../../shared/java/errors.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { type Tool, ToolExit } from '../../shared/tool.ts';
 import { DUMP_LOG_OPTIONS } from './options.ts';
-
-export type DumpLine = CommandLine<typeof DUMP_LOG_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof DUMP_LOG_OPTIONS> = {
   name: 'kafka-dump-log',
@@ -29,7 +27,6 @@ const SPEC: CommandLineSpec<typeof DUMP_LOG_OPTIONS> = {
 /** kafka-dump-log: shows the contents of files in a data folder, without a broker. */
 export const tool: Tool = {
   name: 'kafka-dump-log',
-  summary: 'show the records and indexes in data files',
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     line.require('files');

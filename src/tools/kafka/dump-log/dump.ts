@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
 import type { ToolIo } from '../../shared/tool.ts';
-import type { DumpLine } from './command.ts';
 import { Findings } from './findings.ts';
 import { dumpOffsetIndex, dumpTimeIndex } from './indexes.ts';
 import { dumpLog } from './log-file.ts';
+import type { DumpLine, DumpOptions } from './options.ts';
 import { messageParser } from './parsers.ts';
 import { dumpProducerSnapshot, dumpTransactionIndex } from './state-files.ts';
 
@@ -17,17 +17,6 @@ const CONTENT_OPTIONS = [
   'key-decoder-class',
   'share-group-state-decoder',
 ] as const;
-
-/** The options for dumping; they are the same for every file. */
-export interface DumpOptions {
-  readonly printsContents: boolean;
-  readonly printsRecords: boolean;
-  readonly skipsRecordMetadata: boolean;
-  readonly maxBytes: number;
-  readonly maxMessageSize: number;
-  readonly sanityOnly: boolean;
-  readonly verifyOnly: boolean;
-}
 
 function optionsOf(line: DumpLine): DumpOptions {
   const printsContents = CONTENT_OPTIONS.some((option) => line.has(option));

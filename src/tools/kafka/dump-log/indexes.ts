@@ -6,9 +6,9 @@ import { RecordCursor } from '../../../records/record-cursor.ts';
 import { JavaException } from '../../shared/java/errors.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { batchesOf, openForReading } from './batch-reader.ts';
-import type { DumpOptions } from './dump.ts';
 import type { Findings } from './findings.ts';
 import { noSuchElement, startOffsetOf } from './log-file.ts';
+import type { DumpOptions } from './options.ts';
 
 const OFFSET_ENTRY_BYTES = 8;
 const TIME_ENTRY_BYTES = 12;

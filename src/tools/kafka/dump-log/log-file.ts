@@ -10,8 +10,8 @@ import type { ToolIo } from '../../shared/tool.ts';
 import { printLine } from '../../shared/tool.ts';
 import { batchesOf, openForReading } from './batch-reader.ts';
 import { controlText } from './control-text.ts';
-import type { DumpOptions } from './dump.ts';
 import type { Findings } from './findings.ts';
+import type { DumpOptions } from './options.ts';
 
 const INT_MAX = 0x7fffffff;
 const BYTES_PER_KIB = 1024;

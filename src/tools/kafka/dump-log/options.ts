@@ -1,3 +1,4 @@
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const DUMP_LOG_OPTIONS = {
@@ -46,3 +47,16 @@ export const DUMP_LOG_OPTIONS = {
   ),
   'skip-record-metadata': flag('Skip metadata when printing records. This flag also skips control records.'),
 } satisfies OptionDeclarations;
+
+export type DumpLine = CommandLine<typeof DUMP_LOG_OPTIONS>;
+
+/** The options for dumping; they are the same for every file. */
+export interface DumpOptions {
+  readonly printsContents: boolean;
+  readonly printsRecords: boolean;
+  readonly skipsRecordMetadata: boolean;
+  readonly maxBytes: number;
+  readonly maxMessageSize: number;
+  readonly sanityOnly: boolean;
+  readonly verifyOnly: boolean;
+}

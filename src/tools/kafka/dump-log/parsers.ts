@@ -9,7 +9,7 @@ import {
 } from '../../shared/formatters/coordinator-parser.ts';
 import { schemaJson } from '../../shared/formatters/schema-json.ts';
 import { JavaException } from '../../shared/java/errors.ts';
-import type { DumpLine } from './command.ts';
+import type { DumpLine } from './options.ts';
 
 type Decoder = (bytes: Buffer) => string;
 

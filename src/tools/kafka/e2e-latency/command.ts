@@ -80,7 +80,6 @@ function settingsOf(line: Line, io: ToolIo): LatencySettings {
 
 export const tool: Tool = {
   name: 'kafka-e2e-latency',
-  summary: 'measure how long a record takes from producer to consumer',
   async run(argv, io) {
     try {
       const line = parseCommandLine(SPEC, named(argv, io), io);

@@ -5,14 +5,12 @@ import {
   FeatureUpgradeType,
   updateFeatures,
 } from '../../../client/admin/cluster/features.ts';
-import type { KafkaClient } from '../../../client/index.ts';
 import { METADATA_VERSION, metadataVersionName } from '../../../configs/features.ts';
-import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
+import { asExecution, type SubcommandRun, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
-import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
-import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
+import { type ArgparseSpec, parseArgparse, type ToolArguments } from '../../shared/options/argparse/command.ts';
+import { writeTable } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { printFeatureDependencies, printVersionMapping, terse } from '../../shared/versions/feature-commands.ts';
 import { FEATURES_PARSER } from './options.ts';
@@ -35,20 +33,12 @@ const SPEC: ArgparseSpec = {
   ],
 };
 
-type Parsed = ParsedArguments & { readonly output: 'text' | 'json' };
-
-interface Run {
-  readonly admin: KafkaClient;
-  readonly parsed: Parsed;
-  readonly io: ToolIo;
-}
-
 function levelText(feature: string, level: number): string {
   if (feature !== METADATA_VERSION) return String(level);
   return metadataVersionName(level) ?? `UNKNOWN ${level}`;
 }
 
-async function describe({ admin, parsed, io }: Run): Promise<void> {
+async function describe({ admin, parsed, io }: SubcommandRun): Promise<void> {
   const nodeId = parsed.numberOf('node-id');
   if (nodeId !== undefined && nodeId < 0) throw terse(`Invalid node id ${nodeId}: must be non-negative.`);
   const metadata = await asExecution(describeFeatures(admin, { nodeId }));
@@ -64,7 +54,7 @@ async function describe({ admin, parsed, io }: Run): Promise<void> {
   if (parsed.output === 'json') printJson(io, { epoch: metadata.finalizedFeaturesEpoch ?? null, features });
   else if (io.terminal.stdout) {
     const rows = features.map(({ name, min, max, finalized }) => [name, min, max, finalized]);
-    draw(io, await terminalTable(['Feature', 'From', 'To', 'Level'], rows, io.columns));
+    await writeTable(io, ['Feature', 'From', 'To', 'Level'], rows);
   } else {
     for (const { name, min, max, finalized } of features) {
       const cells = [
@@ -81,7 +71,7 @@ async function describe({ admin, parsed, io }: Run): Promise<void> {
 
 type Operation = 'upgrade' | 'downgrade' | 'disable';
 
-async function update(operation: Operation, { admin, parsed, io }: Run): Promise<void> {
+async function update(operation: Operation, { admin, parsed, io }: SubcommandRun): Promise<void> {
   const downgrade = parsed.has('unsafe') ? FeatureUpgradeType.UNSAFE_DOWNGRADE : FeatureUpgradeType.SAFE_DOWNGRADE;
   const upgradeType = operation === 'upgrade' ? FeatureUpgradeType.UPGRADE : downgrade;
   const updates = requestedUpdates(operation, parsed, upgradeType, io);
@@ -116,7 +106,7 @@ function resultLine(
   return `${name}${dryRun ? ' can be ' : ' was '}${operation}d${to}.\n`;
 }
 
-async function runWithAdmin(parsed: Parsed, io: ToolIo): Promise<void> {
+async function runWithAdmin(parsed: ToolArguments, io: ToolIo): Promise<void> {
   const bootstrapServer = parsed.valueOf('bootstrap-server');
   const bootstrapController = parsed.valueOf('bootstrap-controller');
   if (bootstrapServer === undefined && bootstrapController === undefined) {
@@ -134,7 +124,6 @@ async function runWithAdmin(parsed: Parsed, io: ToolIo): Promise<void> {
 
 export const tool: Tool = {
   name: 'kafka-features',
-  summary: 'show and change the feature levels of a cluster',
   answersInJson: true,
   async run(argv, io) {
     const parsed = parseArgparse(SPEC, argv, io);

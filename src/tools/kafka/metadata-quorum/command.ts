@@ -8,8 +8,7 @@ import { javaMessageOf } from '../../shared/java/errors.ts';
 import { paddedTable } from '../../shared/java/padded-table.ts';
 import { uuidFromJavaText } from '../../shared/java/uuid.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
-import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import { type ArgparseSpec, parseArgparse, type ToolArguments } from '../../shared/options/argparse/command.ts';
 import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
@@ -26,9 +25,7 @@ const SPEC: ArgparseSpec = {
   ],
 };
 
-type Parsed = ParsedArguments & { readonly output: 'text' | 'json' };
-
-async function describe(admin: KafkaClient, parsed: Parsed, io: ToolIo): Promise<void> {
+async function describe(admin: KafkaClient, parsed: ToolArguments, io: ToolIo): Promise<void> {
   const wantsStatus = parsed.has('status');
   if (wantsStatus && parsed.has('replication')) {
     throw terse('Only one of --status or --replication should be specified with describe sub-command');
@@ -53,7 +50,7 @@ async function describe(admin: KafkaClient, parsed: Parsed, io: ToolIo): Promise
   }
 }
 
-async function addController(admin: KafkaClient, parsed: Parsed, io: ToolIo): Promise<void> {
+async function addController(admin: KafkaClient, parsed: ToolArguments, io: ToolIo): Promise<void> {
   const file = parsed.valueOf('command-config');
   if (file === undefined) {
     throw terse('You must supply the configuration file of the controller you are adding when using add-controller.');
@@ -71,7 +68,7 @@ async function addController(admin: KafkaClient, parsed: Parsed, io: ToolIo): Pr
   }
 }
 
-async function removeController(admin: KafkaClient, parsed: Parsed, io: ToolIo): Promise<void> {
+async function removeController(admin: KafkaClient, parsed: ToolArguments, io: ToolIo): Promise<void> {
   const id = parsed.numberOf('controller-id') ?? 0;
   if (id < 0) throw terse(`Invalid negative --controller-id: ${id}`);
   let directoryId: string;
@@ -94,7 +91,6 @@ async function removeController(admin: KafkaClient, parsed: Parsed, io: ToolIo):
 
 export const tool: Tool = {
   name: 'kafka-metadata-quorum',
-  summary: 'show and change the quorum of controllers',
   answersInJson: true,
   async run(argv, io) {
     const parsed = parseArgparse(SPEC, argv, io);

@@ -142,7 +142,6 @@ class PerfRun {
 
 export const tool: Tool = {
   name: 'kafka-producer-perf-test',
-  summary: 'measure how fast records can be produced',
   async run(argv, io) {
     const args = parseArgparse(SPEC, argv, io);
     const settings = readSettings(args, io);

@@ -13,9 +13,8 @@ import { javaMessageOf } from '../../shared/java/errors.ts';
 import { operationFailed } from '../../shared/json-file.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
-import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { ToolExit } from '../../shared/tool.ts';
 import { assignmentJson, currentPartitions, logDirsOf, partitionsOfTopics, stateOf } from './assignments.ts';
-import type { ReassignLine } from './command.ts';
 import {
   directoryMoveStates,
   directoryMovesOf,
@@ -23,6 +22,7 @@ import {
   moveStateText,
   startDirectoryMoves,
 } from './directory-moves.ts';
+import type { ReassignRun } from './options.ts';
 import { placeReplicas } from './placement.ts';
 import {
   ANY_LOG_DIR,
@@ -35,13 +35,6 @@ import {
 } from './plan-file.ts';
 import { clearThrottles, throttleMoves } from './throttles.ts';
 import { tellTransfer } from './transfer.ts';
-
-/** The arguments of every action. */
-export interface ReassignRun {
-  readonly admin: KafkaClient;
-  readonly line: ReassignLine;
-  readonly io: ToolIo;
-}
 
 function terse(message: string): ToolExit {
   return new ToolExit(1, { stdout: `${message}\n` });

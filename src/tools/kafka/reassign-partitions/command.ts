@@ -1,11 +1,9 @@
 import { addressOf, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { type Tool, ToolExit } from '../../shared/tool.ts';
-import { REASSIGN_PARTITIONS_OPTIONS } from './options.ts';
+import { REASSIGN_PARTITIONS_OPTIONS, type ReassignLine } from './options.ts';
 
-/** A parsed command line of kafka-reassign-partitions. */
-export type ReassignLine = CommandLine<typeof REASSIGN_PARTITIONS_OPTIONS>;
 type Name = keyof typeof REASSIGN_PARTITIONS_OPTIONS & string;
 
 const SPEC: CommandLineSpec<typeof REASSIGN_PARTITIONS_OPTIONS> = {
@@ -72,7 +70,6 @@ function check(line: ReassignLine): Action {
 
 export const tool: Tool = {
   name: 'kafka-reassign-partitions',
-  summary: 'move partitions between brokers',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -7,7 +7,7 @@ import { asExecution } from '../../shared/connection/admin-session.ts';
 import { executionException } from '../../shared/java/errors.ts';
 import { LOOKUP } from '../../shared/names/wrong-names.ts';
 import { ToolExit } from '../../shared/tool.ts';
-import type { ReassignRun } from './actions.ts';
+import type { ReassignRun } from './options.ts';
 import { ANY_LOG_DIR, commandFailed, type PlannedPartition } from './plan-file.ts';
 
 /** A replica and the directory to which its broker must move it. */

@@ -1,3 +1,5 @@
+import type { AdminRun } from '../../shared/connection/admin-session.ts';
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const REASSIGN_PARTITIONS_OPTIONS = {
@@ -62,3 +64,8 @@ export const REASSIGN_PARTITIONS_OPTIONS = {
     "Denies the ability to change a partition's replication factor as part of this reassignment through adding validation against it.",
   ),
 } satisfies OptionDeclarations;
+
+/** A parsed command line of kafka-reassign-partitions. */
+export type ReassignLine = CommandLine<typeof REASSIGN_PARTITIONS_OPTIONS>;
+
+export type ReassignRun = AdminRun<ReassignLine>;

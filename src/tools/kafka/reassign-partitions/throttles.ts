@@ -9,9 +9,9 @@ import {
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
-import type { ReassignRun } from './actions.ts';
 import type { CurrentPartition } from './assignments.ts';
 import type { DirectoryMove } from './directory-moves.ts';
+import type { ReassignRun } from './options.ts';
 import type { PlannedPartition } from './plan-file.ts';
 
 const LEADER_RATE = 'leader.replication.throttled.rate';

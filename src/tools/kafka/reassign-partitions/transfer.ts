@@ -5,8 +5,8 @@ import { describeLogDirs, type LogDirDescription } from '../../../client/admin/c
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { partitionName } from '../../../client/index.ts';
 import { tellProgress } from '../../shared/terminal/progress.ts';
-import type { ReassignRun } from './actions.ts';
 import type { DirectoryMove } from './directory-moves.ts';
+import type { ReassignRun } from './options.ts';
 
 /** The time limit for progress data. The user must not wait for a broker that does not answer. */
 const PATIENCE_MS = 2000;

@@ -1,12 +1,9 @@
 import { messageAndTrace } from '../../shared/connection/admin-session.ts';
 import { bootstrapAddressProblem } from '../../shared/connection/bootstrap-address.ts';
 import { logLine } from '../../shared/java/log-line.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import type { Tool } from '../../shared/tool.ts';
 import { REPLICA_VERIFICATION_OPTIONS } from './options.ts';
-
-/** A parsed command line of kafka-replica-verification. */
-export type VerificationLine = CommandLine<typeof REPLICA_VERIFICATION_OPTIONS>;
 
 /** The class whose logger Kafka's tool uses. */
 export const LOGGER = 'org.apache.kafka.tools.ReplicaVerificationTool';
@@ -27,7 +24,6 @@ const SPEC: CommandLineSpec<typeof REPLICA_VERIFICATION_OPTIONS> = {
 
 export const tool: Tool = {
   name: 'kafka-replica-verification',
-  summary: 'compare the replicas of topics',
   async run(argv, io) {
     logLine(io, 'WARN', 'This tool is deprecated and may be removed in a future major release.', LOGGER);
     const line = parseCommandLine(SPEC, argv, io);

@@ -1,3 +1,4 @@
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { HELP_AND_VERSION, integer, long, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const REPLICA_VERIFICATION_OPTIONS = {
@@ -12,3 +13,6 @@ export const REPLICA_VERIFICATION_OPTIONS = {
   time: long('timestamp/-1(latest)/-2(earliest)', 'Timestamp for getting the initial offsets.', { defaults: ['-1'] }),
   'report-interval-ms': long('ms', 'The reporting interval.', { defaults: ['30000'] }),
 } satisfies OptionDeclarations;
+
+/** A parsed command line of kafka-replica-verification. */
+export type VerificationLine = CommandLine<typeof REPLICA_VERIFICATION_OPTIONS>;

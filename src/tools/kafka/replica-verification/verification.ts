@@ -12,8 +12,9 @@ import { printJson } from '../../shared/json-output.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
 import { TopicFilter } from '../../shared/topics/topic-filter.ts';
-import { LOGGER, type VerificationLine } from './command.ts';
+import { LOGGER } from './command.ts';
 import { Comparison, type Difference, type ReplicatedPartition } from './comparison.ts';
+import type { VerificationLine } from './options.ts';
 
 /** The time after which a request to a silent broker is repeated; the same as in Kafka's consumers. */
 const REQUEST_TIMEOUT_MS = 30_000;

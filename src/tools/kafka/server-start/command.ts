@@ -47,4 +47,4 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   return serve.run(['--config', file, ...rest], io);
 }
 
-export const tool: Tool = { name: 'kafka-server-start', summary: 'run a broker from a server.properties', run };
+export const tool: Tool = { name: 'kafka-server-start', run };

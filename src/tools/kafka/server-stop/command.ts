@@ -75,4 +75,4 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   return 0;
 }
 
-export const tool: Tool = { name: 'kafka-server-stop', summary: 'stop the nodes that run on this machine', run };
+export const tool: Tool = { name: 'kafka-server-stop', run };

@@ -156,7 +156,6 @@ class SharePerfRun {
 
 export const tool: Tool = {
   name: 'kafka-share-consumer-perf-test',
-  summary: 'measure how fast a share group consumes records',
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     line.require('topic', 'bootstrap-server');

@@ -115,7 +115,6 @@ function runAction(context: GroupsContext, line: Line): Promise<void> {
 /** kafka-share-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
 export const tool: Tool = {
   name: 'kafka-share-groups',
-  summary: 'list, describe and delete share groups, reset or delete their offsets',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -3,7 +3,7 @@ import type { GroupDescription } from '../../../client/admin/groups/describe-gro
 import { partitionName } from '../../../client/types.ts';
 import type { ExplainedDeliveries } from '../../../doctor/types.ts';
 import type { GroupsContext } from '../../shared/groups/context.ts';
-import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
+import { writeTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 const MAX_ROWS = 30;
@@ -38,14 +38,7 @@ export async function printDeliveries(
     .slice(0, MAX_ROWS)
     .map((row) => [partitionName(row.topic, row.partition), row.offsets, row.delivered, row.state]);
   if (lines.length > 0) {
-    draw(
-      io,
-      await terminalTable(
-        ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }],
-        lines,
-        io.columns,
-      ),
-    );
+    await writeTable(io, ['Partition', 'Offsets', 'Delivered', { title: 'Now', shorten: 'middle' }], lines);
   }
   if (rows.length > MAX_ROWS)
     io.stdout.write(`--output json shows ${counted(rows.length - MAX_ROWS, 'more range')}.\n`);

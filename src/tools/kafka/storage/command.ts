@@ -19,7 +19,6 @@ const SPEC: ArgparseSpec = {
 /** kafka-storage. It works on a node's directories and needs no broker. */
 export const tool: Tool = {
   name: 'kafka-storage',
-  summary: "prepare and inspect a node's data folders",
   answersInJson: true,
   async run(argv, io) {
     const parsed = parseArgparse(SPEC, argv, io);

@@ -9,6 +9,7 @@ import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../..
 import { writeBootstrapCheckpoint } from '../../../raft/storage/bootstrap-checkpoint.ts';
 import { JavaException } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
+import type { ToolArguments } from '../../shared/options/argparse/command.ts';
 import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
@@ -166,7 +167,7 @@ function writeDirectory(plan: Plan, directory: string, records: readonly Metadat
 }
 
 /** `format`: writes meta.properties and, on controllers, the bootstrap snapshot. Throws ToolExit with Kafka's texts. */
-export function format(parsed: ParsedArguments & { readonly output: 'text' | 'json' }, io: ToolIo): number {
+export function format(parsed: ToolArguments, io: ToolIo): number {
   const config = readNodeConfig(parsed.valueOf('config') ?? '', io);
   const plan = planOf(parsed, config, io);
   const records = bootstrapRecords(plan);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Properties } from '../../../configs/properties.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
-import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import type { ToolArguments } from '../../shared/options/argparse/command.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { problemOf, readMetaPropertiesFile } from './meta-properties.ts';
 import { directoriesOf, readNodeConfig } from './node-config.ts';
@@ -58,7 +58,7 @@ function print({ directories, metadata, problems }: Findings, io: ToolIo): void 
 }
 
 /** `info`: prints the directories and their metadata. Returns exit code 1 when it finds a problem. */
-export function printInfo(parsed: ParsedArguments & { readonly output: 'text' | 'json' }, io: ToolIo): number {
+export function printInfo(parsed: ToolArguments, io: ToolIo): number {
   const config = readNodeConfig(parsed.valueOf('config') ?? '', io);
   const findings: Findings = { directories: [], problems: [], metadata: undefined };
   for (const directory of directoriesOf(config)) {

@@ -83,7 +83,6 @@ function failure(thrown: unknown): ToolExit {
 /** kafka-streams-application-reset, for applications of both group protocols. */
 export const tool: Tool = {
   name: 'kafka-streams-application-reset',
-  summary: 'reset a streams application, so that it processes its input again',
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -13,9 +13,8 @@ import {
   deleteTopics,
   type NewPartitions,
 } from '../../../client/admin/topics/topic-changes.ts';
-import type { KafkaClient } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';
-import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { type AdminRun, addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { commandFailed } from '../../shared/java/log-line.ts';
 import { uuidFromJavaText } from '../../shared/java/uuid.ts';
@@ -25,18 +24,15 @@ import { writeTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { checkTopicConfigs } from '../../shared/topics/topic-config-check.ts';
 import { TopicFilter } from '../../shared/topics/topic-filter.ts';
-import type { TopicsAction, TopicsLine } from './command.ts';
+import type { TopicsAction } from './command.ts';
 import { printDescriptions } from './describe.ts';
+import type { TopicsLine } from './options.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from './values.ts';
 
 /** Kafka's tool reports an exceeded `controller_mutation_rate` at once. */
 const NO_QUOTA_RETRY = { retryOnQuotaViolation: false };
 
-interface Run {
-  readonly line: TopicsLine;
-  readonly admin: KafkaClient;
-  readonly io: ToolIo;
-}
+type Run = AdminRun<TopicsLine>;
 
 const COLLISION_WARNING =
   "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +

@@ -1,13 +1,10 @@
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { messageAndTrace } from '../../shared/connection/admin-session.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { TOPICS_OPTIONS } from './options.ts';
-
-/** A checked command line of kafka-topics. */
-export type TopicsLine = CommandLine<typeof TOPICS_OPTIONS>;
+import { TOPICS_OPTIONS, type TopicsLine } from './options.ts';
 
 const ACTIONS = ['create', 'list', 'alter', 'describe', 'delete'] as const;
 const REPORTS = [
@@ -105,7 +102,6 @@ function configsAdvice(line: TopicsLine, { calledAs }: ToolIo): ToolExit {
 
 export const tool: Tool = {
   name: 'kafka-topics',
-  summary: 'create, list, describe, extend and delete topics',
   answersInJson: true,
   async run(argv, io) {
     let line = parseCommandLine(SPEC, argv, io);

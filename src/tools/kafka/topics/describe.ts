@@ -12,7 +12,7 @@ import { printJson } from '../../shared/json-output.ts';
 import { shownWidth } from '../../shared/terminal/table-width.ts';
 import { type Cell, draw, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import type { TopicsLine } from './command.ts';
+import type { TopicsLine } from './options.ts';
 
 interface DescribedTopic {
   readonly description: TopicDescription;

@@ -1,3 +1,4 @@
+import type { CommandLine } from '../../shared/options/command-line.ts';
 import { flag, HELP_AND_VERSION, integer, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 import { TOPIC_CONFIG_LIST } from '../../shared/topics/config-names.ts';
 
@@ -60,3 +61,6 @@ export const TOPICS_OPTIONS = {
     'The maximum partition size to be included in one DescribeTopicPartitions response.',
   ),
 } satisfies OptionDeclarations;
+
+/** A checked command line of kafka-topics. */
+export type TopicsLine = CommandLine<typeof TOPICS_OPTIONS>;

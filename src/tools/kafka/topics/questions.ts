@@ -8,7 +8,7 @@ import { LOCAL_BROKER } from '../../shared/local-nodes/local-broker.ts';
 import { QUICK } from '../../shared/names/cluster-names.ts';
 import { askBeforeDeletion, askName, askText, numberProblem } from '../../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
-import type { TopicsLine } from './command.ts';
+import type { TopicsLine } from './options.ts';
 
 const MOST_PARTITIONS = 10_000;
 

@@ -6,13 +6,13 @@ import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { describeTransactions, listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { transactionalIds } from '../../../inspect/transactions.ts';
+import type { SubcommandRun } from '../../shared/connection/admin-session.ts';
 import { LOOKUP, suggestion, wrongBrokerText, wrongTopicText } from '../../shared/names/wrong-names.ts';
 import { askYesNo, canAsk, isWatched } from '../../shared/terminal/terminal.ts';
 import { ToolExit } from '../../shared/tool.ts';
-import type { TransactionsRun } from './command.ts';
 
 /** Ends the tool when its topic, partition or broker does not exist. Kafka's tool waits for them for a minute. */
-export async function checkNames({ admin, parsed, io }: TransactionsRun): Promise<void> {
+export async function checkNames({ admin, parsed, io }: SubcommandRun): Promise<void> {
   if (!isWatched(io)) return;
   const topic = parsed.valueOf('topic');
   const brokerId = parsed.numberOf('broker-id');
@@ -23,7 +23,7 @@ export async function checkNames({ admin, parsed, io }: TransactionsRun): Promis
 }
 
 /** Ends the tool because a transactional id does not exist. */
-export async function refuseUnknownId({ admin }: TransactionsRun, id: string): Promise<never> {
+export async function refuseUnknownId({ admin }: SubcommandRun, id: string): Promise<never> {
   const ids = await transactionalIds(admin, LOOKUP).catch(() => []);
   throw new ToolExit(1, { reason: `there is no transactional id ${JSON.stringify(id)}${suggestion(id, ids)}` });
 }
@@ -33,7 +33,7 @@ export function isUnknownId(result: unknown): boolean {
 }
 
 /** The state of a transactional id; undefined when its coordinator does not tell. Ends the tool when the id does not exist. */
-export async function stateOfExistingId(run: TransactionsRun, id: string): Promise<string | undefined> {
+export async function stateOfExistingId(run: SubcommandRun, id: string): Promise<string | undefined> {
   const result = (await describeTransactions(run.admin, [id]).catch(() => undefined))?.get(id);
   if (isUnknownId(result)) await refuseUnknownId(run, id);
   return result instanceof KafkaError ? undefined : result?.state;
@@ -59,7 +59,7 @@ async function coordinatedId(admin: KafkaClient, at: TopicPartition, producerId:
   return isKnown === true ? id : undefined;
 }
 
-async function abortWarning(run: TransactionsRun, at: TopicPartition, producerId: number): Promise<string | undefined> {
+async function abortWarning(run: SubcommandRun, at: TopicPartition, producerId: number): Promise<string | undefined> {
   const danger = `its producer can still commit it, but its records in ${partitionName(at.topic, at.partition)} are lost`;
   try {
     const id = await coordinatedId(run.admin, at, producerId);
@@ -75,7 +75,7 @@ async function abortWarning(run: TransactionsRun, at: TopicPartition, producerId
 }
 
 /** Warns and asks before the abort of a transaction that may not hang. The answer no ends the tool. */
-export async function askBeforeAbort(run: TransactionsRun, at: TopicPartition, producerId: number): Promise<void> {
+export async function askBeforeAbort(run: SubcommandRun, at: TopicPartition, producerId: number): Promise<void> {
   const { io } = run;
   const warning = io.terminal.stderr ? await abortWarning(run, at, producerId) : undefined;
   if (warning === undefined) return;

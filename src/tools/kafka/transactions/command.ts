@@ -1,9 +1,7 @@
-import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { KAFKA_COMMIT, KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
-import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { failure } from './failure.ts';
@@ -31,13 +29,6 @@ const SPEC: ArgparseSpec = {
   ],
 };
 
-/** The arguments of every subcommand of kafka-transactions. */
-export interface TransactionsRun {
-  readonly admin: KafkaClient;
-  readonly parsed: ParsedArguments & { readonly output: 'text' | 'json' };
-  readonly io: ToolIo;
-}
-
 function adminProperties(path: string | undefined, io: ToolIo): Properties {
   try {
     return readCommandConfig(path, io);
@@ -48,7 +39,6 @@ function adminProperties(path: string | undefined, io: ToolIo): Properties {
 
 export const tool: Tool = {
   name: 'kafka-transactions',
-  summary: 'show transactions and end those that hang',
   answersInJson: true,
   async run(argv, io) {
     const [first] = argv;

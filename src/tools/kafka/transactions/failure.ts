@@ -1,10 +1,10 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { hasReason } from '../../../network/errors.ts';
+import type { SubcommandRun } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, reasonOf } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
 import { ToolExit } from '../../shared/tool.ts';
-import type { TransactionsRun } from './command.ts';
 
 /** Gives the text that Java's admin client has for a refusal of a broker. A person gets the broker's own text. */
 type Wording = (error: KafkaError) => string;
@@ -32,7 +32,7 @@ export function valueOrFailure<T>(what: string, result: T | KafkaError, wording?
   return result;
 }
 
-function logRefusal({ admin, io }: TransactionsRun, handler: string, text: string): void {
+function logRefusal({ admin, io }: SubcommandRun, handler: string, text: string): void {
   logTwin(io, admin.config.logPrefix + text, `org.apache.kafka.clients.admin.internals.${handler}`);
 }
 
@@ -55,7 +55,7 @@ export function coordinatorWording(api: 'DescribeTransactions' | 'InitProducerId
 }
 
 /** Also logs the refusal, like Java's admin client. */
-export function listWording(run: TransactionsRun, brokerId: number): Wording {
+export function listWording(run: SubcommandRun, brokerId: number): Wording {
   return ({ errorName }) => {
     const failed = `request sent to broker ${brokerId} failed`;
     logRefusal(
@@ -68,7 +68,7 @@ export function listWording(run: TransactionsRun, brokerId: number): Wording {
 }
 
 /** Also logs the refusal, like Java's admin client. */
-export function abortWording(run: TransactionsRun, spec: string, coordinatorEpoch: number): Wording {
+export function abortWording(run: SubcommandRun, spec: string, coordinatorEpoch: number): Wording {
   const reasons: Readonly<Record<string, readonly [logged: string, printed: string]>> = {
     CLUSTER_AUTHORIZATION_FAILED: ['cluster authorization', 'due to cluster authorization error'],
     INVALID_PRODUCER_EPOCH: ['due to an invalid producer epoch', 'due an invalid producer epoch'],

@@ -8,8 +8,8 @@ import {
   type TransactionDescription,
 } from '../../../client/admin/transactions.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
+import type { SubcommandRun } from '../../shared/connection/admin-session.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
-import type { TransactionsRun } from './command.ts';
 import { failure, valueOrFailure } from './failure.ts';
 
 /** The number of partitions in one request, so that a broker with many partitions is not overloaded. */
@@ -37,7 +37,7 @@ function batches<T>(items: readonly T[]): T[][] {
   );
 }
 
-async function partitionsToSearch({ admin, parsed }: TransactionsRun): Promise<TopicPartition[]> {
+async function partitionsToSearch({ admin, parsed }: SubcommandRun): Promise<TopicPartition[]> {
   const topic = parsed.valueOf('topic');
   const brokerId = parsed.numberOf('broker-id');
   const partition = parsed.numberOf('partition');
@@ -63,7 +63,7 @@ async function partitionsToSearch({ admin, parsed }: TransactionsRun): Promise<T
   return found;
 }
 
-async function findOverdue(run: TransactionsRun, partitions: readonly TopicPartition[]): Promise<OpenTransaction[]> {
+async function findOverdue(run: SubcommandRun, partitions: readonly TopicPartition[]): Promise<OpenTransaction[]> {
   const { admin, parsed, io } = run;
   const brokerId = parsed.numberOf('broker-id');
   const maxMs = (parsed.numberOf('max-transaction-timeout') ?? 0) * MINUTE_MS;
@@ -86,7 +86,7 @@ async function findOverdue(run: TransactionsRun, partitions: readonly TopicParti
 
 /** Returns the transactions by producer id. A producer that no coordinator knows is missing. */
 async function transactionsOf(
-  { admin }: TransactionsRun,
+  { admin }: SubcommandRun,
   producerIds: readonly number[],
 ): Promise<Map<number, TransactionDescription>> {
   const what = `Failed to list transactions for ${producerIds.length} producers`;
@@ -107,8 +107,8 @@ async function transactionsOf(
 
 /** `find-hanging`: finds open transactions that no coordinator will end. Ends the tool with Kafka's text on an error. */
 export async function findHanging(
-  run: TransactionsRun,
-  print: (run: TransactionsRun, headers: readonly string[], rows: string[][]) => Promise<void>,
+  run: SubcommandRun,
+  print: (run: SubcommandRun, headers: readonly string[], rows: string[][]) => Promise<void>,
 ): Promise<void> {
   const { parsed, io } = run;
   if (!parsed.has('topic') && !parsed.has('broker-id')) {

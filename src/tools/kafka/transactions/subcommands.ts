@@ -9,13 +9,13 @@ import {
 } from '../../../client/admin/transactions.ts';
 import { partitionName } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
+import type { SubcommandRun } from '../../shared/connection/admin-session.ts';
 import { paddedTable } from '../../shared/java/padded-table.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { wrapped } from '../../shared/terminal/table-width.ts';
-import { draw, isWatched, terminalTable, writeTable } from '../../shared/terminal/terminal.ts';
+import { isWatched, writeTable } from '../../shared/terminal/terminal.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
 import { askBeforeAbort, isUnknownId, refuseUnknownId, stateOfExistingId } from './checks.ts';
-import type { TransactionsRun } from './command.ts';
 import { abortWording, coordinatorWording, failure, listWording, valueOrFailure } from './failure.ts';
 import { findHanging } from './find-hanging.ts';
 
@@ -40,7 +40,7 @@ function readable(headers: readonly string[], row: readonly string[]): string[] 
 
 /** Prints a table: padded for a pipe, drawn for a terminal, objects for JSON. */
 async function printTable(
-  { parsed, io }: TransactionsRun,
+  { parsed, io }: SubcommandRun,
   headers: readonly string[],
   rows: readonly (readonly string[])[],
 ): Promise<void> {
@@ -56,11 +56,11 @@ async function printTable(
 }
 
 /** Tells a person what was done. Kafka's tool prints nothing. */
-function confirm({ io }: TransactionsRun, sentence: string): void {
+function confirm({ io }: SubcommandRun, sentence: string): void {
   if (io.terminal.stdout) io.stdout.write(`${sentence}\n`);
 }
 
-async function list(run: TransactionsRun): Promise<void> {
+async function list(run: SubcommandRun): Promise<void> {
   const { admin, parsed } = run;
   const options = {
     durationMs: parsed.numberOf('duration-filter'),
@@ -89,7 +89,7 @@ const DESCRIBE_HEADERS = [
   'TopicPartitions',
 ] as const;
 
-async function describe(run: TransactionsRun): Promise<void> {
+async function describe(run: SubcommandRun): Promise<void> {
   const { admin, parsed, io } = run;
   const id = parsed.valueOf('transactional-id') ?? '';
   const what = `Failed to describe transaction state of transactional-id \`${id}\``;
@@ -117,7 +117,7 @@ async function describe(run: TransactionsRun): Promise<void> {
   if (parsed.output === 'text' && io.terminal.stdout) {
     // One transaction with many values is printed with one line for each value.
     const lines = readable(DESCRIBE_HEADERS, row.slice(0, -1)).map((value, i) => [DESCRIBE_HEADERS[i] ?? '', value]);
-    draw(io, await terminalTable(['What', { title: 'Value', shorten: 'end' }], lines, io.columns));
+    await writeTable(io, ['What', { title: 'Value', shorten: 'end' }], lines);
     // The partitions follow the table, because a cell would cut their list.
     const names = partitions.toSorted(comparePartitions).map(({ topic, partition }) => partitionName(topic, partition));
     io.stdout.write(`\n${wrapped(`Partitions: ${names.join(', ') || 'none'}`, io.columns)}\n`);
@@ -133,7 +133,7 @@ const PRODUCER_HEADERS = [
   'CurrentTransactionStartOffset',
 ] as const;
 
-async function describeProducersOf(run: TransactionsRun): Promise<void> {
+async function describeProducersOf(run: SubcommandRun): Promise<void> {
   const { admin, parsed } = run;
   const brokerId = parsed.numberOf('broker-id');
   const topic = parsed.valueOf('topic') ?? '';
@@ -163,7 +163,7 @@ interface AbortTarget {
 }
 
 async function openTransactionAt(
-  { admin }: TransactionsRun,
+  { admin }: SubcommandRun,
   topic: string,
   partition: number,
   startOffset: number,
@@ -181,7 +181,7 @@ async function openTransactionAt(
   return { ...producer, coordinatorEpoch: Math.max(0, producer.coordinatorEpoch) };
 }
 
-function givenTransaction({ parsed }: TransactionsRun, producerId: number): AbortTarget {
+function givenTransaction({ parsed }: SubcommandRun, producerId: number): AbortTarget {
   const producerEpoch = parsed.numberOf('producer-epoch');
   if (producerEpoch === undefined) throw terse('Missing required argument --producer-epoch');
   const coordinatorEpoch = parsed.numberOf('coordinator-epoch');
@@ -191,7 +191,7 @@ function givenTransaction({ parsed }: TransactionsRun, producerId: number): Abor
   return { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch) };
 }
 
-async function abort(run: TransactionsRun): Promise<void> {
+async function abort(run: SubcommandRun): Promise<void> {
   const { admin, parsed } = run;
   const topic = parsed.valueOf('topic') ?? '';
   const partition = parsed.numberOf('partition') ?? 0;
@@ -235,7 +235,7 @@ function terminationText(id: string, stateBefore: string | undefined): string {
   }
 }
 
-async function forceTerminate(run: TransactionsRun): Promise<void> {
+async function forceTerminate(run: SubcommandRun): Promise<void> {
   const { admin, parsed, io } = run;
   const id = parsed.valueOf('transactionalId') ?? '';
   const what = `Failed to force terminate transactionalId \`${id}\``;
@@ -249,7 +249,7 @@ async function forceTerminate(run: TransactionsRun): Promise<void> {
 }
 
 /** The subcommands by name. */
-export const SUBCOMMANDS: Readonly<Record<string, (run: TransactionsRun) => Promise<void>>> = {
+export const SUBCOMMANDS: Readonly<Record<string, (run: SubcommandRun) => Promise<void>>> = {
   list,
   describe,
   'describe-producers': describeProducersOf,

@@ -135,7 +135,6 @@ class VerifiableRun {
 
 export const tool: Tool = {
   name: 'kafka-verifiable-consumer',
-  summary: 'consume and report on what happens',
   async run(argv, io) {
     const args = parseArgparse(SPEC, argv, io);
     const properties = propertiesOf(args, io);

@@ -140,7 +140,6 @@ class VerifiableRun {
 
 export const tool: Tool = {
   name: 'kafka-verifiable-producer',
-  summary: 'send increasing numbers and report on each',
   async run(argv, io) {
     const args = parseArgparse(SPEC, argv, io);
     const run = new VerifiableRun(args, io);

@@ -83,7 +83,6 @@ async function setOffsetReset(admin: KafkaClient, args: ParsedArguments, io: Too
 
 export const tool: Tool = {
   name: 'kafka-verifiable-share-consumer',
-  summary: 'consume in a share group and report on what happens',
   async run(argv, io) {
     const args = parseArgparse(SPEC, argv, io);
     const reporter = new Reporter(settingsOf(args), io);

@@ -229,6 +229,5 @@ function parseGroups(words: readonly string[]): number[][] {
 
 export const tool: Tool = {
   name: 'cluster',
-  summary: 'run a real cluster of several brokers on this machine',
   run: (argv, io) => new ClusterProgram(io).run(argv),
 };

@@ -16,7 +16,7 @@ import { type Cell, loadChalk, terminalTable } from '../../shared/terminal/termi
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** Undefined unless `--user` or `--tls` protects the cluster. */
-function wayInto(cluster: Cluster): ClientAccess | undefined {
+function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
   const access = userAccess(cluster);
   if (access.users.length === 0 && !access.tls) return undefined;
   const { layout, bootstrapServers, spec } = cluster;
@@ -25,7 +25,7 @@ function wayInto(cluster: Cluster): ClientAccess | undefined {
 
 /** Lines to paste for the clients of a protected cluster. */
 export function clientsText(cluster: Cluster): string {
-  const clientAccess = wayInto(cluster);
+  const clientAccess = clientAccessOf(cluster);
   return clientAccess === undefined
     ? ''
     : `\nFor ottla's tools:\n  ${exportLine(clientAccess)}\n\n${otherClientsText(clientAccess)}\n`;
@@ -43,7 +43,7 @@ export function startedJson(cluster: Cluster): string {
     dataDir: cluster.layout.dataDir(node.id),
     rack: node.rack ?? null,
   }));
-  const clientAccess = wayInto(cluster);
+  const clientAccess = clientAccessOf(cluster);
   const started = {
     event: 'ready',
     clusterId: cluster.spec.clusterId,
@@ -59,7 +59,7 @@ export function startedText(cluster: Cluster, wasRunning: boolean): string {
   const count = cluster.nodes.filter((node) => node.port !== undefined).length;
   const what = wasRunning ? 'is running already' : 'ready';
   const where = `${what} on ${cluster.bootstrapServers} (data in ${cluster.layout.directory})`;
-  const clientAccess = wayInto(cluster);
+  const clientAccess = clientAccessOf(cluster);
   const protection = clientAccess === undefined ? '' : `${protectionText(clientAccess)}\n`;
   return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${pageText(cluster)}`;
 }

@@ -40,6 +40,5 @@ async function run([what, ...words]: readonly string[], io: ToolIo): Promise<num
 
 export const tool: Tool = {
   name: 'completion',
-  summary: 'teach bash, zsh or fish to complete commands, options, topics and groups',
   run,
 };

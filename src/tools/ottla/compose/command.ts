@@ -347,6 +347,5 @@ class ComposeProgram {
 
 export const tool: Tool = {
   name: 'compose',
-  summary: 'run the Kafka services of a compose file without Docker',
   run: (argv, io) => new ComposeProgram(io).run(argv),
 };

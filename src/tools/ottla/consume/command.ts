@@ -4,7 +4,7 @@ import {
   notEmpty,
   ottlaProgram,
   outputFormat,
-  runProgram,
+  runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -23,7 +23,6 @@ const EXAMPLES: readonly Example[] = [
 const MOST = Number.MAX_SAFE_INTEGER;
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const program = ottlaProgram('ottla consume', 'Shows the records of topics.', EXAMPLES, io);
   program
     .argument('[topic...]', 'one or more topics')
@@ -52,13 +51,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     )
     .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
-    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {})
-    .action(async (topics: string[], options: ConsumeOptions) => {
-      const { consume } = await import('./consume.ts');
-      exitCode = await consume(topics, options, io);
-    });
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {});
+  return runAction(program, argv, async (topics: string[], options: ConsumeOptions) => {
+    const { consume } = await import('./consume.ts');
+    return consume(topics, options, io);
+  });
 }
 
-export const tool: Tool = { name: 'consume', summary: 'show the records of topics, find some, back them up', run };
+export const tool: Tool = { name: 'consume', run };

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import { MOMENT_FORMS, parseMoment } from '../../../base/text/moments.ts';
+import type { ClusterOptions } from '../../shared/connection/ottla-session.ts';
 import type { Start } from '../../shared/records/offset-ranges.ts';
-import type { ClusterOptions } from '../../shared/records/topic-client.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** The options of `ottla consume` as commander returns them. */

@@ -1,4 +1,4 @@
-import { type Example, notEmpty, ottlaProgram, outputFormat, runProgram } from '../../shared/options/ottla-command.ts';
+import { type Example, notEmpty, ottlaProgram, outputFormat, runAction } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -17,7 +17,6 @@ export interface DoctorCommandOptions {
 }
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const program = ottlaProgram('ottla doctor', 'Says what is wrong, why, and which command mends it.', EXAMPLES, io);
   program
     .option('--bootstrap-server <host:port,...>', 'brokers to examine (default: those that run here)', notEmpty)
@@ -25,13 +24,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--group <name>', 'only this group, and the topics that it reads', notEmpty)
     .option('--topic <name>', 'only this topic, and the groups that read it', notEmpty)
     .option('--output <format>', 'text or json', outputFormat, 'text')
-    .addHelpText('after', '\nExit code 0: no problem. 1: there are problems. 2: no broker answers, and the reason.\n')
-    .action(async (options: DoctorCommandOptions) => {
-      const { examine } = await import('./examine.ts');
-      exitCode = await examine(options, io);
-    });
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+    .addHelpText('after', '\nExit code 0: no problem. 1: there are problems. 2: no broker answers, and the reason.\n');
+  return runAction(program, argv, async (options: DoctorCommandOptions) => {
+    const { examine } = await import('./examine.ts');
+    return examine(options, io);
+  });
 }
 
-export const tool: Tool = { name: 'doctor', summary: 'say what is wrong, why, and what mends it', run };
+export const tool: Tool = { name: 'doctor', run };

@@ -1,5 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Finding } from '../../../doctor/types.ts';
+import { wrappedLines } from '../../shared/terminal/table-width.ts';
 import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
@@ -8,23 +9,12 @@ const TITLES: Readonly<Record<Finding['severity'], string>> = { problem: 'Proble
 const MAX_WIDTH = 100;
 const INDENT = '  ';
 
-/** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */
-function wrapped(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(word);
-  }
-  return lines;
-}
-
 /** The sentence of a finding, its evidence and its command, indented and as wide as the window. */
 export async function findingText({ sentence, evidence, command }: Finding, io: ToolIo): Promise<string> {
   const chalk = await loadChalk();
   const isTerminal = io.terminal.stdout;
   const width = Math.min(MAX_WIDTH, isTerminal ? io.columns : MAX_WIDTH) - INDENT.length;
-  const indented = (text: string) => wrapped(safeLine(text), width).map((line) => INDENT + line);
+  const indented = (text: string) => wrappedLines(safeLine(text), width).map((line) => INDENT + line);
   const lines = indented(sentence);
   if (evidence.length > 0) {
     lines.push(...indented(evidence.join('; ')).map((line) => (isTerminal ? chalk.dim(line) : line)));

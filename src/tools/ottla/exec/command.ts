@@ -3,7 +3,7 @@ import {
   collectPairs,
   type Example,
   ottlaProgram,
-  runProgram,
+  runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import { addSecurityOptions, type SecurityOptions } from '../../shared/options/security-options.ts';
@@ -24,7 +24,6 @@ export interface ExecOptions extends SecurityOptions {
 }
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const program = ottlaProgram('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
   program
     .usage('[options] -- <command> [arguments]')
@@ -32,11 +31,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
     .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
-    .passThroughOptions()
-    .action(async (command: string[], options: ExecOptions) => {
-      const { execute } = await import('./execute.ts');
-      exitCode = await execute(command, options, io);
-    });
+    .passThroughOptions();
   addSecurityOptions(program);
   const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');
   program.addHelpText(
@@ -49,8 +44,10 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
   OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
   );
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+  return runAction(program, argv, async (command: string[], options: ExecOptions) => {
+    const { execute } = await import('./execute.ts');
+    return execute(command, options, io);
+  });
 }
 
-export const tool: Tool = { name: 'exec', summary: 'run a command, as a test suite, with a fresh broker', run };
+export const tool: Tool = { name: 'exec', run };

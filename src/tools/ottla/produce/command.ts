@@ -5,7 +5,7 @@ import {
   notEmpty,
   ottlaProgram,
   outputFormat,
-  runProgram,
+  runAction,
 } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { InputEncoding } from './input.ts';
@@ -50,7 +50,6 @@ function header(text: string, previous: readonly string[]): string[] {
 }
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const program = ottlaProgram('ottla produce', 'Sends the lines of its input as records.', EXAMPLES, io);
   program
     .argument('[topic]', 'the topic to write to; with --input json each record may name its own')
@@ -86,13 +85,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .addHelpText(
       'after',
       '\nRecords without a key go to the partitions in turn, those with a key to the partition of the key.\n',
-    )
-    .action(async (topic: string | undefined, options: ProduceOptions) => {
-      const { produce } = await import('./produce.ts');
-      exitCode = await produce(topic, options, io);
-    });
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+    );
+  return runAction(program, argv, async (topic: string | undefined, options: ProduceOptions) => {
+    const { produce } = await import('./produce.ts');
+    return produce(topic, options, io);
+  });
 }
 
-export const tool: Tool = { name: 'produce', summary: 'send lines as records, or records from JSON', run };
+export const tool: Tool = { name: 'produce', run };

@@ -7,10 +7,10 @@ import { Producer } from '../../../client/producer/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
+import type { ClusterOptions } from '../../shared/connection/ottla-session.ts';
 import { allowLargeBatches } from '../../shared/records/large-batches.ts';
 import { LineError, maxLineBytes } from '../../shared/records/line-scanner.ts';
 import {
-  type ClusterOptions,
   chooseTopic,
   clientProperties,
   failureOf,

@@ -1,5 +1,5 @@
 import { duration } from '../../shared/options/duration.ts';
-import { collect, type Example, notEmpty, ottlaProgram, runProgram } from '../../shared/options/ottla-command.ts';
+import { collect, type Example, notEmpty, ottlaProgram, runAction } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -18,7 +18,6 @@ export interface ReadyOptions {
 }
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const program = ottlaProgram(
     'ottla ready',
     'Checks whether a broker is ready. The exit code tells scripts the result.',
@@ -30,13 +29,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
     .option('--wait <duration>', 'keep trying for this long, e.g. 10s (default: try once)', duration, 0)
     .option('--topic <name>', 'a topic that must exist, with a leader for each partition; repeatable', collect, [])
-    .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n')
-    .action(async (options: ReadyOptions) => {
-      const { waitUntilReady } = await import('./readiness.ts');
-      exitCode = await waitUntilReady(options, io);
-    });
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+    .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n');
+  return runAction(program, argv, async (options: ReadyOptions) => {
+    const { waitUntilReady } = await import('./readiness.ts');
+    return waitUntilReady(options, io);
+  });
 }
 
-export const tool: Tool = { name: 'ready', summary: 'check whether a broker is ready, or wait for it', run };
+export const tool: Tool = { name: 'ready', run };

@@ -7,7 +7,7 @@ import {
   notEmpty,
   ottlaProgram,
   outputFormat,
-  runProgram,
+  runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import { addOpeningOptions, addSecurityOptions } from '../../shared/options/security-options.ts';
@@ -29,7 +29,6 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const dataDir = defaultFolder('broker', io.env) ?? 'ottla/broker in your data folder';
   const program = ottlaProgram('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
   program
@@ -90,13 +89,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .addHelpText(
       'after',
       '\nKAFKA_* variables of the official image (KAFKA_NUM_PARTITIONS=3) set properties too. Later ones win: file,\nvariables, --override, then the options above.\n',
-    )
-    .action(async (options: ServeOptions) => {
-      const { serve } = await import('./serve.ts');
-      exitCode = await serve(options, io);
-    });
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+    );
+  return runAction(program, argv, async (options: ServeOptions) => {
+    const { serve } = await import('./serve.ts');
+    return serve(options, io);
+  });
 }
 
-export const tool: Tool = { name: 'serve', summary: 'run a broker', run };
+export const tool: Tool = { name: 'serve', run };

@@ -80,7 +80,6 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
 
 export const tool: Tool = {
   name: 'topics',
-  summary: kafkaTopics.summary,
   answersInJson: true,
   run,
 };

@@ -4,7 +4,7 @@ import {
   type Example,
   notEmpty,
   ottlaProgram,
-  runProgram,
+  runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -19,7 +19,6 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  let exitCode = 0;
   const program = ottlaProgram(
     'ottla ui',
     'Shows any Kafka in the browser. (ottla serve has this page built in.)',
@@ -36,13 +35,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       wholeNumber(0, 65_535),
     )
     .option('--host <host>', 'address to listen on; 0.0.0.0 for all', notEmpty, '127.0.0.1')
-    .option('--allowed-host <name>', 'a host name that browsers may use for the page; repeatable', collect, [])
-    .action(async (options: UiOptions) => {
-      const { serveUi } = await import('./ui.ts');
-      exitCode = await serveUi(options, io);
-    });
-  const code = await runProgram(program, argv);
-  return code === 0 ? exitCode : code;
+    .option('--allowed-host <name>', 'a host name that browsers may use for the page; repeatable', collect, []);
+  return runAction(program, argv, async (options: UiOptions) => {
+    const { serveUi } = await import('./ui.ts');
+    return serveUi(options, io);
+  });
 }
 
-export const tool: Tool = { name: 'ui', summary: 'show any Kafka in the browser', run };
+export const tool: Tool = { name: 'ui', run };

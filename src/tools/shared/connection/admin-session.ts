@@ -2,6 +2,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import type { ToolArguments } from '../options/argparse/command.ts';
 import { readCommandConfig } from '../options/command-config.ts';
 import type { CommandLine } from '../options/command-line.ts';
 import type { OptionDeclarations } from '../options/option-types.ts';
@@ -16,6 +17,18 @@ export interface AdminAddress {
   readonly commandConfig?: string | undefined;
   /** Settings that take precedence over the file. */
   readonly properties?: Properties | undefined;
+}
+
+/** The arguments of an action of a tool with a jopt-simple command line. */
+export interface AdminRun<Line> {
+  readonly admin: KafkaClient;
+  readonly line: Line;
+  readonly io: ToolIo;
+}
+
+/** The same for a subcommand of a tool with an argparse4j command line. */
+export interface SubcommandRun extends Omit<AdminRun<never>, 'line'> {
+  readonly parsed: ToolArguments;
 }
 
 /** Reads the usual options for the address. A tool need not have all of them. */

@@ -4,7 +4,6 @@ import { KafkaClient } from '../../../client/index.ts';
 import { javaMessageOf } from '../java/errors.ts';
 import { isListening, startAdvice } from '../local-nodes/local-broker.ts';
 import { readCommandConfig } from '../options/command-config.ts';
-import type { ClusterOptions } from '../records/topic-client.ts';
 import { systemFailureOf } from '../system-failure.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientLogger } from './client-logger.ts';
@@ -66,4 +65,12 @@ export async function withOttlaAdmin<T>(
   } finally {
     admin?.close();
   }
+}
+
+/** The options of `ottla produce` and `ottla consume` for the connection to a cluster. */
+export interface ClusterOptions {
+  readonly bootstrapServer?: string;
+  /** A file of client settings, for TLS and SASL. */
+  readonly commandConfig?: string;
+  readonly commandProperty: Readonly<Record<string, string>>;
 }

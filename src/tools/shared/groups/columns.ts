@@ -1,7 +1,7 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import type { TableColumn } from '../terminal/table-width.ts';
-import { type Cell, draw, loadChalk, terminalTable } from '../terminal/terminal.ts';
+import { type Cell, draw, loadChalk, writeTable } from '../terminal/terminal.ts';
 import type { ToolIo } from '../tool.ts';
 import { columnWidth, MISSING } from './context.ts';
 
@@ -36,7 +36,7 @@ export async function printColumns<T>(
           column.isHighlighted?.(row) ? { text: textOf(column, row), colour: 'yellow' } : textOf(column, row),
       ),
     );
-    draw(io, await terminalTable(head, cells, io.columns));
+    await writeTable(io, head, cells);
     return;
   }
   const lines = rows.map((row) => columns.map((column) => textOf(column, row)));

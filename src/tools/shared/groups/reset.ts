@@ -11,7 +11,7 @@ import { logLine } from '../java/log-line.ts';
 import { readToolFile } from '../json-file.ts';
 import { printJson } from '../json-output.ts';
 import { warnOfFile } from '../options/command-config.ts';
-import { askYesNo, draw, terminalTable } from '../terminal/terminal.ts';
+import { askYesNo, writeTable } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { inPartitionHashOrder } from '../topics/partitions.ts';
 import { columnWidth, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
@@ -110,7 +110,7 @@ export async function printPlans(
       }),
     );
     const head = [{ title: 'Group', leaveOut: 1 }, 'Topic', 'Partition', 'Old offset', 'New offset'];
-    if (rows.length > 0) draw(io, await terminalTable(head, rows, io.columns));
+    if (rows.length > 0) await writeTable(io, head, rows);
     return;
   }
   const groupWidth = fixedWidths?.group ?? columnWidth(15, plans, (plan) => plan.group);

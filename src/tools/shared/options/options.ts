@@ -57,11 +57,6 @@ export class ParsedOptions<D extends OptionDeclarations> {
     return this.#given.has(name);
   }
 
-  /** True when the option is on the command line with a value. */
-  hasArgument(name: OptionName<D>): boolean {
-    return this.valuesGiven(name).length > 0;
-  }
-
   /** The values on the command line, without defaults. */
   valuesGiven(name: OptionName<D>): string[] {
     return (this.#given.get(name) ?? []).filter((value) => value !== undefined);

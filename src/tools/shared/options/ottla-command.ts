@@ -67,6 +67,19 @@ export async function runProgram(command: Command, argv: readonly string[]): Pro
   }
 }
 
+/** Does the same as {@link runProgram} for a command without verbs. `action` gets its arguments and options, and gives the exit code. */
+export async function runAction<Args extends unknown[]>(
+  command: Command,
+  argv: readonly string[],
+  action: (...args: Args) => Promise<number>,
+): Promise<number> {
+  let exitCode = 0;
+  command.action(async (...args: Args) => {
+    exitCode = await action(...args);
+  });
+  return (await runProgram(command, argv)) || exitCode;
+}
+
 /** Parses an option that takes a whole number between two bounds. */
 export function wholeNumber(min: number, max: number): (text: string) => number {
   return (text) => {

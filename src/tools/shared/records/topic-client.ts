@@ -8,20 +8,12 @@ import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
 import { chooseAddress } from '../connection/default-address.ts';
-import { checkReachable } from '../connection/ottla-session.ts';
+import { type ClusterOptions, checkReachable } from '../connection/ottla-session.ts';
 import { readCommandConfig } from '../options/command-config.ts';
 import { mayMissTopics } from '../refusals/hidden-topics.ts';
 import { systemFailureOf } from '../system-failure.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
-
-/** The options of `ottla produce` and `ottla consume` for the connection to a cluster. */
-export interface ClusterOptions {
-  readonly bootstrapServer?: string;
-  /** A file of client settings, for TLS and SASL. */
-  readonly commandConfig?: string;
-  readonly commandProperty: Readonly<Record<string, string>>;
-}
 
 /** The longest time that a broker may take to list the topics. */
 const TOPICS_TIMEOUT_MS = 10_000;

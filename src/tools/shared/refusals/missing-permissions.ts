@@ -108,7 +108,7 @@ export function principalOf({ config }: Exchange['client']): string | undefined 
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
   if (config.securityProtocol === 'SSL') {
     if (!config.showsCertificate) return 'User:ANONYMOUS';
-    return config.ownCertificate && `User:${subjectName(config.ownCertificate)}`;
+    return config.clientCertificate && `User:${subjectName(config.clientCertificate)}`;
   }
   const login = config.values.string('sasl.jaas.config');
   const user = /\s(?:username|unsecuredLoginStringClaim_sub)\s*=\s*"([^"\\]+)"/.exec(login)?.[1];
@@ -140,7 +140,7 @@ export function permissionAdvice(exchange: Exchange, io: ToolIo): string[] {
       prefix === undefined
         ? 'An administrator grants it with:'
         : 'That name is random: choose a group with --group NAME, or an administrator allows all such groups with:';
-    const isSubject = config.securityProtocol === 'SSL' && config.ownCertificate !== undefined;
+    const isSubject = config.securityProtocol === 'SSL' && config.clientCertificate !== undefined;
     const mapping = isSubject ? " (The broker's ssl.principal.mapping.rules may give this user another name.)" : '';
     return `${sentence}${mapping} ${grant}\n  ${command}`;
   });

@@ -115,3 +115,14 @@ export function fitColumns(columns: readonly MeasuredColumn[], windowWidth: numb
   shown = shortened();
   return total(shown) > room() ? narrowed(LEAST_WIDTH, ({ isNumeric }) => !isNumeric) : shown;
 }
+
+/** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */
+export function wrappedLines(text: string, width: number): string[] {
+  const lines: string[] = [];
+  for (const word of text.split(' ')) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
+}

@@ -186,14 +186,19 @@ export async function terminalTable(
   return `${table.toString().replaceAll(/ +$/gm, '')}\n`;
 }
 
-/** Prints rows as a table that fits the window, or the sentence `whenEmpty` when there are no rows. */
+/** Prints rows as a table that fits the window, or the sentence `whenEmpty`, if it is given, when there are no rows. */
 export async function writeTable(
   io: ToolIo,
   head: readonly (string | TableColumn)[],
   rows: readonly (readonly Cell[])[],
-  whenEmpty: string,
+  whenEmpty?: string,
 ): Promise<void> {
-  draw(io, rows.length === 0 ? `${safeText(whenEmpty)}\n` : await terminalTable(head, rows, io.columns));
+  draw(
+    io,
+    rows.length === 0 && whenEmpty !== undefined
+      ? `${safeText(whenEmpty)}\n`
+      : await terminalTable(head, rows, io.columns),
+  );
 }
 
 /** Loads the colours for a terminal when they are first needed. NO_COLOR turns them off. */

@@ -41,7 +41,7 @@ describe('accepted command lines', () => {
 
   test('an optional argument takes the next word only if it is not an option', () => {
     expect(parse('--codec', 'gzip').valueOf('codec')).toBe('gzip');
-    expect(parse('--codec', '--list').hasArgument('codec')).toBe(false);
+    expect(parse('--codec', '--list').valuesGiven('codec')).toEqual([]);
     expect(parse('--codec', '--list').has('list')).toBe(true);
   });
 

@@ -82,12 +82,11 @@ function withOptionFirst(parser: ArgumentParser, error: ArgumentError, argv: rea
   return at + length > argv.length ? undefined : [...argv.slice(at, at + length), ...argv.toSpliced(at, length)];
 }
 
+/** The parsed arguments, with the format from `--output`. */
+export type ToolArguments = ParsedArguments & { readonly output: 'text' | 'json' };
+
 /** Parses the command line of a tool by the rules of argparse4j. Throws {@link ToolExit} for help and for errors. */
-export function parseArgparse(
-  spec: ArgparseSpec,
-  argv: readonly string[],
-  io: ToolIo,
-): ParsedArguments & { readonly output: 'text' | 'json' } {
+export function parseArgparse(spec: ArgparseSpec, argv: readonly string[], io: ToolIo): ToolArguments {
   if (argv.length === 0 && spec.helpWithoutArguments === true) throw help(spec, undefined, 0, io);
   const parser = withOutputOption(spec.parser, OUTPUT_ARGUMENT);
   let parsed: ParsedArguments;
