@@ -52,3 +52,34 @@ export class ClientTimers {
     return { cancel };
   }
 }
+
+/** A pause that can be ended early. Its timer ends with it. */
+export class Pause {
+  readonly #clock: Clock;
+  #wake: (() => void) | undefined;
+  #isWoken = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Waits `delayMs`, or until {@link wake} is called. Returns at once when it was called before. */
+  async wait(delayMs: number): Promise<void> {
+    if (!this.#isWoken) {
+      await new Promise<void>((resolve) => {
+        const timer = this.#clock.schedule(delayMs, resolve);
+        this.#wake = () => {
+          timer.cancel();
+          resolve();
+        };
+      });
+    }
+    this.#isWoken = false;
+    this.#wake = undefined;
+  }
+
+  wake(): void {
+    this.#isWoken = true;
+    this.#wake?.();
+  }
+}

@@ -10,11 +10,12 @@ import { heartbeatRequest, heartbeatResponse } from '../../../protocol/messages/
 import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/messages/13-leave-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../../protocol/messages/14-sync-group.ts';
 import type { KafkaClient } from '../../client.ts';
+import { Pause } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import { type Assignor, findAssignor } from './assignors.ts';
 import { assignPartitions, decodeAssignment, encodeSubscription } from './classic-protocol.ts';
 import type { Coordinator } from './coordinator.ts';
-import { type Membership, type MembershipListener, type MembershipSettings, Pause } from './membership.ts';
+import type { Membership, MembershipListener, MembershipSettings } from './membership.ts';
 import type { Generation } from './offsets.ts';
 import type { Subscription } from './subscription.ts';
 

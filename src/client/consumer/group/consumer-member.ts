@@ -10,9 +10,10 @@ import {
   consumerGroupHeartbeatResponse,
 } from '../../../protocol/messages/68-consumer-group-heartbeat.ts';
 import type { KafkaClient } from '../../client.ts';
+import { Pause } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import type { Coordinator } from './coordinator.ts';
-import { type Membership, type MembershipListener, type MembershipSettings, Pause, without } from './membership.ts';
+import { type Membership, type MembershipListener, type MembershipSettings, without } from './membership.ts';
 import { type Generation, isFenced } from './offsets.ts';
 import type { Subscription } from './subscription.ts';
 

@@ -5,6 +5,7 @@ import type { KafkaClient } from '../../client.ts';
 import { type ConfigDefinitions, ConfigValues } from '../../config-parser.ts';
 import type { ClientEnvironment } from '../../environment.ts';
 import { isDenial } from '../../refusals/denials.ts';
+import { Pause } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import { Fetcher } from '../fetcher.ts';
 import { ClassicMember } from './classic-member.ts';
@@ -15,7 +16,6 @@ import {
   type Membership,
   type MembershipListener,
   type MembershipSettings,
-  Pause,
   without,
 } from './membership.ts';
 import { GroupOffsets, type PartitionOffset } from './offsets.ts';

@@ -1,4 +1,3 @@
-import type { Clock } from '../../../base/clock.ts';
 import type { TopicPartition } from '../../types.ts';
 import type { Generation } from './offsets.ts';
 
@@ -41,37 +40,6 @@ export interface MembershipSettings {
   readonly assignmentStrategies: readonly string[];
   /** group.remote.assignor, for the consumer protocol; null = the broker chooses. */
   readonly remoteAssignor: string | null;
-}
-
-/** A pause that can be ended early. Its timer ends with it. */
-export class Pause {
-  readonly #clock: Clock;
-  #wake: (() => void) | undefined;
-  #isWoken = false;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  /** Waits `delayMs`, or until {@link wake} is called. Returns at once when it was called before. */
-  async wait(delayMs: number): Promise<void> {
-    if (!this.#isWoken) {
-      await new Promise<void>((resolve) => {
-        const timer = this.#clock.schedule(delayMs, resolve);
-        this.#wake = () => {
-          timer.cancel();
-          resolve();
-        };
-      });
-    }
-    this.#isWoken = false;
-    this.#wake = undefined;
-  }
-
-  wake(): void {
-    this.#isWoken = true;
-    this.#wake?.();
-  }
 }
 
 /** Partitions of `a` that are not in `b`. */

@@ -8,10 +8,11 @@ import {
 import type { RecordCursor } from '../../../records/record-cursor.ts';
 import { KafkaClient } from '../../client.ts';
 import type { ClientEnvironment } from '../../environment.ts';
+import { Pause } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member.ts';
 import { Coordinator } from '../group/coordinator.ts';
-import { CLOSE_TIMEOUT_MS, type MembershipListener, Pause, without } from '../group/membership.ts';
+import { CLOSE_TIMEOUT_MS, type MembershipListener, without } from '../group/membership.ts';
 import { Subscription } from '../group/subscription.ts';
 import type { AcknowledgeType, AcquiredRecords, SharePartition } from './acquired-records.ts';
 import { type ShareConfig, shareConfig } from './share-config.ts';

@@ -1,6 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { describeApiVersions } from '../../../client/admin/cluster/cluster.ts';
-import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { JavaException, javaMessageOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
@@ -61,11 +61,6 @@ export const tool: Tool = {
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     line.require('bootstrap-server');
-    try {
-      await printVersions(line, io);
-      return 0;
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+    return orMessageAndTrace(() => printVersions(line, io));
   },
 };

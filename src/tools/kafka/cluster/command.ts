@@ -5,7 +5,12 @@ import {
   unregisterBroker,
   unregisterController,
 } from '../../../client/admin/cluster/cluster.ts';
-import { asExecution, messageAndTrace, type SubcommandRun, withAdmin } from '../../shared/connection/admin-session.ts';
+import {
+  asExecution,
+  orMessageAndTrace,
+  type SubcommandRun,
+  withAdmin,
+} from '../../shared/connection/admin-session.ts';
 import { illegalArgument, javaMessageOf } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -164,13 +169,10 @@ export const tool: Tool = {
       bootstrapController: parsed.valueOf('bootstrap-controller'),
       commandConfig: configFileOf(parsed, io),
     };
-    try {
-      await withAdmin(io, address, async (admin) => {
+    return orMessageAndTrace(() =>
+      withAdmin(io, address, async (admin) => {
         await RUN[parsed.subcommand ?? '']?.({ admin, parsed, io });
-      });
-      return 0;
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+      }),
+    );
   },
 };

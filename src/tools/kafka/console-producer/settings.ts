@@ -52,14 +52,10 @@ function eitherName(line: ProducerLine, current: Name, old: Name): Name {
   return line.has(old) ? old : current;
 }
 
-function fileOf(line: ProducerLine, name: Name, io: ToolIo): Properties {
-  const path = line.has(name) ? line.valueOf(name) : undefined;
-  return path === undefined ? new Map() : readSettingsFile(path, io);
-}
-
 /** The properties for the line reader. */
 export function readerProperties(line: ProducerLine, io: ToolIo): Properties {
-  const properties = fileOf(line, 'reader-config', io);
+  const path = line.valueOf('reader-config');
+  const properties: Properties = path === undefined ? new Map() : readSettingsFile(path, io);
   properties.set('topic', line.valueOf('topic') ?? '');
   const given = parseKeyValues(line.valuesOf(eitherName(line, 'reader-property', 'property')));
   for (const [name, value] of given) properties.set(name, value);

@@ -1,4 +1,4 @@
-import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
 import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -41,12 +41,9 @@ export const tool: Tool = {
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     check(line, io);
-    try {
+    return orMessageAndTrace(async () => {
       const { runAction } = await import('./actions.ts');
       await withAdmin(io, addressOf(line), (admin) => runAction({ admin, line, io }));
-      return 0;
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+    });
   },
 };

@@ -1,8 +1,7 @@
-import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
 import { partitionName } from '../../../client/index.ts';
-import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { chooseAddress } from '../../shared/connection/default-address.ts';
 import { JavaException, javaToString } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
@@ -12,6 +11,7 @@ import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../
 import { withProgress } from '../../shared/terminal/progress.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { inPartitionHashOrder } from '../../shared/topics/partitions.ts';
 import { type Deletion, readOffsetFile } from './deletions.ts';
 import { DELETE_RECORDS_OPTIONS } from './options.ts';
 
@@ -42,18 +42,10 @@ function readDeletions(line: DeleteRecordsLine, io: ToolIo): Deletion[] {
       `Offset json file contains duplicate topic partitions: ${duplicates.join(',')}`,
     );
   }
-  const byName = new Map(deletions.map((deletion) => [partitionName(deletion.topic, deletion.partition), deletion]));
-  return inHashMapOrder(
-    deletions,
-    ({ topic, partition }) => partitionName(topic, partition),
-    (name) => {
-      const deletion = byName.get(name);
-      return deletion === undefined ? 0 : topicPartitionHash(deletion.topic, deletion.partition);
-    },
-  );
+  return inPartitionHashOrder(deletions);
 }
 
-async function run(line: DeleteRecordsLine, io: ToolIo): Promise<number> {
+function run(line: DeleteRecordsLine, io: ToolIo): Promise<void> {
   return withAdmin(io, addressOf(line), async (admin) => {
     const deletions = line.has('offset-json-file')
       ? readDeletions(line, io)
@@ -69,7 +61,7 @@ async function run(line: DeleteRecordsLine, io: ToolIo): Promise<number> {
             : { partition, lowWatermark: result },
         ),
       );
-      return 0;
+      return;
     }
     io.stdout.write('Records delete operation completed:\n');
     for (const { topic, partition } of deletions) {
@@ -83,7 +75,6 @@ async function run(line: DeleteRecordsLine, io: ToolIo): Promise<number> {
       const what = `DeleteRecords request for topic partition ${name} failed due to an unexpected error ${result.errorName}`;
       logTwin(io, admin.config.logPrefix + what, HANDLER_LOGGER);
     }
-    return 0;
   });
 }
 
@@ -96,10 +87,6 @@ export const tool: Tool = {
     const line = parseCommandLine(SPEC, isAlone ? ['--bootstrap-server', await chooseAddress(io)] : argv, io);
     line.require('bootstrap-server');
     if (!canAsk(io)) line.require('offset-json-file');
-    try {
-      return await run(line, io);
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+    return orMessageAndTrace(() => run(line, io));
   },
 };

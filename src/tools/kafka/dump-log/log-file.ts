@@ -4,7 +4,7 @@ import { codecName } from '../../../records/compression.ts';
 import * as batch from '../../../records/record-batch.ts';
 import { RecordCursor } from '../../../records/record-cursor.ts';
 import type { MessageParser } from '../../shared/formatters/coordinator-parser.ts';
-import { JavaException, numberFormat } from '../../shared/java/errors.ts';
+import { JavaException, numberFormat, parseInteger } from '../../shared/java/errors.ts';
 import { NO_PROGRESS, startProgress } from '../../shared/terminal/progress.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { printLine } from '../../shared/tool.ts';
@@ -19,9 +19,7 @@ const BYTES_PER_TURN = 1024 * BYTES_PER_KIB;
 
 /** The first offset of a segment, from its file name. Throws like Java's Long.parseLong. */
 export function startOffsetOf(file: string): number {
-  const text = basename(file).split('.')[0] ?? '';
-  if (!/^[+-]?\d+$/.test(text)) throw numberFormat(text);
-  return Number(text);
+  return parseInteger(basename(file).split('.')[0] ?? '');
 }
 
 function title(file: string): string {

@@ -4,7 +4,7 @@ import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
-import { asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, asExecution, withAdmin } from '../../shared/connection/admin-session.ts';
 import { bootstrapAddressProblem } from '../../shared/connection/bootstrap-address.ts';
 import { executionException, javaMessageOf, javaToString, javaTrace, reasonOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -58,11 +58,7 @@ async function fetchOffsets(line: GetOffsetsLine, io: ToolIo): Promise<Partition
   const timestamp = parseTime(line.valueOf('time') ?? 'latest');
   // The filter is parsed before the connection is opened, so that its errors come first.
   partitionFilterOf(line.valueOf('topic-partitions'), line.valueOf('topic'), line.valueOf('partitions'));
-  const address = {
-    bootstrapServer: line.valueOf('bootstrap-server'),
-    commandConfig: line.valueOf('command-config'),
-    properties: new Map([['client.id', 'GetOffsetShell']]),
-  };
+  const address = { ...addressOf(line), properties: new Map([['client.id', 'GetOffsetShell']]) };
   return withAdmin(io, address, async (admin) => {
     const partitions = await matchingPartitions(admin, line);
     if (partitions.length === 0) {

@@ -1,7 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { ElectionType, electLeaders } from '../../../client/admin/topics/partitions.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
-import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { executionException, JavaException, javaToString } from '../../shared/java/errors.ts';
 import { arrayIn, objectOf, operationFailed, partitionIn, readJsonFile, repeated } from '../../shared/json-file.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -164,11 +164,6 @@ export const tool: Tool = {
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
-    try {
-      await elect(line, io);
-      return 0;
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+    return orMessageAndTrace(() => elect(line, io));
   },
 };

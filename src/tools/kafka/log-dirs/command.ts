@@ -1,12 +1,12 @@
-import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
+import { inHashOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import { partitionName } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { exceptionName } from '../../../network/errors.ts';
-import { addressOf, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
-import { executionException, numberFormat } from '../../shared/java/errors.ts';
+import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { executionException, parseInteger } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
@@ -30,15 +30,6 @@ function list(text: string | undefined): string[] {
   return (text ?? '').split(',').filter((part) => part !== '');
 }
 
-function brokerIds(line: LogDirsLine): Set<number> {
-  return new Set(
-    list(line.valueOf('broker-list')).map((text) => {
-      if (!/^[+-]?\d+$/.test(text)) throw numberFormat(text);
-      return Number(text);
-    }),
-  );
-}
-
 interface PrintedReplica {
   readonly topic: string;
   readonly number: number;
@@ -60,14 +51,7 @@ function replicasOf(dir: LogDirDescription, topics: ReadonlySet<string>): Printe
     })),
   );
   const shown = replicas.filter(({ topic }) => topics.size === 0 || topics.has(topic));
-  const byName = new Map(
-    shown.map((replica) => [replica.partition, topicPartitionHash(replica.topic, replica.number)]),
-  );
-  return inHashMapOrder(
-    shown,
-    ({ partition }) => partition,
-    (name) => byName.get(name) ?? 0,
-  );
+  return inHashOrder(shown, ({ topic, number }) => topicPartitionHash(topic, number));
 }
 
 function document(brokers: ReadonlyMap<number, readonly LogDirDescription[]>, topics: ReadonlySet<string>): unknown {
@@ -122,11 +106,11 @@ async function print(
   } else io.stdout.write(`${JSON.stringify(document(brokers, topics))}\n`);
 }
 
-async function describe(line: LogDirsLine, io: ToolIo): Promise<number> {
+function describe(line: LogDirsLine, io: ToolIo): Promise<void> {
   return withAdmin(io, addressOf(line), async (admin) => {
     const { nodes } = await describeCluster(admin);
     const existing = nodes.map(({ id }) => id).sort((a, b) => a - b);
-    const requested = brokerIds(line);
+    const requested = new Set(list(line.valueOf('broker-list')).map(parseInteger));
     const unknown = [...requested].filter((id) => !existing.includes(id));
     if (unknown.length > 0) {
       throw new ToolExit(1, {
@@ -145,7 +129,6 @@ async function describe(line: LogDirsLine, io: ToolIo): Promise<number> {
     }
     if (isPlain) io.stdout.write(`Received log directory information from brokers ${queried.join(',')}\n`);
     await print(brokers, line, io);
-    return 0;
   });
 }
 
@@ -155,10 +138,6 @@ export const tool: Tool = {
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     line.require('bootstrap-server', 'describe');
-    try {
-      return await describe(line, io);
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+    return orMessageAndTrace(() => describe(line, io));
   },
 };

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { describeCluster, unregisterController } from '../../../client/admin/cluster/cluster.ts';
 import { addRaftVoter, describeMetadataQuorum, removeRaftVoter } from '../../../client/admin/cluster/quorum.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution, messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { asExecution, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { paddedTable } from '../../shared/java/padded-table.ts';
 import { uuidFromJavaText } from '../../shared/java/uuid.ts';
@@ -103,15 +103,12 @@ export const tool: Tool = {
       bootstrapController: parsed.valueOf('bootstrap-controller'),
       commandConfig,
     };
-    try {
-      await withAdmin(io, address, async (admin) => {
+    return orMessageAndTrace(() =>
+      withAdmin(io, address, async (admin) => {
         if (parsed.subcommand === 'add-controller') await addController(admin, parsed, io);
         else if (parsed.subcommand === 'remove-controller') await removeController(admin, parsed, io);
         else await describe(admin, parsed, io);
-      });
-      return 0;
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+      }),
+    );
   },
 };

@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
-import { inHashMapOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { batchHeaders } from '../../../client/consumer/replica-fetch.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
+import { inPartitionHashOrder } from '../../shared/topics/partitions.ts';
 
 /** The answer of one replica. It has no records and the high watermark -1 when the broker did not answer. */
 export interface ReplicaAnswer {
@@ -44,12 +44,7 @@ export class Comparison {
 
   /** @param offsets the offset where the comparison of each partition starts, by partition name */
   constructor(partitions: readonly ReplicatedPartition[], offsets: ReadonlyMap<string, number>) {
-    const byName = new Map(partitions.map((found) => [partitionName(found.topic, found.partition), found]));
-    const hashOf = (name: string) => {
-      const found = byName.get(name);
-      return found === undefined ? 0 : topicPartitionHash(found.topic, found.partition);
-    };
-    this.partitions = inHashMapOrder(partitions, ({ topic, partition }) => partitionName(topic, partition), hashOf);
+    this.partitions = inPartitionHashOrder(partitions);
     this.#starts = offsets;
     this.#offsets = new Map(offsets);
   }

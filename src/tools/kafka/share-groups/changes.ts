@@ -1,4 +1,3 @@
-import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { deleteGroups } from '../../../client/admin/groups/group-changes.ts';
@@ -13,8 +12,7 @@ import { namedError } from '../../../network/errors.ts';
 import { type Column, printColumns } from '../../shared/groups/columns.ts';
 import { type GroupsContext, printError, throwableText } from '../../shared/groups/context.ts';
 import type { PlannedOffset } from '../../shared/groups/csv.ts';
-import { GROUP_ERRORS, printDeletions } from '../../shared/groups/delete.ts';
-import { groupsOfKind } from '../../shared/groups/list.ts';
+import { deletionPlan, GROUP_ERRORS, printDeletions } from '../../shared/groups/delete.ts';
 import {
   askBeforeReset,
   checkPartitions,
@@ -28,17 +26,13 @@ import { missingGroup } from '../../shared/names/wrong-names.ts';
 import { isWatched } from '../../shared/terminal/terminal.ts';
 import { sayFailure, ToolExit } from '../../shared/tool.ts';
 
-/** Runs `--delete` for some groups, or for all. DeleteGroups deletes groups of any type, so the types are checked first. */
+/** Runs `--delete` for some groups, or for all. */
 export async function deleteShareGroups(
   context: GroupsContext,
   groupIds: readonly string[] | undefined,
 ): Promise<void> {
   const { client, timeoutMs } = context;
-  const states = new Map(
-    (await groupsOfKind(context, 'share')).map(({ groupId, groupState }) => [groupId, groupState]),
-  );
-  const requested = inHashMapOrder([...new Set(groupIds ?? states.keys())], (group) => group);
-  const empty = requested.filter((group) => states.get(group) === 'Empty');
+  const { states, requested, empty } = await deletionPlan(context, 'share', groupIds);
   const results = await deleteGroups(client, empty, { timeoutMs, callName: 'deleteShareGroups' });
   const resultOf = (group: string) => {
     if (results.has(group)) return results.get(group);

@@ -14,8 +14,7 @@ import {
   runtimeException,
   throwableText,
 } from '../../shared/groups/context.ts';
-import { printDeletions, quoted } from '../../shared/groups/delete.ts';
-import { groupsOfKind } from '../../shared/groups/list.ts';
+import { deletionPlan, printDeletions, quoted } from '../../shared/groups/delete.ts';
 import { committedOffsets } from '../../shared/groups/offsets.ts';
 import {
   askBeforeReset,
@@ -82,18 +81,14 @@ export async function deleteInternalTopics(
   );
 }
 
-/** Runs `--delete`. DeleteGroups deletes groups of any type, so the types are checked first. */
+/** Runs `--delete`. */
 export async function deleteStreamsGroups(
   context: GroupsContext,
   groupIds: readonly string[],
   withTopics: boolean,
 ): Promise<void> {
   const { client, io, timeoutMs } = context;
-  const states = new Map(
-    (await groupsOfKind(context, 'streams')).map(({ groupId, groupState }) => [groupId, groupState]),
-  );
-  const requested = inHashMapOrder([...new Set(groupIds)], (group) => group);
-  const empty = requested.filter((group) => states.get(group) === 'Empty');
+  const { states, requested, empty } = await deletionPlan(context, 'streams', groupIds);
   const topics = new Map<string, string[]>();
   for (const group of withTopics ? empty : [])
     topics.set(group, deletableTopics(context, await requireGroup(context, group)));

@@ -1,15 +1,10 @@
-import { illegalArgument, JavaException, numberFormat } from '../../shared/java/errors.ts';
-
-function parseBroker(text: string): number {
-  if (!/^[+-]?\d+$/.test(text)) throw numberFormat(text);
-  return Number(text);
-}
+import { illegalArgument, JavaException, parseInteger } from '../../shared/java/errors.ts';
 
 /** Parses `1:2,2:3`: the replicas of each partition, the preferred leader first. Throws with Kafka's texts. */
 export function parseReplicaAssignment(text: string): Map<number, number[]> {
   const assignment = new Map<number, number[]>();
   for (const [partition, list] of text.split(',').entries()) {
-    const brokers = list.split(':').map((broker) => parseBroker(broker.trim()));
+    const brokers = list.split(':').map((broker) => parseInteger(broker.trim()));
     const repeated = brokers.filter((broker, i) => brokers.indexOf(broker) !== i);
     if (repeated.length > 0) {
       throw new JavaException(

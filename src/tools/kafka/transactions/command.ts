@@ -1,5 +1,5 @@
 import type { Properties } from '../../../configs/properties.ts';
-import { messageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { KAFKA_COMMIT, KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
@@ -52,14 +52,11 @@ export const tool: Tool = {
       properties: adminProperties(parsed.valueOf('command-config'), io),
     };
     const [{ SUBCOMMANDS }, { checkNames }] = await Promise.all([import('./subcommands.ts'), import('./checks.ts')]);
-    try {
-      await withAdmin(io, address, async (admin) => {
+    return orMessageAndTrace(() =>
+      withAdmin(io, address, async (admin) => {
         await checkNames({ admin, parsed, io });
         await SUBCOMMANDS[parsed.subcommand ?? '']?.({ admin, parsed, io });
-      });
-      return 0;
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
+      }),
+    );
   },
 };

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { type BatchResult, Producer } from '../../../client/producer/producer.ts';
+import { Pause } from '../../../client/timers.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
@@ -52,11 +53,12 @@ class VerifiableRun {
   #acked = 0;
   #startedMs = 0;
   #isStopped = false;
-  #wake: () => void = () => {};
+  readonly #pause: Pause;
 
   constructor(args: ParsedArguments, io: ToolIo) {
     this.#args = args;
     this.#io = io;
+    this.#pause = new Pause(io.clock);
     this.#topic = args.valueOf('topic') ?? '';
     this.#maxMessages = args.numberOf('max-messages') ?? -1;
     this.#throughput = args.numberOf('throughput') ?? -1;
@@ -69,7 +71,7 @@ class VerifiableRun {
 
   stop(): void {
     this.#isStopped = true;
-    this.#wake();
+    this.#pause.wake();
   }
 
   batchDone(result: BatchResult): void {
@@ -116,18 +118,8 @@ class VerifiableRun {
       }
       if (createTimeMs >= 0) createTimeMs += this.#io.clock.nowMs() - this.#startedMs;
       const delayMs = throttle.delayMs(i + 1);
-      if (delayMs > 0 || i % TURN_RECORDS === TURN_RECORDS - 1) await this.#pause(delayMs);
+      if (delayMs > 0 || i % TURN_RECORDS === TURN_RECORDS - 1) await this.#pause.wait(delayMs);
     }
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#io.clock.schedule(delayMs, resolve);
-      this.#wake = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
   }
 
   printSummary(): void {

@@ -4,6 +4,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { hasReason, PeerError } from '../../../network/errors.ts';
+import { LOCAL_HOST } from '../../shared/connection/broker-watch.ts';
 import { protocolAt } from '../../shared/connection/port-protocol.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { isListening, protectionReminder, serveCommand } from '../../shared/local-nodes/local-broker.ts';
@@ -11,8 +12,6 @@ import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { localExportLine } from '../../shared/refusals/local-settings.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { mismatchOf, refusalOf } from './refused.ts';
-
-const LOCAL = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 
 /** The doctor's attempt to connect. */
 export interface FailedAttempt {
@@ -47,12 +46,12 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
   if (place === undefined)
     return finding('wrong-address', `The address of a broker is HOST:PORT, received ${address}.`);
   const { host, port } = place;
-  const isKnown = LOCAL.test(host) || (await lookup(host).catch(() => undefined)) !== undefined;
+  const isKnown = LOCAL_HOST.test(host) || (await lookup(host).catch(() => undefined)) !== undefined;
   if (!isKnown) return finding('unknown-host', `There is no host named ${host}.`);
   if (!(await isListening(host, port))) {
     const others = runningNodes(io.env).filter(({ roles }) => roles.includes('broker'));
     const elsewhere = others.map(({ bootstrapServers }) => `a broker runs at ${bootstrapServers}`);
-    const command = LOCAL.test(host) && others.length === 0 ? serveCommand(port) : null;
+    const command = LOCAL_HOST.test(host) && others.length === 0 ? serveCommand(port) : null;
     const evidence = command === null ? elsewhere : [protectionReminder(io.env) ?? []].flat();
     return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, evidence);
   }

@@ -91,6 +91,16 @@ export function messageAndTrace(error: unknown): ToolExit {
   });
 }
 
+/** Runs the work of a tool, and returns the exit code 0. A failure ends the tool with {@link messageAndTrace}. */
+export async function orMessageAndTrace(work: () => Promise<void>): Promise<0> {
+  try {
+    await work();
+    return 0;
+  } catch (error) {
+    throw messageAndTrace(error);
+  }
+}
+
 /** Waits like Java's Future.get: a KafkaError becomes the cause of an ExecutionException. */
 export async function asExecution<T>(call: Promise<T>): Promise<T> {
   try {

@@ -167,11 +167,11 @@ interface Finding {
   readonly lacksSettings?: boolean;
 }
 
-const LOCAL = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
+export const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 
 /** Returns `host:port`. Brokers announce 127.0.0.1 where people type localhost, so both get the same name. */
 function nameOf({ host, port }: NodeNews): string {
-  return `${LOCAL.test(host) ? 'localhost' : host}:${port}`;
+  return `${LOCAL_HOST.test(host) ? 'localhost' : host}:${port}`;
 }
 
 /** The other protocol that the client recognised in the answer of a port; it does not try that port again. */
@@ -198,7 +198,7 @@ function textOf(address: Address, { env }: ToolIo): Finding {
     return { text: `the broker at ${name} closes the connection; ${advice}`, hope: 'little', lacksSettings: true };
   }
   if (isUnreachable(error)) {
-    const advice = LOCAL.test(host) ? `; ${startAdvice(port, env)}` : '';
+    const advice = LOCAL_HOST.test(host) ? `; ${startAdvice(port, env)}` : '';
     return { text: `no broker at ${name}${advice}`, hope: 'little' };
   }
   if (state === 'connecting') return { text: `${name} does not answer`, hope: 'little' };

@@ -1,3 +1,4 @@
+import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
@@ -9,10 +10,22 @@ import { missingGroupText } from '../names/wrong-names.ts';
 import { isWatched } from '../terminal/terminal.ts';
 import { printLine, sayFailure } from '../tool.ts';
 import { columnWidth, futureException, type GroupsContext, MISSING, printError, throwableText } from './context.ts';
+import { groupsOfKind } from './list.ts';
 import { parseTopicPartitions } from './reset.ts';
 import type { GroupKind } from './sibling-tools.ts';
 
 export const quoted = (groups: readonly string[]) => groups.map((group) => `'${group}'`).join(', ');
+
+/** The named groups of a kind, or all, in Kafka's order. DeleteGroups deletes groups of any type, so only `empty` may be sent. */
+export async function deletionPlan(
+  context: GroupsContext,
+  kind: 'share' | 'streams',
+  groupIds: readonly string[] | undefined,
+) {
+  const states = new Map((await groupsOfKind(context, kind)).map(({ groupId, groupState }) => [groupId, groupState]));
+  const requested = inHashMapOrder([...new Set(groupIds ?? states.keys())], (group) => group);
+  return { states, requested, empty: requested.filter((group) => states.get(group) === 'Empty') };
+}
 
 /** Tells a person why a group was not deleted. */
 async function refusalText({ client }: GroupsContext, kind: GroupKind, group: string, error: Error): Promise<string> {

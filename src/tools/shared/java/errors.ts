@@ -30,6 +30,12 @@ export function numberFormat(text: string): JavaException {
   return new JavaException('java.lang.NumberFormatException', `For input string: "${text}"`);
 }
 
+/** Reads a whole number. Throws like Java's Integer.parseInt for any other text. */
+export function parseInteger(text: string): number {
+  if (!/^[+-]?\d+$/.test(text)) throw numberFormat(text);
+  return Number(text);
+}
+
 const CLASS_BY_NODE_CODE: Readonly<Record<string, string>> = {
   ENOENT: 'java.nio.file.NoSuchFileException',
   EACCES: 'java.nio.file.AccessDeniedException',
