@@ -37,7 +37,7 @@ export interface HttpResponse {
 export async function routeOf({ config: { securityProtocol, values } }: KafkaClient): Promise<NodeRoute> {
   const login = securityProtocol.startsWith('SASL') ? { login: values } : {};
   if (!securityProtocol.endsWith('SSL')) return login;
-  const { connectOver, tlsOptions } = await import('../network/tls.ts');
+  const { connectOver, tlsOptions } = await import('../network/tls/handshake.ts');
   return {
     ...login,
     withTls: (connector) => (host, port) => connectOver(connector(host, port), host, tlsOptions(values)),
@@ -85,11 +85,11 @@ async function authorizationOf(
   { clock, javaOptions }: HttpTarget,
   timeoutMs: number,
 ): Promise<string> {
-  const { loginOptions } = await import('../network/sasl.ts');
+  const { loginOptions } = await import('../network/login/sasl.ts');
   const mechanism = login.string('sasl.mechanism');
   const options = loginOptions(login, mechanism, javaOptions);
   if (mechanism === 'OAUTHBEARER') {
-    const { bearerToken } = await import('../network/bearer-token.ts');
+    const { bearerToken } = await import('../network/login/bearer-token.ts');
     return `Bearer ${await bearerToken(login, options, clock, AbortSignal.timeout(timeoutMs))}`;
   }
   const pair = `${options.get('username') ?? ''}:${options.get('password') ?? ''}`;

@@ -6,8 +6,8 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../proto
 import { Connection, silentPeer } from './connection.ts';
 import type { Connector } from './connector.ts';
 import { PeerError } from './errors.ts';
+import { authenticate } from './login/sasl.ts';
 import { negotiateVersions } from './negotiation.ts';
-import { authenticate } from './sasl.ts';
 import type { Settings } from './settings.ts';
 
 /** A response, or the error when there is none. */

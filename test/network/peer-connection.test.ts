@@ -7,8 +7,8 @@ import { ClientConfig } from '../../src/client/client-config.ts';
 import { type Connector, tcpConnector } from '../../src/network/connector.ts';
 import { PeerConnection, type PeerConnectionOptions, type PeerResult } from '../../src/network/peer-connection.ts';
 import type { Settings } from '../../src/network/settings.ts';
-import { tlsOptions } from '../../src/network/tls.ts';
-import { TlsConnector } from '../../src/network/tls-connector.ts';
+import { TlsConnector } from '../../src/network/tls/connector.ts';
+import { tlsOptions } from '../../src/network/tls/handshake.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../src/protocol/messages/36-sasl-authenticate.ts';
 import {

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readJaasFile } from '../../src/network/jaas-file.ts';
+import { readJaasFile } from '../../src/network/login/jaas-file.ts';
 import { runNamed } from '../../src/tools/main.ts';
 import { joinAlone } from '../support/joined-group.ts';
 import { isInstalled, repository, run } from '../support/processes.ts';

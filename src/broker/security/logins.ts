@@ -3,7 +3,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
-import { readJaasFile } from '../../network/jaas-file.ts';
+import { readJaasFile } from '../../network/login/jaas-file.ts';
 import type { Settings } from '../../network/settings.ts';
 import {
   clientModule,

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { askProvider, providerUrl } from '../../network/identity-provider.ts';
+import { askProvider, providerUrl } from '../../network/login/identity-provider.ts';
 import type { Settings } from '../../network/settings.ts';
 import { KeySet } from '../../security/sasl/key-set.ts';
 import type { TokenValidator } from '../../security/sasl/oauth-bearer.ts';

@@ -58,14 +58,14 @@ export async function openConnection(
       negotiateVersions(connection, requestTimeoutMs, (error) => (error === undefined ? resolve() : reject(error)));
     });
     if (login !== undefined) {
-      const { authenticate } = await import('../../network/sasl.ts');
+      const { authenticate } = await import('../../network/login/sasl.ts');
       await authenticate(connection, login, config.requestTimeoutMs, environment);
     }
   } catch (error) {
     if (attempt.signal.aborted) connection.close(closedError());
     let failure = error instanceof KafkaError ? error : disconnectError(String(error), error);
     if (config.securityProtocol.endsWith('SSL')) {
-      failure = (await import('../../network/tls.ts')).lateHandshakeError(failure) ?? failure;
+      failure = (await import('../../network/tls/handshake.ts')).lateHandshakeError(failure) ?? failure;
     }
     if (attempt.signal.aborted) throw failure;
     if (isAuthenticationFailure(failure)) logFailedAuthentication(node, opened.address, failure, config, environment);
@@ -122,7 +122,7 @@ async function connectToAny(
       const withTls = environment.host?.route.withTls;
       if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
       if (!config.securityProtocol.endsWith('SSL')) return { socket, address };
-      const { startTls } = await import('../../network/tls.ts');
+      const { startTls } = await import('../../network/tls/handshake.ts');
       const secure = await startTls(socket, node.host, config.values, setupTimeoutMs, environment.clock);
       if (config.showsCertificate) config.clientCertificate ??= secure.getX509Certificate();
       return { socket: secure, address };

@@ -1,9 +1,9 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, getCiphers, type SecureContext, type SecureVersion } from 'node:tls';
-import { messageOf } from '../base/errors.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import type { Stores } from '../security/key-stores/stores.ts';
-import type { Settings } from './settings.ts';
+import { messageOf } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Stores } from '../../security/key-stores/stores.ts';
+import type { Settings } from '../settings.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
 /** Old configs still list these. Java knows the names, and does not use the protocols either. */

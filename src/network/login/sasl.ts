@@ -1,12 +1,12 @@
-import type { Clock } from '../base/clock.ts';
-import { asError } from '../base/errors.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import type { Logger } from '../base/logger.ts';
-import type { Random } from '../base/random.ts';
-import { saslHandshakeRequest, saslHandshakeResponse } from '../protocol/messages/17-sasl-handshake.ts';
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../protocol/messages/36-sasl-authenticate.ts';
-import { clientModule, missingSectionText, parseJaasConfig } from '../security/sasl/jaas.ts';
-import { isSameSecret, MECHANISMS } from '../security/sasl/mechanism.ts';
+import type { Clock } from '../../base/clock.ts';
+import { asError } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Random } from '../../base/random.ts';
+import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
+import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts';
+import { clientModule, missingSectionText, parseJaasConfig } from '../../security/sasl/jaas.ts';
+import { isSameSecret, MECHANISMS } from '../../security/sasl/mechanism.ts';
 import {
   MIN_ITERATIONS,
   masked,
@@ -15,11 +15,11 @@ import {
   type ScramKeys,
   scramKeys,
   signature,
-} from '../security/sasl/scram-keys.ts';
-import type { Connection } from './connection.ts';
-import { configError, disconnectError, errorOf, namedError, throwIfError, withReason } from './errors.ts';
+} from '../../security/sasl/scram-keys.ts';
+import type { Connection } from '../connection.ts';
+import { configError, disconnectError, errorOf, namedError, throwIfError, withReason } from '../errors.ts';
+import type { Settings } from '../settings.ts';
 import { readJaasFile } from './jaas-file.ts';
-import type { Settings } from './settings.ts';
 
 const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
 /** Kafka stores at most 16,384. A false broker must not keep a thread busy for hours. */

@@ -1,12 +1,12 @@
 /** The client's side of OAUTHBEARER: it makes an unsecured token, or gets one from an identity provider (KIP-768). */
 
-import type { Clock } from '../base/clock.ts';
-import { parseObject } from '../base/json-object.ts';
-import { parseJwt } from '../security/sasl/jwt.ts';
-import { unsecuredToken } from '../security/sasl/unsecured-tokens.ts';
-import { configError, namedError, withReason } from './errors.ts';
+import type { Clock } from '../../base/clock.ts';
+import { parseObject } from '../../base/json-object.ts';
+import { parseJwt } from '../../security/sasl/jwt.ts';
+import { unsecuredToken } from '../../security/sasl/unsecured-tokens.ts';
+import { configError, namedError, withReason } from '../errors.ts';
+import type { Settings } from '../settings.ts';
 import { askProvider, providerUrl } from './identity-provider.ts';
-import type { Settings } from './settings.ts';
 
 type Options = ReadonlyMap<string, string>;
 

@@ -2,9 +2,9 @@
 
 import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
-import type { Clock } from '../base/clock.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import { readTextFile } from '../base/text/decode.ts';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { readTextFile } from '../../base/text/decode.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
 

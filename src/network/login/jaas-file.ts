@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
-import { messageOf } from '../base/errors.ts';
-import { type DecodedText, decodeTextWithEncoding, readUserFile } from '../base/text/decode.ts';
-import { type JaasFile, type LoginModule, parseJaasFile } from '../security/sasl/jaas.ts';
-import { configError } from './errors.ts';
+import { messageOf } from '../../base/errors.ts';
+import { type DecodedText, decodeTextWithEncoding, readUserFile } from '../../base/text/decode.ts';
+import { type JaasFile, type LoginModule, parseJaasFile } from '../../security/sasl/jaas.ts';
+import { configError } from '../errors.ts';
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 

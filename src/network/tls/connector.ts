@@ -1,8 +1,8 @@
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
-import type { Connector } from './connector.ts';
-import { readDirectly } from './direct-reading.ts';
-import { connectOver, UNTRUSTED } from './tls.ts';
-import { tlsReason } from './tls-context.ts';
+import type { Connector } from '../connector.ts';
+import { readDirectly } from '../direct-reading.ts';
+import { tlsReason } from './context.ts';
+import { connectOver, UNTRUSTED } from './handshake.ts';
 
 /** The largest content of a TLS record. */
 const RECORD_BYTES = 16 * 1024;

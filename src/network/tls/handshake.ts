@@ -1,12 +1,12 @@
 import { isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from 'node:tls';
-import type { Clock } from '../base/clock.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import { readStores } from '../security/key-stores/stores.ts';
-import { ClientError, configError, disconnectError, type FailureReason, TlsError } from './errors.ts';
-import type { Settings } from './settings.ts';
-import { tlsContext, tlsReason } from './tls-context.ts';
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { readStores } from '../../security/key-stores/stores.ts';
+import { ClientError, configError, disconnectError, type FailureReason, TlsError } from '../errors.ts';
+import type { Settings } from '../settings.ts';
+import { tlsContext, tlsReason } from './context.ts';
 
 /** The codes of a certificate that no trusted authority has signed. */
 export const UNTRUSTED: ReadonlySet<string> = new Set([
