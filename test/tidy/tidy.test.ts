@@ -323,7 +323,7 @@ describe('bans', () => {
   const READERS_OF_FOREIGN_MESSAGES = new RegExp(
     `^(?:${[
       // OpenSSL and lz4
-      'network/tls(?:-context)?|broker/listeners/tls-acceptor|records/lz4-frame',
+      'network/tls/(?:handshake|context)|broker/listeners/tls-acceptor|records/lz4-frame',
       // The messages of SASL, and the details of a refusal in the format of Confluent's registry
       'security/sasl/scram|page/app/screens/schemas/schema-text',
       // It only keeps the command's name from standing twice in a line.
