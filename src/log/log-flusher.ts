@@ -52,6 +52,15 @@ export class LogFlusher {
     this.#recoveryPoint = Math.max(0, Math.min(this.#recoveryPoint, logEndOffset - 1));
   }
 
+  /**
+   * Syncs a truncation before new records follow. Otherwise a power failure could leave a mixture of removed and new
+   * records, and replication would not notice: it compares only the epoch of the last record.
+   */
+  syncTruncation(hasRemovedSegments: boolean): void {
+    if (hasRemovedSegments) this.#syncDirectory();
+    this.#segments.active.sync(false);
+  }
+
   close(): void {
     this.#isClosed = true;
   }

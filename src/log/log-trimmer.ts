@@ -38,7 +38,7 @@ export class LogTrimmer {
     return true;
   }
 
-  /** Removes all records from `offset` on; false when there were none. */
+  /** Removes all records from `offset` on and syncs that; false when there were none. */
   truncateTo(offset: number): boolean {
     if (offset < 0)
       throw new RangeError(`cannot truncate ${this.#core.topicPartition} to the negative offset ${offset}`);
@@ -61,6 +61,7 @@ export class LogTrimmer {
       this.#core.logStartOffset = Math.min(endOffset, this.#core.logStartOffset);
       this.#afterTruncation();
       this.#rebuildProducers(hadNone);
+      this.#core.flusher.syncTruncation(removed.length > 0);
     });
     // This also tells the replayed transactions that their markers are replicated.
     this.updateHighWatermark(this.#core.highWatermark);

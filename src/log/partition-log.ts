@@ -313,7 +313,7 @@ export class PartitionLog {
     return this.#trimmer.advanceLogStartOffset(offset);
   }
 
-  /** Removes all records from `offset` on; false when there were none. */
+  /** Removes all records from `offset` on and syncs that; false when there were none. */
   truncateTo(offset: number): boolean {
     return this.#trimmer.truncateTo(offset);
   }

@@ -425,6 +425,43 @@ test('a truncation is synced together with the records after it, even when they 
   expect(contentsOf(open(config))).toEqual(['0:a', '1:d', '2:e']);
 });
 
+describe('a power failure after a truncation', () => {
+  /** Opens a log on a disk that keeps only synced bytes. Of the unsynced file names it keeps all or none. */
+  function onDisk(names: 'kept' | 'lost') {
+    const random = { ...seededRandom(1), int: (bound: number) => (names === 'kept' ? bound - 1 : 0) };
+    const fileSystem = new SimulatedFileSystem({ clock: new SimulatedClock(), random });
+    const { open } = setUp({ fileSystem, folder: '/data' });
+    return { fileSystem, open, log: open() };
+  }
+
+  test('does not bring removed records back in front of a newer segment', () => {
+    const { fileSystem, open, log } = onDisk('kept');
+    for (const value of ['a', 'removed']) log.appendAsLeader(keyedBatchOf([value]), 0);
+    log.flush();
+    log.truncateTo(1);
+    log.appendAsLeader(keyedBatchOf(['b']), 1);
+    log.roll();
+    fileSystem.crash();
+    const recovered = open();
+    expect(recovered.damage).toMatchObject([{ kind: 'missing', firstOffset: 1, nextOffset: 2 }]);
+    recovered.truncateTo(1);
+    expect(contentsOf(recovered)).toEqual(['0:a']);
+  });
+
+  test('does not bring removed segments back', () => {
+    const { fileSystem, open, log } = onDisk('lost');
+    for (const value of ['a', 'removed']) log.appendAsLeader(keyedBatchOf([value]), 0);
+    log.roll();
+    log.appendAsLeader(keyedBatchOf(['removed too']), 0);
+    log.flush();
+    log.truncateTo(1);
+    fileSystem.crash();
+    const recovered = open();
+    expect(recovered.segmentBaseOffsets).toEqual([0]);
+    expect(contentsOf(recovered)).toEqual(['0:a']);
+  });
+});
+
 /** Returns a disk that is full after `room.bytes` more bytes. A write that does not fit is done in part. */
 function smallDisk(): { fileSystem: FileSystem; room: { bytes: number } } {
   const room = { bytes: Number.POSITIVE_INFINITY };

@@ -249,8 +249,8 @@ export class LogLoader {
     return this.#endOffset(producers, logStartOffset);
   }
 
-  // A power failure may undo the truncation of a segment, but not the creation of the next one. Then the truncated records
-  // are back, in front of the records that replaced them.
+  // A power failure may undo a truncation that was not synced, but not the creation of the next segment. Then the truncated
+  // records are back, in front of the records that replaced them.
   #cutOverlap(segment: LogSegment, next: LogSegment | undefined): void {
     if (next === undefined) return;
     for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {

@@ -340,21 +340,8 @@ export class MetadataLog {
   /** Removes all records from `offset` on and syncs the file. Returns the new log end. */
   truncateTo(offset: number): number {
     this.#lastAppend = undefined;
-    if (this.#log.truncateTo(offset)) this.#syncActiveSegment();
+    this.#log.truncateTo(offset);
     return this.endOffset;
-  }
-
-  // Syncs before new records follow. Otherwise a crash could leave a mixture of removed and new records.
-  #syncActiveSegment(): void {
-    const { fileSystem } = this.#environment;
-    const active = fileSystem.list(this.#directory).findLast((name) => name.endsWith('.log'));
-    if (active === undefined) return;
-    const file = fileSystem.open(join(this.#directory, active), 'write');
-    try {
-      file.sync();
-    } finally {
-      file.close();
-    }
   }
 
   /** Restarts the log after the latest snapshot if that is ahead or must replace the log. Returns true if it did. */
