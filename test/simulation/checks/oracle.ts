@@ -147,7 +147,11 @@ export class PartitionOracle implements ClusterObserver {
     const replica = this.#watched.get(partition) ?? this.#watch(partition);
     const { committed } = replica;
     committed.isCompacted ||= this.#compactedTopics.has(partition.topic);
-    if (committed.isSecret(log, node.clock.monotonicMs())) return;
+    if (committed.isSecret(log, node.clock.monotonicMs())) {
+      // This reads no records. Without it, a deposed leader would still count as the newest.
+      if (isLeader) this.#checkLeader(node, partition, replica);
+      return;
+    }
     if (committed.damage !== undefined && committed.isRepaired(log, replica.held)) this.counts.repairs++;
     const isSame =
       replica.logEndOffset === logEndOffset &&
