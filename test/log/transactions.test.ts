@@ -27,9 +27,9 @@ const marker = (producerId: number, isCommit: boolean): Buffer =>
 function replica(config: Partial<LogConfig> = {}) {
   const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(1) });
   const { open, clock, directory } = setUp({ fileSystem: disk, folder: '/data' });
-  const start = (hadCleanShutdown = false): PartitionLog => {
+  const start = (hadCleanShutdown = false, highWatermark?: number): PartitionLog => {
     const log = open(config, { verifyTransactions: () => false, hadCleanShutdown });
-    log.updateHighWatermark(log.logEndOffset);
+    log.updateHighWatermark(highWatermark ?? log.logEndOffset);
     return log;
   };
   return { disk, clock, directory, start, log: start() };
@@ -207,6 +207,49 @@ test('compaction keeps the records of a transaction whose abort marker can still
   log.truncateTo(2);
   append(log, marker(1, true));
   expect(readCommitted(log).values).toEqual(['value']);
+});
+
+describe.each(['a restart', 'a truncation', 'a repair'])('a snapshot loaded by %s', (event) => {
+  /** A record at 1 and its abort marker at 2, which is not replicated. The snapshot at 3 shows neither. */
+  function afterEvent() {
+    const { log, clock, start, disk, directory } = replica();
+    const builder = new BatchBuilder();
+    builder.append(T0, Buffer.from('key'), Buffer.from('value'));
+    append(log, marker(2, true));
+    append(log, builder.finish({ producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true }));
+    log.appendAsLeader(marker(1, false), 0, { origin: 'coordinator' });
+    log.roll();
+    for (const producerId of [3, 4]) log.appendAsLeader(marker(producerId, true), 0, { origin: 'coordinator' });
+    if (event === 'a truncation') {
+      log.truncateTo(3);
+      return { log, clock };
+    }
+    const lost = [Buffer.concat(log.read(3, 1, 4, true).chunks)];
+    log.close();
+    if (event === 'a repair') disk.flipBit(`${directory}/00000000000000000003.log`, batch.BATCH_HEADER_SIZE, 0);
+    const restarted = start(true, 2);
+    if (event === 'a repair') {
+      restarted.readAcrossDamage(3, 400);
+      expect(restarted.damage).toHaveLength(1);
+      for (const damage of restarted.damage) restarted.replaceDamaged(damage, lost);
+    }
+    return { log: restarted, clock };
+  }
+
+  test('does not let compaction trust a marker that can still be truncated', () => {
+    const { log, clock } = afterEvent();
+    compactOften(log, clock);
+    log.truncateTo(2);
+    append(log, marker(1, true));
+    expect(readCommitted(log).values).toEqual(['value']);
+  });
+
+  test('lets compaction go on when the log is replicated', () => {
+    const { log, clock } = afterEvent();
+    log.updateHighWatermark(log.logEndOffset);
+    compactOften(log, clock);
+    expect(batch.recordCount(Buffer.concat(log.read(1, 1, 2, true).chunks), 0)).toBe(0);
+  });
 });
 
 test('a marker that compaction has emptied still fences older epochs of its producer', () => {

@@ -265,7 +265,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'compaction goes on above the high watermark',
     file: 'src/log/cleaning/compaction.ts',
-    from: 'firstUncleanableOffset: Math.min(core.lastStableOffset, core.segments.active.baseOffset),',
+    from: 'firstUncleanableOffset: Math.min(settledOffset(core), core.segments.active.baseOffset),',
     to: 'firstUncleanableOffset: core.segments.active.baseOffset,',
   },
   {

@@ -43,7 +43,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     config: core.config,
     segments: [...core.segments.all],
     logStartOffset: core.logStartOffset,
-    firstUncleanableOffset: Math.min(core.lastStableOffset, core.segments.active.baseOffset),
+    firstUncleanableOffset: Math.min(settledOffset(core), core.segments.active.baseOffset),
     lastRecords: core.producers.lastRecords(core.highWatermark),
     doubtfulRanges,
     isValid: () =>
@@ -60,6 +60,12 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
       core.reader.reset();
     },
   };
+}
+
+/** All transactions with records before this offset have ended, and their markers cannot be truncated. */
+function settledOffset(core: LogCore): number {
+  const isUnknown = core.producers.mayMissUnreplicated(core.highWatermark) && core.hasTransactions;
+  return isUnknown ? core.logStartOffset : core.lastStableOffset;
 }
 
 /** The part of a log to compact, and how much of it is dirty. */

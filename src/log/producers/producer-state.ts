@@ -40,6 +40,8 @@ export class ProducerStates {
   #previousFirstOffset = -1;
   // Ended transactions whose markers are not below the high watermark yet.
   #unreplicated = new Map<number, OpenTransaction>();
+  // A snapshot has no ended transactions, so #unreplicated lacks those whose markers are before this offset.
+  #markersKnownFrom = 0;
   #verifications: Map<number, VerificationState> | undefined;
   readonly #unwritten = new Map<number, UnwrittenBatch>();
   /** The offsets of the snapshot files in ascending order. */
@@ -152,6 +154,11 @@ export class ProducerStates {
       if (first === undefined || firstOffset < first) first = firstOffset;
     }
     return first;
+  }
+
+  /** True when `firstUnstableOffset` may miss a transaction, because its marker is not replicated and not known either. */
+  mayMissUnreplicated(highWatermark: number): boolean {
+    return highWatermark < this.#markersKnownFrom;
   }
 
   /** Removes the transactions whose markers are replicated now; true when there were any. */
@@ -322,6 +329,7 @@ export class ProducerStates {
     this.#forget();
     this.#adopt([...replayed.#producers.values()]);
     this.#unreplicated = replayed.#unreplicated;
+    this.#markersKnownFrom = offset;
     this.#lastSnapshotOffset = offset;
     this.#removeSnapshots((other) => other > offset);
     this.takeSnapshot();
@@ -331,6 +339,7 @@ export class ProducerStates {
     this.#producers = new Map();
     this.#ongoing = new Map();
     this.#unreplicated = new Map();
+    this.#markersKnownFrom = 0;
   }
 
   #load(logStartOffset: number, nowMs: number): void {
@@ -344,6 +353,7 @@ export class ProducerStates {
         continue;
       }
       this.#adopt(entries.filter((entry) => !this.#isExpired(entry, nowMs)));
+      this.#markersKnownFrom = offset;
       this.#lastSnapshotOffset = offset;
       this.mapEndOffset = offset;
       return;
