@@ -28,8 +28,8 @@ function open(disk: SimulatedFileSystem): PartitionLog {
   return log;
 }
 
-function newDisk(): SimulatedFileSystem {
-  const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(1) });
+function newDisk(seed = 1): SimulatedFileSystem {
+  const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(seed) });
   disk.makeDirectory('/data');
   disk.writeFileAtomically('/data/meta.properties', 'directory.id=nKK84nrPS5uyX13XK4QTZg\n');
   return disk;
@@ -65,8 +65,7 @@ function keysOf(log: PartitionLog): string[] {
 }
 
 /** Writes the records, and flips a bit in one of them. */
-function damagedAt(offset: number) {
-  const disk = newDisk();
+function damagedAt(offset: number, disk = newDisk()) {
   const written = open(disk);
   append(written, ...RECORDS);
   const good = Buffer.concat(written.read(offset, 1, written.logEndOffset, true).chunks);
@@ -112,6 +111,16 @@ test('a repair takes place although a compaction has moved the damage meanwhile'
   expect(log.damage[0]?.position).not.toBe(found?.position);
   expect(found !== undefined && log.replaceDamaged(found, [good])).toBe(true);
   expect(keysOf(log)).toContain('b');
+});
+
+test.each([1, 2, 3, 4, 5, 6])('a repair that rewrites a segment lasts through power failure %d', (seed) => {
+  const { disk, log } = damagedAt(1, newDisk(seed));
+  expect(() => keysOf(log)).toThrow('damaged');
+  // The other replica has compacted the damaged record away.
+  expect(log.damage.map((damage) => log.replaceDamaged(damage, []))).toEqual([true]);
+  manager.abandon();
+  disk.crash();
+  expect(keysOf(open(disk))).toEqual(['a', 'b', 'gone', 'c']);
 });
 
 test('records that replace a truncated, compacted part are compacted, too', () => {

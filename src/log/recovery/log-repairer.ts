@@ -123,6 +123,8 @@ export class LogRepairer {
       repaired.sync(true);
       segments.replace([segment], repaired, config.fileDeleteDelayMs);
       this.#core.flusher.filesChanged();
+      // A power failure must not bring the damage back: the other replicas count on this one again.
+      environment.fileSystem.syncDirectory(directory);
     } finally {
       discardUnused(environment, repaired);
     }
