@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { systemClock, type Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
@@ -5,6 +7,7 @@ import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { Faults } from '../node/faults.ts';
+import { dataDirsOf } from '../node/security/prepare.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
 import { OPEN_ACCESS } from '../security/setup/client-settings.ts';
@@ -37,8 +40,8 @@ export interface StartBrokerOptions extends SecurityOptions {
    */
   readonly dataDir?: string;
   /**
-   * True to remove the data in `dataDir` when the broker is closed. The default is true without a dataDir, else false. Only the
-   * broker's own files are removed; a folder that holds other files is kept.
+   * True to remove the data in `dataDir` when the broker is closed. The default is true without a dataDir, unless `log.dirs` has
+   * data already. Only the broker's own files are removed; a folder that holds other files is kept.
    */
   readonly ephemeral?: boolean;
   /** The cluster id for a new folder; an existing folder must have the same id. The default is a random id. */
@@ -141,7 +144,7 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const faults = new Faults(HELPER_CLIENT_ID);
   const properties = brokerProperties(options);
-  const node = await startNode({ ...nodeOptions(options), properties, handlers: faults.handlers });
+  const node = await startNode({ ...nodeOptions(options, properties), handlers: faults.handlers });
   try {
     const broker = new EmbeddedBroker(node, faults);
     await createRules(broker, options.acls);
@@ -154,13 +157,15 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   }
 }
 
-function nodeOptions(options: StartBrokerOptions): Omit<NodeOptions, 'properties'> {
+function nodeOptions(options: StartBrokerOptions, properties: ReadonlyMap<string, string>): NodeOptions {
   const { dataDir, noUsers = false, tls, acls, config = {}, keepAlive = false, logger = silentLogger } = options;
   const hasHttp = options.page === true || options.schemaRegistry === true;
   const command = (): string => commandName(process.env, process.cwd());
   const namesListeners = 'listeners' in config;
+  const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
   return {
-    folder: { path: dataDir, isEphemeral: options.ephemeral ?? dataDir === undefined },
+    properties,
+    folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
     clusterId: options.clusterId,
     topics: topicDefinitions(options.topics),
     security: {

@@ -5,6 +5,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { NEVER_MS } from '../support/figures.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 
 const started: Broker[] = [];
@@ -64,6 +65,22 @@ describe('options', () => {
     const { close, records, dataDir } = await start({ topics: [{ name: 'a', partitions: -1, replicationFactor: -1 }] });
     expect(await records('a')).toEqual([]);
     await close();
+    expect(existsSync(dataDir)).toBe(false);
+  });
+
+  test('data that was in log.dirs before the start is deleted only on request', async () => {
+    const dataDir = temporaryFolder();
+    onTestFinished(() => removeFolder(dataDir));
+    const first = await start({ dataDir, topics: ['a'] });
+    await first.produce('a', ['kept']);
+    await first.close();
+    const config = { 'log.dirs': dataDir };
+    await (await start({ config })).close();
+    const last = await start({ config, ephemeral: true });
+    expect(await last.records('a')).toHaveLength(1);
+    await last.close();
+    expect(existsSync(dataDir)).toBe(false);
+    await (await start({ config })).close();
     expect(existsSync(dataDir)).toBe(false);
   });
 
