@@ -8,23 +8,9 @@ import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { BROKER_TABLE, LOCAL_BROKER_PROPERTIES } from '../../src/configs/config-tables.ts';
 import { loadTool } from '../../src/tools/tools.ts';
 import { runCaptured } from '../support/tool-io.ts';
+import { tableOf } from './harness.ts';
 
 const docs = join(dirname(fileURLToPath(import.meta.url)), '../../docs');
-
-/** Returns the rows of the first table with this head after `heading`, as lists of cells. */
-function tableOf(document: string, head: string, heading = ''): string[][] {
-  const text = readFileSync(join(docs, document), 'utf8');
-  const lines = text.slice(text.indexOf(heading)).split('\n');
-  const at = lines.indexOf(head);
-  if (at < 0) throw new Error(`${document} has no table with the head "${head}"`);
-  const end = lines.findIndex((line, i) => i > at && !line.startsWith('|'));
-  return lines.slice(at + 2, end).map((line) =>
-    line
-      .split('|')
-      .slice(1, -1)
-      .map((cell) => cell.trim()),
-  );
-}
 
 test('compatibility.md lists all served APIs with their versions', () => {
   const served = ALL_HANDLERS.map(({ apiKey, name, versions: { min, max }, listeners, forwarded }) => [

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { tableOf } from './harness.ts';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
 const source = join(root, 'src');
@@ -28,119 +29,20 @@ const sourceFiles: SourceFile[] = readdirSync(source, { recursive: true, encodin
     return { path: posixPath, folder: posixPath.split('/')[0] ?? '', text, code: blankCommentsAndStrings(text) };
   });
 
-/** The other folders of src/ that each folder may import. */
+/** The other folders of src/ that each folder may import. `broker (types)` allows only imports of types. */
 const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
-  base: [],
-  configs: ['base'],
-  protocol: ['base'],
-  network: ['security', 'protocol', 'base'],
-  records: ['base'],
-  log: ['records', 'configs', 'base'],
-  raft: ['log', 'protocol', 'records', 'configs', 'base'],
-  metadata: ['security', 'protocol', 'records', 'configs', 'base'],
-  coordinator: ['protocol', 'records', 'base'],
-  share: ['coordinator', 'protocol', 'records', 'base'],
-  groups: ['share', 'coordinator', 'protocol', 'records', 'base'],
-  transactions: ['coordinator', 'protocol', 'records', 'base'],
-  security: ['protocol', 'records', 'configs', 'base'],
-  broker: [
-    'security',
-    'network',
-    'transactions',
-    'groups',
-    'share',
-    'coordinator',
-    'metadata',
-    'raft',
-    'log',
-    'records',
-    'protocol',
-    'configs',
-    'base',
-  ],
-  client: ['network', 'protocol', 'records', 'base'],
-  cluster: ['client', 'network', 'security', 'protocol', 'configs', 'base'],
-  registry: ['client', 'network', 'protocol', 'records', 'base'],
-  inspect: ['client', 'network', 'protocol', 'records', 'base'],
-  doctor: ['http', 'inspect', 'client', 'network', 'protocol', 'records', 'configs', 'base'],
-  http: ['client', 'network', 'security', 'protocol', 'base'],
-  metrics: ['http', 'inspect', 'doctor', 'client', 'security', 'metadata', 'protocol', 'base'],
-  page: [
-    'http',
-    'inspect',
-    'doctor',
-    'registry',
-    'cluster',
-    'client',
-    'network',
-    'security',
-    'metadata',
-    'protocol',
-    'records',
-    'configs',
-    'base',
-  ],
-  node: [
-    'page',
-    'metrics',
-    'http',
-    'doctor',
-    'registry',
-    'cluster',
-    'broker',
-    'client',
-    'network',
-    'security',
-    'protocol',
-    'configs',
-    'base',
-  ],
-  tools: ['inspect', 'http', 'doctor', 'registry', 'client', 'network', 'cluster', 'security', 'configs', 'base'],
-  testing: [
-    'inspect',
-    'node',
-    'security',
-    'http',
-    'doctor',
-    'registry',
-    'cluster',
-    'client',
-    'network',
-    'metadata',
-    'records',
-    'protocol',
-    'configs',
-    'base',
-  ],
+  ...Object.fromEntries(
+    tableOf('ARCHITECTURE.md', '| folder | content | start with | imports |').map(([folder = '', , , imports = '']) => [
+      folder.replaceAll('`', ''),
+      ['base', ...imports.split(', ')],
+    ]),
+  ),
   'index.ts': ['testing', 'cluster', 'base'],
 };
 
-/** Folders of which only types may be imported: these parts are bundles of their own and get the broker's objects. */
-const TYPES_ONLY: Record<string, readonly string[]> = {
-  doctor: ['broker'],
-  http: ['broker'],
-  metrics: ['broker'],
-  page: ['broker'],
-  testing: ['broker'],
-};
-
-/**
- * The folders of src/broker. Each may import itself and those before it in this list. The files directly in src/broker
- * come last.
- */
+/** The folders of src/broker. Each may import itself and those before it. The files directly in src/broker come last. */
 const BROKER_LAYERS = [
-  'listeners',
-  'config',
-  'peers',
-  'storage',
-  'kraft',
-  'security',
-  'partitions',
-  'transactions',
-  'share',
-  'groups',
-  'requests',
-  'handlers',
+  ...tableOf('ARCHITECTURE.md', '| room | content |').map(([room = '']) => room.replaceAll('`', '')),
   '',
 ];
 
@@ -191,7 +93,7 @@ function lineAt(text: string, index: number): number {
 }
 
 function mayImportFolder(file: SourceFile, target: string, isType: boolean): boolean {
-  if (isType && (TYPES_ONLY[file.folder] ?? []).includes(target)) return true;
+  if (isType && (ALLOWED_FOLDERS[file.folder] ?? []).includes(`${target} (types)`)) return true;
   if (target === file.folder || (ALLOWED_FOLDERS[file.folder] ?? []).includes(target)) return true;
   return TOOLS_WITH_BROKER.test(file.path) && BROKER_FOLDERS.includes(target);
 }
@@ -201,6 +103,14 @@ describe('imports', () => {
     expect(
       [...new Set(sourceFiles.map((file) => file.folder))].filter((folder) => !(folder in ALLOWED_FOLDERS)),
     ).toEqual([]);
+  });
+
+  test('the table allows only imports of lower folders', () => {
+    const order = Object.keys(ALLOWED_FOLDERS);
+    const upwards = Object.entries(ALLOWED_FOLDERS).flatMap(([folder, imports], i) =>
+      imports.filter((name) => order.indexOf(name.split(' ')[0] ?? '') > i).map((name) => `${folder} imports ${name}`),
+    );
+    expect(upwards).toEqual([]);
   });
 
   test('a folder imports only the folders below it', () => {

@@ -1,0 +1,17 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Returns the rows of the first table with this head after `heading`, as lists of cells. */
+export function tableOf(document: string, head: string, heading = ''): string[][] {
+  const text = readFileSync(join(import.meta.dirname, '../../docs', document), 'utf8');
+  const lines = text.slice(text.indexOf(heading)).split('\n');
+  const at = lines.indexOf(head);
+  if (at < 0) throw new Error(`${document} has no table with the head "${head}"`);
+  const end = lines.findIndex((line, i) => i > at && !line.startsWith('|'));
+  return lines.slice(at + 2, end).map((line) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  );
+}
