@@ -88,7 +88,7 @@ export interface BrokerView {
 
 export type ConnectionView = Readonly<Omit<ConnectionInfo, 'login'>>;
 
-export interface Writer {
+interface Writer {
   readonly clientId: string;
   readonly connection: ConnectionView;
 }

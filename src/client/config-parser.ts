@@ -1,7 +1,7 @@
 import { configError } from '../network/errors.ts';
 
 /** The definition of a setting: its type, its default as Kafka writes it (undefined = none), and the allowed values. */
-export interface ConfigDefinition {
+interface ConfigDefinition {
   readonly type: 'int' | 'long' | 'boolean' | 'string' | 'list';
   readonly default?: string | undefined;
   readonly min?: number;

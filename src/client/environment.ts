@@ -71,7 +71,7 @@ export interface ClientEnvironment {
 }
 
 /** The broker in whose process a client runs. */
-export interface HostBroker {
+interface HostBroker {
   readonly nodeId: number;
   /** Connects to this broker, which also stands for the bootstrap address. */
   connect(): Duplex;

@@ -15,7 +15,7 @@ export type ConfigValue = boolean | number | string | readonly string[];
 /** Throws KafkaError INVALID_CONFIG when the value is not allowed; `value` is null when the config has none. */
 export type ConfigCheck = (name: string, value: ConfigValue | null, type: ConfigType) => void;
 
-export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
+type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide';
 
 export interface ConfigOptions {
   readonly check?: ConfigCheck;

@@ -30,7 +30,7 @@ export interface LogDirFacts {
   readonly usableBytes: number;
 }
 
-export interface VoterFacts {
+interface VoterFacts {
   readonly id: number;
   /** The time since the voter last had all records, in ms; undefined when it never had them under the present leader. */
   readonly behindMs: number | undefined;

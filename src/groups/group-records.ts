@@ -16,7 +16,7 @@ import {
 } from './records/offset-and-classic.ts';
 
 /** The record types of offsets and classic groups. */
-export const RecordType = {
+const RecordType = {
   LegacyOffsetCommit: 0,
   OffsetCommit: 1,
   GroupMetadata: 2,

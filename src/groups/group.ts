@@ -6,7 +6,7 @@ import type { ShardContext } from './shard-context.ts';
 /** The types of groups whose coordinator computes the assignment. Kafka calls them modern. */
 export type ModernGroupType = 'consumer' | 'share' | 'streams';
 /** The group types, as ListGroups names them. */
-export type GroupType = 'classic' | ModernGroupType;
+type GroupType = 'classic' | ModernGroupType;
 
 /** The interface that all types of groups share. Offsets, lists and the coordinator use it. */
 export interface Group {

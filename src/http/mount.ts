@@ -27,7 +27,7 @@ export interface Peer extends Pick<ConnectionView, 'listener' | 'principal' | 'r
 }
 
 /** A user who is no super user, on a broker with an authorizer. */
-export interface LimitedUser {
+interface LimitedUser {
   /** The principal, such as `User:bob`. */
   readonly name: string;
   /** The operations on a resource that the user may not do. */
@@ -36,7 +36,7 @@ export interface LimitedUser {
   remedy(...aclOptions: string[]): string;
 }
 
-export interface Denial {
+interface Denial {
   /** The reason with its remedy, for the client. */
   readonly text: string;
   /** The name of the request, for the log. */

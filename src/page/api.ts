@@ -6,7 +6,7 @@
 import type { ExplainedDeliveries } from '../doctor/types.ts';
 import type { RecordSummary } from './records/api.ts';
 
-export type { Diagnosis, ExplainedDeliveries, Finding, PartitionDeliveries } from '../doctor/types.ts';
+export type { Diagnosis, ExplainedDeliveries, Finding } from '../doctor/types.ts';
 export type * from './records/api.ts';
 
 /** The answer to a request that failed. */

@@ -26,7 +26,7 @@ export interface UnknownTaggedField {
   readonly data: Uint8Array;
 }
 
-export type PrimitiveKind =
+type PrimitiveKind =
   | 'boolean'
   | 'int8'
   | 'int16'
@@ -123,7 +123,6 @@ export const int8 = primitive<number>('int8', 0);
 export const int16 = primitive<number>('int16', 0);
 export const uint16 = primitive<number>('uint16', 0);
 export const int32 = primitive<number>('int32', 0);
-export const uint32 = primitive<number>('uint32', 0);
 /** A safe integer, or Infinity and -Infinity for the largest and smallest int64. Other values are errors. */
 export const int64 = primitive<number>('int64', 0);
 export const float64 = primitive<number>('float64', 0);

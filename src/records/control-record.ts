@@ -13,7 +13,7 @@ export const CONTROL_RECORD_TYPES = {
   kraftVoters: 6,
 } as const;
 
-export type ControlRecordType = keyof typeof CONTROL_RECORD_TYPES;
+type ControlRecordType = keyof typeof CONTROL_RECORD_TYPES;
 
 /** A control record to write: its type and the bytes of its value, including the version field. */
 export interface ControlRecord {

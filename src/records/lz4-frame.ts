@@ -2,13 +2,14 @@ import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { loadNative } from '../base/system/native-packages.ts';
-import * as portable from './portable/lz4-block.ts';
+import { compressSync, uncompressSync } from './portable/lz4-block.ts';
 
 /**
  * The LZ4 frame format; the library is only used for the blocks. Writing the frame here keeps Kafka's layout (64 KB
  * independent blocks, no checksums). Reading it here can stop at a size limit, which the library's reader cannot do.
  */
 
+const portable = { compressSync, uncompressSync };
 type Lz4 = typeof portable;
 
 let loaded: Lz4 | undefined;

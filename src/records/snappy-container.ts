@@ -1,12 +1,13 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { loadNative } from '../base/system/native-packages.ts';
-import * as portable from './portable/snappy-block.ts';
+import { compressSync, uncompressSync } from './portable/snappy-block.ts';
 
 /**
  * Snappy in the container of the Java library (xerial), as Kafka writes it: a 16-byte header, then blocks with an int32
  * length and raw snappy. Raw snappy without a container can be read too, because librdkafka may send it.
  */
 
+const portable = { compressSync, uncompressSync };
 type Snappy = typeof import('snappy') | typeof portable;
 
 let loaded: Snappy | undefined;

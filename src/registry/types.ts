@@ -2,7 +2,7 @@
 
 import type { Work } from './steps.ts';
 
-export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
+type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF';
 
 /** A reference to a version of a subject, as clients register it. */
 export interface SchemaReference {

@@ -31,9 +31,7 @@ export interface RecordToProduce extends ProducerRecord {
 }
 
 /** Node's Buffer. In projects without the types of Node it is a Uint8Array, so that they compile, too. */
-export type Bytes = typeof globalThis extends { Buffer: { isBuffer(value: unknown): value is infer B } }
-  ? B
-  : Uint8Array;
+type Bytes = typeof globalThis extends { Buffer: { isBuffer(value: unknown): value is infer B } } ? B : Uint8Array;
 
 /**
  * A record in a topic. Keys, values and headers are texts; the bytes of the key and the value are available too. A key or value that

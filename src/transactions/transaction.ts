@@ -6,7 +6,7 @@ import type { CoordinatorRecord } from '../coordinator/types.ts';
 import { Reader } from '../protocol/reader.ts';
 import { TRANSACTION_STATES, transactionLogKey, transactionLogValue } from './record-schemas.ts';
 
-export type TransactionState = (typeof TRANSACTION_STATES)[number];
+type TransactionState = (typeof TRANSACTION_STATES)[number];
 
 /** From this `transaction.version` on, writes add their partitions, and every end raises the epoch (KIP-890). */
 export const FIRST_LEVEL_WITH_EPOCH_BUMP = 2;

@@ -9,7 +9,7 @@ import { firstNarrowLine, hasUtf16Lines, LINE_SAMPLE_LENGTH, type Utf16, utf16Te
 
 const MIB = 1024 * 1024;
 /** The limit for a file whose reader states no other. */
-export const MAX_TEXT_FILE_BYTES = 16 * MIB;
+const MAX_TEXT_FILE_BYTES = 16 * MIB;
 
 export type TextEncoding = 'UTF-8' | Utf16 | 'Latin-1';
 export type TextProblem = 'missing' | 'folder' | 'unreadable' | 'too large' | 'not text' | 'malformed';

@@ -7,7 +7,7 @@ import type { AuthorizerOptions } from '../../security/acls/authorizer.ts';
 import { controllerProtocol, type ListenerConfig, parseListeners } from '../listeners/listener-config.ts';
 
 /** A role of a node in `process.roles`. */
-export type NodeRole = 'broker' | 'controller';
+type NodeRole = 'broker' | 'controller';
 
 /** The configuration of a node that cannot change at run time. */
 export interface NodeConfig {

@@ -15,7 +15,7 @@ export interface ListenerInfo {
 }
 
 /** A partition that a client fetches. */
-export interface FetchedPartition {
+interface FetchedPartition {
   readonly topicName: string | undefined;
   readonly partition: number;
   readonly fetchOffset: number;

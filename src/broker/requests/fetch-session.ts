@@ -9,7 +9,7 @@ import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
 
-export const NO_SESSION = 0;
+const NO_SESSION = 0;
 const INITIAL_EPOCH = 0;
 const FINAL_EPOCH = -1;
 // Kafka's MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS.

@@ -85,7 +85,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
 }
 
 /** A decoded request that can be handled several times. */
-export interface DecodedRequest {
+interface DecodedRequest {
   handle(services: BrokerServices, sink: ResponseSink): void;
   refuse(services: BrokerServices, error: unknown, sink: ResponseSink): void;
 }

@@ -114,7 +114,7 @@ export class Access {
 }
 
 /** The error for a missing permission. Only that of the cluster has a message, as in Kafka. */
-export function denial(operation: Operation, resourceType: ResourceType): KafkaError {
+function denial(operation: Operation, resourceType: ResourceType): KafkaError {
   if (resourceType === 'CLUSTER') {
     return new KafkaError('CLUSTER_AUTHORIZATION_FAILED', `The request needs ${operation} permission.`);
   }

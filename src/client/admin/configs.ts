@@ -37,7 +37,7 @@ export const ConfigSource = {
   DYNAMIC_GROUP_CONFIG: 8,
 } as const;
 
-export interface ConfigSynonym {
+interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;
   readonly source: number;

@@ -65,7 +65,7 @@ function scheduleJoinCompletion(ctx: ShardContext, group: ClassicGroup): void {
 }
 
 /** Ends the join phase. Members that have not joined are removed, except static members. The others get a new generation. */
-export function completeJoin(ctx: ShardContext, group: ClassicGroup): Decision {
+function completeJoin(ctx: ShardContext, group: ClassicGroup): Decision {
   group.joinTimer.cancel();
   for (const member of [...group.members.values()]) {
     if (member.awaitingJoin !== null || member.isStatic) continue;

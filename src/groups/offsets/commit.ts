@@ -40,7 +40,7 @@ export interface TopicToCommit {
 }
 
 /** The results for one topic. */
-export interface CommittedTopic {
+interface CommittedTopic {
   readonly name: string;
   readonly topicId: Uuid;
   readonly partitions: { readonly partitionIndex: number; readonly errorCode: number }[];

@@ -18,7 +18,7 @@ export interface FetchedTopic {
   readonly partitions: FetchedPartition[];
 }
 
-export interface FetchedPartition {
+interface FetchedPartition {
   readonly partitionIndex: number;
   readonly committedOffset: number;
   readonly committedLeaderEpoch: number;

@@ -24,7 +24,7 @@ export type Tasks = ReadonlyMap<string, AssignedTask>;
 export const NO_TASKS: Tasks = new Map();
 
 /** The tasks of one subtopology, in the form of messages and records. */
-export interface TaskIds {
+interface TaskIds {
   readonly subtopologyId: string;
   readonly partitions: readonly number[];
   readonly assignmentEpochs?: readonly number[] | null;

@@ -26,7 +26,7 @@ export interface Status {
 }
 
 /** A subtopology in which every internal topic has its number of partitions. */
-export interface ConfiguredSubtopology extends Subtopology {
+interface ConfiguredSubtopology extends Subtopology {
   readonly taskCount: number;
 }
 

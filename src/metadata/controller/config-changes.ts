@@ -34,7 +34,7 @@ const MAX_VALUE_LENGTH = 0x7fff;
 const MIN_ISR = 'min.insync.replicas';
 const CORDONED = 'cordoned.log.dirs';
 
-export interface ConfigChange {
+interface ConfigChange {
   readonly name: string;
   /** The new value; null deletes the config. */
   readonly value: string | null;

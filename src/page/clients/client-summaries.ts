@@ -5,7 +5,7 @@ import type { ClientSummary } from '../api.ts';
 import type { Wiretap } from './wiretap.ts';
 
 /** A screen with more connections helps nobody. */
-export const MAX_CLIENTS = 500;
+const MAX_CLIENTS = 500;
 const MAX_TOPICS = 20;
 const OWN_CLIENT_ID = /^ottla-(?:page|schema-registry)$/;
 /** The client ids of brokers that copy records, here and in Apache Kafka. */

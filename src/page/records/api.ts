@@ -134,7 +134,7 @@ export interface RecordDetail {
   readonly command: string;
 }
 
-export interface Writer {
+interface Writer {
   readonly clientId: string;
   /** The library and its version; `unknown` for old clients. */
   readonly software: string;
@@ -175,7 +175,7 @@ export type NewContent =
   | { readonly base64: string }
   | UnchangedContent;
 
-export interface UnchangedContent {
+interface UnchangedContent {
   readonly isUnchanged: true;
   /** For the value of a header: its position in the original record. */
   readonly originalIndex?: number;

@@ -77,6 +77,5 @@ export const produceResponse = response('Produce', 0, '3-13', '9+', () => ({
 }));
 
 export type ProduceRequest = Decoded<typeof produceRequest>;
-export type ProduceRequestInput = Input<typeof produceRequest>;
 export type ProduceResponse = Decoded<typeof produceResponse>;
 export type ProduceResponseInput = Input<typeof produceResponse>;

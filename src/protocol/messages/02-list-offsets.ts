@@ -5,7 +5,7 @@
  * (KIP-405); 9 last tiered offset (KIP-1005); 10 timeout for remote lookups (KIP-1075); 11 earliest pending upload
  * (KIP-1023).
  */
-import { array, type Decoded, type Input, int8, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int8, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const listOffsetsRequest = request('ListOffsets', 2, '1-11', '6+', () => ({
   replicaId: int32('0+'),
@@ -36,6 +36,4 @@ export const listOffsetsResponse = response('ListOffsets', 2, '1-11', '6+', () =
 }));
 
 export type ListOffsetsRequest = Decoded<typeof listOffsetsRequest>;
-export type ListOffsetsRequestInput = Input<typeof listOffsetsRequest>;
 export type ListOffsetsResponse = Decoded<typeof listOffsetsResponse>;
-export type ListOffsetsResponseInput = Input<typeof listOffsetsResponse>;

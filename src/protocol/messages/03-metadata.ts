@@ -52,6 +52,5 @@ export const metadataResponse = response('Metadata', 3, '0-13', '9+', () => ({
 }));
 
 export type MetadataRequest = Decoded<typeof metadataRequest>;
-export type MetadataRequestInput = Input<typeof metadataRequest>;
 export type MetadataResponse = Decoded<typeof metadataResponse>;
 export type MetadataResponseInput = Input<typeof metadataResponse>;

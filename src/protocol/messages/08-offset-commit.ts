@@ -37,6 +37,4 @@ export const offsetCommitResponse = response('OffsetCommit', 8, '2-10', '8+', ()
 }));
 
 export type OffsetCommitRequest = Decoded<typeof offsetCommitRequest>;
-export type OffsetCommitRequestInput = Input<typeof offsetCommitRequest>;
-export type OffsetCommitResponse = Decoded<typeof offsetCommitResponse>;
 export type OffsetCommitResponseInput = Input<typeof offsetCommitResponse>;

@@ -77,6 +77,5 @@ export const offsetFetchResponse = response('OffsetFetch', 9, '1-10', '6+', () =
 }));
 
 export type OffsetFetchRequest = Decoded<typeof offsetFetchRequest>;
-export type OffsetFetchRequestInput = Input<typeof offsetFetchRequest>;
 export type OffsetFetchResponse = Decoded<typeof offsetFetchResponse>;
 export type OffsetFetchResponseInput = Input<typeof offsetFetchResponse>;

@@ -30,6 +30,5 @@ export const findCoordinatorResponse = response('FindCoordinator', 10, '0-6', '3
 }));
 
 export type FindCoordinatorRequest = Decoded<typeof findCoordinatorRequest>;
-export type FindCoordinatorRequestInput = Input<typeof findCoordinatorRequest>;
 export type FindCoordinatorResponse = Decoded<typeof findCoordinatorResponse>;
 export type FindCoordinatorResponseInput = Input<typeof findCoordinatorResponse>;

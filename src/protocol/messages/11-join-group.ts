@@ -38,6 +38,5 @@ export const joinGroupResponse = response('JoinGroup', 11, '0-9', '6+', () => ({
 }));
 
 export type JoinGroupRequest = Decoded<typeof joinGroupRequest>;
-export type JoinGroupRequestInput = Input<typeof joinGroupRequest>;
 export type JoinGroupResponse = Decoded<typeof joinGroupResponse>;
 export type JoinGroupResponseInput = Input<typeof joinGroupResponse>;

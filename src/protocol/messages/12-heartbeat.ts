@@ -18,6 +18,4 @@ export const heartbeatResponse = response('Heartbeat', 12, '0-4', '4+', () => ({
 }));
 
 export type HeartbeatRequest = Decoded<typeof heartbeatRequest>;
-export type HeartbeatRequestInput = Input<typeof heartbeatRequest>;
-export type HeartbeatResponse = Decoded<typeof heartbeatResponse>;
 export type HeartbeatResponseInput = Input<typeof heartbeatResponse>;

@@ -26,6 +26,4 @@ export const leaveGroupResponse = response('LeaveGroup', 13, '0-5', '4+', () => 
 }));
 
 export type LeaveGroupRequest = Decoded<typeof leaveGroupRequest>;
-export type LeaveGroupRequestInput = Input<typeof leaveGroupRequest>;
-export type LeaveGroupResponse = Decoded<typeof leaveGroupResponse>;
 export type LeaveGroupResponseInput = Input<typeof leaveGroupResponse>;

@@ -27,6 +27,4 @@ export const syncGroupResponse = response('SyncGroup', 14, '0-5', '4+', () => ({
 }));
 
 export type SyncGroupRequest = Decoded<typeof syncGroupRequest>;
-export type SyncGroupRequestInput = Input<typeof syncGroupRequest>;
-export type SyncGroupResponse = Decoded<typeof syncGroupResponse>;
 export type SyncGroupResponseInput = Input<typeof syncGroupResponse>;

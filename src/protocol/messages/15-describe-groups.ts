@@ -33,6 +33,5 @@ export const describeGroupsResponse = response('DescribeGroups', 15, '0-6', '5+'
 }));
 
 export type DescribeGroupsRequest = Decoded<typeof describeGroupsRequest>;
-export type DescribeGroupsRequestInput = Input<typeof describeGroupsRequest>;
 export type DescribeGroupsResponse = Decoded<typeof describeGroupsResponse>;
 export type DescribeGroupsResponseInput = Input<typeof describeGroupsResponse>;

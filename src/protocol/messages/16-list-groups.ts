@@ -22,6 +22,5 @@ export const listGroupsResponse = response('ListGroups', 16, '0-5', '3+', () => 
 }));
 
 export type ListGroupsRequest = Decoded<typeof listGroupsRequest>;
-export type ListGroupsRequestInput = Input<typeof listGroupsRequest>;
 export type ListGroupsResponse = Decoded<typeof listGroupsResponse>;
 export type ListGroupsResponseInput = Input<typeof listGroupsResponse>;

@@ -47,4 +47,3 @@ export const apiVersionsResponse = response('ApiVersions', 18, '0-5', '3+', () =
 export type ApiVersionsRequest = Decoded<typeof apiVersionsRequest>;
 export type ApiVersionsRequestInput = Input<typeof apiVersionsRequest>;
 export type ApiVersionsResponse = Decoded<typeof apiVersionsResponse>;
-export type ApiVersionsResponseInput = Input<typeof apiVersionsResponse>;

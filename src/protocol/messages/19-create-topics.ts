@@ -62,5 +62,4 @@ export const createTopicsResponse = response('CreateTopics', 19, '2-7', '5+', ()
 
 export type CreateTopicsRequest = Decoded<typeof createTopicsRequest>;
 export type CreateTopicsRequestInput = Input<typeof createTopicsRequest>;
-export type CreateTopicsResponse = Decoded<typeof createTopicsResponse>;
 export type CreateTopicsResponseInput = Input<typeof createTopicsResponse>;

@@ -25,6 +25,4 @@ export const deleteTopicsResponse = response('DeleteTopics', 20, '1-6', '4+', ()
 }));
 
 export type DeleteTopicsRequest = Decoded<typeof deleteTopicsRequest>;
-export type DeleteTopicsRequestInput = Input<typeof deleteTopicsRequest>;
-export type DeleteTopicsResponse = Decoded<typeof deleteTopicsResponse>;
 export type DeleteTopicsResponseInput = Input<typeof deleteTopicsResponse>;

@@ -2,7 +2,7 @@
  * DeleteRecords, key 21: versions 0-2, flexible from 2 on.
  * Deletes the records of partitions up to an offset (KIP-107).
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const deleteRecordsRequest = request('DeleteRecords', 21, '0-2', '2+', () => ({
   topics: array('0+', {
@@ -28,6 +28,3 @@ export const deleteRecordsResponse = response('DeleteRecords', 21, '0-2', '2+', 
 }));
 
 export type DeleteRecordsRequest = Decoded<typeof deleteRecordsRequest>;
-export type DeleteRecordsRequestInput = Input<typeof deleteRecordsRequest>;
-export type DeleteRecordsResponse = Decoded<typeof deleteRecordsResponse>;
-export type DeleteRecordsResponseInput = Input<typeof deleteRecordsResponse>;

@@ -4,7 +4,7 @@
  * By version: 3 can continue with an id and epoch (KIP-360); 4 PRODUCER_FENCED; 5 TRANSACTION_ABORTABLE (KIP-890);
  * 6, unstable, two-phase commit (KIP-939).
  */
-import { boolean, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { boolean, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const initProducerIdRequest = request('InitProducerId', 22, '0-6', '2+', () => ({
   transactionalId: string('0+', { nullable: '0+' }),
@@ -24,7 +24,4 @@ export const initProducerIdResponse = response('InitProducerId', 22, '0-6', '2+'
   ongoingTxnProducerEpoch: int16('6+', { default: -1 }),
 }));
 
-export type InitProducerIdRequest = Decoded<typeof initProducerIdRequest>;
-export type InitProducerIdRequestInput = Input<typeof initProducerIdRequest>;
 export type InitProducerIdResponse = Decoded<typeof initProducerIdResponse>;
-export type InitProducerIdResponseInput = Input<typeof initProducerIdResponse>;

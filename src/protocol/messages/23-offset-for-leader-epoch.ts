@@ -3,7 +3,7 @@
  * Returns the end offset of a leader epoch, to find where two logs diverge (KIP-101, KIP-320).
  * By version: 2 current leader epoch for fencing; 3 the replica that sends the request.
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const offsetForLeaderEpochRequest = request('OffsetForLeaderEpoch', 23, '2-4', '4+', () => ({
   replicaId: int32('3+', { default: -2, ignorable: true }),
@@ -31,6 +31,3 @@ export const offsetForLeaderEpochResponse = response('OffsetForLeaderEpoch', 23,
 }));
 
 export type OffsetForLeaderEpochRequest = Decoded<typeof offsetForLeaderEpochRequest>;
-export type OffsetForLeaderEpochRequestInput = Input<typeof offsetForLeaderEpochRequest>;
-export type OffsetForLeaderEpochResponse = Decoded<typeof offsetForLeaderEpochResponse>;
-export type OffsetForLeaderEpochResponseInput = Input<typeof offsetForLeaderEpochResponse>;

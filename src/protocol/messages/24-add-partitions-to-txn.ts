@@ -4,7 +4,7 @@
  * By version: 2 PRODUCER_FENCED; 4 several transactions, verification only (KIP-890); 5 TRANSACTION_ABORTABLE
  * (KIP-890).
  */
-import { array, boolean, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 const addPartitionsToTxnTopicFields = () => ({
   name: string('0+'),
@@ -46,6 +46,3 @@ export const addPartitionsToTxnResponse = response('AddPartitionsToTxn', 24, '0-
 }));
 
 export type AddPartitionsToTxnRequest = Decoded<typeof addPartitionsToTxnRequest>;
-export type AddPartitionsToTxnRequestInput = Input<typeof addPartitionsToTxnRequest>;
-export type AddPartitionsToTxnResponse = Decoded<typeof addPartitionsToTxnResponse>;
-export type AddPartitionsToTxnResponseInput = Input<typeof addPartitionsToTxnResponse>;

@@ -4,7 +4,7 @@
  * By version: 2 PRODUCER_FENCED; 4 TRANSACTION_ABORTABLE; 5 increases the epoch with every transaction, and returns it
  * (KIP-890).
  */
-import { boolean, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { boolean, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const endTxnRequest = request('EndTxn', 26, '0-5', '3+', () => ({
   transactionalId: string('0+'),
@@ -20,7 +20,4 @@ export const endTxnResponse = response('EndTxn', 26, '0-5', '3+', () => ({
   producerEpoch: int16('5+', { default: -1, ignorable: true }),
 }));
 
-export type EndTxnRequest = Decoded<typeof endTxnRequest>;
-export type EndTxnRequestInput = Input<typeof endTxnRequest>;
 export type EndTxnResponse = Decoded<typeof endTxnResponse>;
-export type EndTxnResponseInput = Input<typeof endTxnResponse>;

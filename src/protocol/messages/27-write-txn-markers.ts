@@ -3,19 +3,7 @@
  * The transaction coordinator tells partition leaders to write commit or abort markers (KIP-98).
  * By version: 2 the transaction's version (KIP-1228).
  */
-import {
-  array,
-  boolean,
-  type Decoded,
-  type Input,
-  int8,
-  int16,
-  int32,
-  int64,
-  request,
-  response,
-  string,
-} from '../schema.ts';
+import { array, boolean, int8, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const writeTxnMarkersRequest = request('WriteTxnMarkers', 27, '1-2', '1+', () => ({
   markers: array('0+', {
@@ -43,8 +31,3 @@ export const writeTxnMarkersResponse = response('WriteTxnMarkers', 27, '1-2', '1
     }),
   }),
 }));
-
-export type WriteTxnMarkersRequest = Decoded<typeof writeTxnMarkersRequest>;
-export type WriteTxnMarkersRequestInput = Input<typeof writeTxnMarkersRequest>;
-export type WriteTxnMarkersResponse = Decoded<typeof writeTxnMarkersResponse>;
-export type WriteTxnMarkersResponseInput = Input<typeof writeTxnMarkersResponse>;

@@ -39,6 +39,4 @@ export const txnOffsetCommitResponse = response('TxnOffsetCommit', 28, '0-6', '3
 }));
 
 export type TxnOffsetCommitRequest = Decoded<typeof txnOffsetCommitRequest>;
-export type TxnOffsetCommitRequestInput = Input<typeof txnOffsetCommitRequest>;
-export type TxnOffsetCommitResponse = Decoded<typeof txnOffsetCommitResponse>;
 export type TxnOffsetCommitResponseInput = Input<typeof txnOffsetCommitResponse>;

@@ -3,7 +3,7 @@
  * Lists the access control entries that match a filter.
  * By version: 1 pattern types (KIP-290); 3 the resource type user (KIP-373).
  */
-import { array, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const describeAclsRequest = request('DescribeAcls', 29, '1-3', '2+', () => ({
   resourceTypeFilter: int8('0+'),
@@ -31,8 +31,3 @@ export const describeAclsResponse = response('DescribeAcls', 29, '1-3', '2+', ()
     }),
   }),
 }));
-
-export type DescribeAclsRequest = Decoded<typeof describeAclsRequest>;
-export type DescribeAclsRequestInput = Input<typeof describeAclsRequest>;
-export type DescribeAclsResponse = Decoded<typeof describeAclsResponse>;
-export type DescribeAclsResponseInput = Input<typeof describeAclsResponse>;

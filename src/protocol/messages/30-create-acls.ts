@@ -26,6 +26,4 @@ export const createAclsResponse = response('CreateAcls', 30, '1-3', '2+', () => 
 }));
 
 export type CreateAclsRequest = Decoded<typeof createAclsRequest>;
-export type CreateAclsRequestInput = Input<typeof createAclsRequest>;
-export type CreateAclsResponse = Decoded<typeof createAclsResponse>;
 export type CreateAclsResponseInput = Input<typeof createAclsResponse>;

@@ -37,6 +37,4 @@ export const deleteAclsResponse = response('DeleteAcls', 31, '1-3', '2+', () => 
 }));
 
 export type DeleteAclsRequest = Decoded<typeof deleteAclsRequest>;
-export type DeleteAclsRequestInput = Input<typeof deleteAclsRequest>;
-export type DeleteAclsResponse = Decoded<typeof deleteAclsResponse>;
 export type DeleteAclsResponseInput = Input<typeof deleteAclsResponse>;

@@ -3,7 +3,7 @@
  * Returns the configs of topics, brokers, loggers, client metrics and groups (KIP-133).
  * By version: 1 sources and synonyms (KIP-226); 3 types and documentation (KIP-569).
  */
-import { array, boolean, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const describeConfigsRequest = request('DescribeConfigs', 32, '1-4', '4+', () => ({
   resources: array('0+', {
@@ -44,6 +44,4 @@ export const describeConfigsResponse = response('DescribeConfigs', 32, '1-4', '4
 }));
 
 export type DescribeConfigsRequest = Decoded<typeof describeConfigsRequest>;
-export type DescribeConfigsRequestInput = Input<typeof describeConfigsRequest>;
 export type DescribeConfigsResponse = Decoded<typeof describeConfigsResponse>;
-export type DescribeConfigsResponseInput = Input<typeof describeConfigsResponse>;

@@ -2,7 +2,7 @@
  * AlterConfigs, key 33: versions 0-2, flexible from 2 on.
  * Replaces all configs of a resource (KIP-133). IncrementalAlterConfigs is the newer API.
  */
-import { array, boolean, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const alterConfigsRequest = request('AlterConfigs', 33, '0-2', '2+', () => ({
   resources: array('0+', {
@@ -27,6 +27,3 @@ export const alterConfigsResponse = response('AlterConfigs', 33, '0-2', '2+', ()
 }));
 
 export type AlterConfigsRequest = Decoded<typeof alterConfigsRequest>;
-export type AlterConfigsRequestInput = Input<typeof alterConfigsRequest>;
-export type AlterConfigsResponse = Decoded<typeof alterConfigsResponse>;
-export type AlterConfigsResponseInput = Input<typeof alterConfigsResponse>;

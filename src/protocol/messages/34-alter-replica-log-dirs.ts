@@ -2,7 +2,7 @@
  * AlterReplicaLogDirs, key 34: versions 1-2, flexible from 2 on.
  * Moves replicas to another log directory of their broker (KIP-113).
  */
-import { array, type Decoded, type Input, int16, int32, request, response, string } from '../schema.ts';
+import { array, type Decoded, int16, int32, request, response, string } from '../schema.ts';
 
 export const alterReplicaLogDirsRequest = request('AlterReplicaLogDirs', 34, '1-2', '2+', () => ({
   dirs: array('0+', {
@@ -26,6 +26,3 @@ export const alterReplicaLogDirsResponse = response('AlterReplicaLogDirs', 34, '
 }));
 
 export type AlterReplicaLogDirsRequest = Decoded<typeof alterReplicaLogDirsRequest>;
-export type AlterReplicaLogDirsRequestInput = Input<typeof alterReplicaLogDirsRequest>;
-export type AlterReplicaLogDirsResponse = Decoded<typeof alterReplicaLogDirsResponse>;
-export type AlterReplicaLogDirsResponseInput = Input<typeof alterReplicaLogDirsResponse>;

@@ -3,7 +3,7 @@
  * Describes the log directories of a broker and their partitions (KIP-113).
  * By version: 3 an error for the whole response; 4 total and usable bytes (KIP-827); 5 cordoned directories (KIP-1066).
  */
-import { array, boolean, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const describeLogDirsRequest = request('DescribeLogDirs', 35, '1-5', '2+', () => ({
   topics: array(
@@ -38,6 +38,4 @@ export const describeLogDirsResponse = response('DescribeLogDirs', 35, '1-5', '2
 }));
 
 export type DescribeLogDirsRequest = Decoded<typeof describeLogDirsRequest>;
-export type DescribeLogDirsRequestInput = Input<typeof describeLogDirsRequest>;
 export type DescribeLogDirsResponse = Decoded<typeof describeLogDirsResponse>;
-export type DescribeLogDirsResponseInput = Input<typeof describeLogDirsResponse>;

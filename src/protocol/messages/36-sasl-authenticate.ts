@@ -3,7 +3,7 @@
  * One step of a SASL exchange (KIP-152).
  * By version: 1 lifetime of the session (KIP-368).
  */
-import { bytes, type Decoded, type Input, int16, int64, request, response, string } from '../schema.ts';
+import { bytes, int16, int64, request, response, string } from '../schema.ts';
 
 export const saslAuthenticateRequest = request('SaslAuthenticate', 36, '0-2', '2+', () => ({
   authBytes: bytes('0+'),
@@ -15,8 +15,3 @@ export const saslAuthenticateResponse = response('SaslAuthenticate', 36, '0-2', 
   authBytes: bytes('0+'),
   sessionLifetimeMs: int64('1+', { ignorable: true }),
 }));
-
-export type SaslAuthenticateRequest = Decoded<typeof saslAuthenticateRequest>;
-export type SaslAuthenticateRequestInput = Input<typeof saslAuthenticateRequest>;
-export type SaslAuthenticateResponse = Decoded<typeof saslAuthenticateResponse>;
-export type SaslAuthenticateResponseInput = Input<typeof saslAuthenticateResponse>;

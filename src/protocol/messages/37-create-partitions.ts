@@ -31,6 +31,4 @@ export const createPartitionsResponse = response('CreatePartitions', 37, '0-3', 
 }));
 
 export type CreatePartitionsRequest = Decoded<typeof createPartitionsRequest>;
-export type CreatePartitionsRequestInput = Input<typeof createPartitionsRequest>;
-export type CreatePartitionsResponse = Decoded<typeof createPartitionsResponse>;
 export type CreatePartitionsResponseInput = Input<typeof createPartitionsResponse>;

@@ -30,6 +30,5 @@ export const createDelegationTokenResponse = response('CreateDelegationToken', 3
 }));
 
 export type CreateDelegationTokenRequest = Decoded<typeof createDelegationTokenRequest>;
-export type CreateDelegationTokenRequestInput = Input<typeof createDelegationTokenRequest>;
 export type CreateDelegationTokenResponse = Decoded<typeof createDelegationTokenResponse>;
 export type CreateDelegationTokenResponseInput = Input<typeof createDelegationTokenResponse>;

@@ -2,7 +2,7 @@
  * RenewDelegationToken, key 39: versions 1-2, flexible from 2 on.
  * Extends the lifetime of a delegation token (KIP-48).
  */
-import { bytes, type Decoded, type Input, int16, int32, int64, request, response } from '../schema.ts';
+import { bytes, type Decoded, int16, int32, int64, request, response } from '../schema.ts';
 
 export const renewDelegationTokenRequest = request('RenewDelegationToken', 39, '1-2', '2+', () => ({
   hmac: bytes('0+'),
@@ -16,6 +16,3 @@ export const renewDelegationTokenResponse = response('RenewDelegationToken', 39,
 }));
 
 export type RenewDelegationTokenRequest = Decoded<typeof renewDelegationTokenRequest>;
-export type RenewDelegationTokenRequestInput = Input<typeof renewDelegationTokenRequest>;
-export type RenewDelegationTokenResponse = Decoded<typeof renewDelegationTokenResponse>;
-export type RenewDelegationTokenResponseInput = Input<typeof renewDelegationTokenResponse>;

@@ -2,7 +2,7 @@
  * ExpireDelegationToken, key 40: versions 1-2, flexible from 2 on.
  * Ends the lifetime of a delegation token (KIP-48).
  */
-import { bytes, type Decoded, type Input, int16, int32, int64, request, response } from '../schema.ts';
+import { bytes, type Decoded, int16, int32, int64, request, response } from '../schema.ts';
 
 export const expireDelegationTokenRequest = request('ExpireDelegationToken', 40, '1-2', '2+', () => ({
   hmac: bytes('0+'),
@@ -16,6 +16,3 @@ export const expireDelegationTokenResponse = response('ExpireDelegationToken', 4
 }));
 
 export type ExpireDelegationTokenRequest = Decoded<typeof expireDelegationTokenRequest>;
-export type ExpireDelegationTokenRequestInput = Input<typeof expireDelegationTokenRequest>;
-export type ExpireDelegationTokenResponse = Decoded<typeof expireDelegationTokenResponse>;
-export type ExpireDelegationTokenResponseInput = Input<typeof expireDelegationTokenResponse>;

@@ -3,7 +3,7 @@
  * Describes delegation tokens (KIP-48).
  * By version: 3 the user who requested the token (KIP-373).
  */
-import { array, bytes, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, bytes, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const describeDelegationTokenRequest = request('DescribeDelegationToken', 41, '1-3', '2+', () => ({
   owners: array(
@@ -36,7 +36,4 @@ export const describeDelegationTokenResponse = response('DescribeDelegationToken
   throttleTimeMs: int32('0+'),
 }));
 
-export type DescribeDelegationTokenRequest = Decoded<typeof describeDelegationTokenRequest>;
-export type DescribeDelegationTokenRequestInput = Input<typeof describeDelegationTokenRequest>;
 export type DescribeDelegationTokenResponse = Decoded<typeof describeDelegationTokenResponse>;
-export type DescribeDelegationTokenResponseInput = Input<typeof describeDelegationTokenResponse>;

@@ -19,6 +19,4 @@ export const deleteGroupsResponse = response('DeleteGroups', 42, '0-3', '2+', ()
 }));
 
 export type DeleteGroupsRequest = Decoded<typeof deleteGroupsRequest>;
-export type DeleteGroupsRequestInput = Input<typeof deleteGroupsRequest>;
-export type DeleteGroupsResponse = Decoded<typeof deleteGroupsResponse>;
 export type DeleteGroupsResponseInput = Input<typeof deleteGroupsResponse>;

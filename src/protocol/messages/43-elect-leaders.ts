@@ -32,6 +32,4 @@ export const electLeadersResponse = response('ElectLeaders', 43, '0-2', '2+', ()
 }));
 
 export type ElectLeadersRequest = Decoded<typeof electLeadersRequest>;
-export type ElectLeadersRequestInput = Input<typeof electLeadersRequest>;
-export type ElectLeadersResponse = Decoded<typeof electLeadersResponse>;
 export type ElectLeadersResponseInput = Input<typeof electLeadersResponse>;

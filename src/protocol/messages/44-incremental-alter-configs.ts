@@ -2,7 +2,7 @@
  * IncrementalAlterConfigs, key 44: versions 0-1, flexible from 1 on.
  * Sets, deletes, appends to or subtracts from single configs (KIP-339).
  */
-import { array, boolean, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const incrementalAlterConfigsRequest = request('IncrementalAlterConfigs', 44, '0-1', '1+', () => ({
   resources: array('0+', {
@@ -28,6 +28,3 @@ export const incrementalAlterConfigsResponse = response('IncrementalAlterConfigs
 }));
 
 export type IncrementalAlterConfigsRequest = Decoded<typeof incrementalAlterConfigsRequest>;
-export type IncrementalAlterConfigsRequestInput = Input<typeof incrementalAlterConfigsRequest>;
-export type IncrementalAlterConfigsResponse = Decoded<typeof incrementalAlterConfigsResponse>;
-export type IncrementalAlterConfigsResponseInput = Input<typeof incrementalAlterConfigsResponse>;

@@ -33,6 +33,4 @@ export const alterPartitionReassignmentsResponse = response('AlterPartitionReass
 }));
 
 export type AlterPartitionReassignmentsRequest = Decoded<typeof alterPartitionReassignmentsRequest>;
-export type AlterPartitionReassignmentsRequestInput = Input<typeof alterPartitionReassignmentsRequest>;
-export type AlterPartitionReassignmentsResponse = Decoded<typeof alterPartitionReassignmentsResponse>;
 export type AlterPartitionReassignmentsResponseInput = Input<typeof alterPartitionReassignmentsResponse>;

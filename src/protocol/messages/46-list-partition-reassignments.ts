@@ -32,6 +32,4 @@ export const listPartitionReassignmentsResponse = response('ListPartitionReassig
 }));
 
 export type ListPartitionReassignmentsRequest = Decoded<typeof listPartitionReassignmentsRequest>;
-export type ListPartitionReassignmentsRequestInput = Input<typeof listPartitionReassignmentsRequest>;
-export type ListPartitionReassignmentsResponse = Decoded<typeof listPartitionReassignmentsResponse>;
 export type ListPartitionReassignmentsResponseInput = Input<typeof listPartitionReassignmentsResponse>;

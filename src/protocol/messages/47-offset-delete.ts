@@ -27,6 +27,4 @@ export const offsetDeleteResponse = response('OffsetDelete', 47, '0', 'none', ()
 }));
 
 export type OffsetDeleteRequest = Decoded<typeof offsetDeleteRequest>;
-export type OffsetDeleteRequestInput = Input<typeof offsetDeleteRequest>;
-export type OffsetDeleteResponse = Decoded<typeof offsetDeleteResponse>;
 export type OffsetDeleteResponseInput = Input<typeof offsetDeleteResponse>;

@@ -2,19 +2,7 @@
  * DescribeClientQuotas, key 48: versions 0-1, flexible from 1 on.
  * Describes the quotas of users, client ids and IP addresses (KIP-546).
  */
-import {
-  array,
-  boolean,
-  type Decoded,
-  float64,
-  type Input,
-  int8,
-  int16,
-  int32,
-  request,
-  response,
-  string,
-} from '../schema.ts';
+import { array, boolean, type Decoded, float64, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const describeClientQuotasRequest = request('DescribeClientQuotas', 48, '0-1', '1+', () => ({
   components: array('0+', {
@@ -46,6 +34,3 @@ export const describeClientQuotasResponse = response('DescribeClientQuotas', 48,
 }));
 
 export type DescribeClientQuotasRequest = Decoded<typeof describeClientQuotasRequest>;
-export type DescribeClientQuotasRequestInput = Input<typeof describeClientQuotasRequest>;
-export type DescribeClientQuotasResponse = Decoded<typeof describeClientQuotasResponse>;
-export type DescribeClientQuotasResponseInput = Input<typeof describeClientQuotasResponse>;

@@ -43,6 +43,4 @@ export const alterClientQuotasResponse = response('AlterClientQuotas', 49, '0-1'
 }));
 
 export type AlterClientQuotasRequest = Decoded<typeof alterClientQuotasRequest>;
-export type AlterClientQuotasRequestInput = Input<typeof alterClientQuotasRequest>;
-export type AlterClientQuotasResponse = Decoded<typeof alterClientQuotasResponse>;
 export type AlterClientQuotasResponseInput = Input<typeof alterClientQuotasResponse>;

@@ -2,7 +2,7 @@
  * DescribeUserScramCredentials, key 50: version 0, flexible from 0 on.
  * Describes the SCRAM credentials of users (KIP-554).
  */
-import { array, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const describeUserScramCredentialsRequest = request('DescribeUserScramCredentials', 50, '0', '0+', () => ({
   users: array(
@@ -28,8 +28,3 @@ export const describeUserScramCredentialsResponse = response('DescribeUserScramC
     }),
   }),
 }));
-
-export type DescribeUserScramCredentialsRequest = Decoded<typeof describeUserScramCredentialsRequest>;
-export type DescribeUserScramCredentialsRequestInput = Input<typeof describeUserScramCredentialsRequest>;
-export type DescribeUserScramCredentialsResponse = Decoded<typeof describeUserScramCredentialsResponse>;
-export type DescribeUserScramCredentialsResponseInput = Input<typeof describeUserScramCredentialsResponse>;

@@ -28,6 +28,4 @@ export const alterUserScramCredentialsResponse = response('AlterUserScramCredent
 }));
 
 export type AlterUserScramCredentialsRequest = Decoded<typeof alterUserScramCredentialsRequest>;
-export type AlterUserScramCredentialsRequestInput = Input<typeof alterUserScramCredentialsRequest>;
-export type AlterUserScramCredentialsResponse = Decoded<typeof alterUserScramCredentialsResponse>;
 export type AlterUserScramCredentialsResponseInput = Input<typeof alterUserScramCredentialsResponse>;

@@ -43,6 +43,4 @@ export const alterPartitionResponse = response('AlterPartition', 56, '2-3', '0+'
 }));
 
 export type AlterPartitionRequest = Decoded<typeof alterPartitionRequest>;
-export type AlterPartitionRequestInput = Input<typeof alterPartitionRequest>;
-export type AlterPartitionResponse = Decoded<typeof alterPartitionResponse>;
 export type AlterPartitionResponseInput = Input<typeof alterPartitionResponse>;

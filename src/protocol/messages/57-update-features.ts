@@ -32,6 +32,4 @@ export const updateFeaturesResponse = response('UpdateFeatures', 57, '0-2', '0+'
 }));
 
 export type UpdateFeaturesRequest = Decoded<typeof updateFeaturesRequest>;
-export type UpdateFeaturesRequestInput = Input<typeof updateFeaturesRequest>;
-export type UpdateFeaturesResponse = Decoded<typeof updateFeaturesResponse>;
 export type UpdateFeaturesResponseInput = Input<typeof updateFeaturesResponse>;

@@ -2,7 +2,7 @@
  * Envelope, key 58: version 0, flexible from 0 on.
  * A broker forwards a client's request to the controller, with the client's principal (KIP-590).
  */
-import { bytes, type Decoded, type Input, int16, request, response } from '../schema.ts';
+import { bytes, type Decoded, int16, request, response } from '../schema.ts';
 
 export const envelopeRequest = request('Envelope', 58, '0', '0+', () => ({
   requestData: bytes('0+'),
@@ -15,7 +15,4 @@ export const envelopeResponse = response('Envelope', 58, '0', '0+', () => ({
   errorCode: int16('0+'),
 }));
 
-export type EnvelopeRequest = Decoded<typeof envelopeRequest>;
-export type EnvelopeRequestInput = Input<typeof envelopeRequest>;
 export type EnvelopeResponse = Decoded<typeof envelopeResponse>;
-export type EnvelopeResponseInput = Input<typeof envelopeResponse>;

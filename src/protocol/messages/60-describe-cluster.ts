@@ -3,7 +3,7 @@
  * Lists the brokers or controllers, and names the active controller (KIP-700).
  * By version: 1 the type of endpoint (KIP-919); 2 fenced brokers (KIP-1073).
  */
-import { array, boolean, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const describeClusterRequest = request('DescribeCluster', 60, '0-2', '0+', () => ({
   includeClusterAuthorizedOperations: boolean('0+'),
@@ -29,6 +29,3 @@ export const describeClusterResponse = response('DescribeCluster', 60, '0-2', '0
 }));
 
 export type DescribeClusterRequest = Decoded<typeof describeClusterRequest>;
-export type DescribeClusterRequestInput = Input<typeof describeClusterRequest>;
-export type DescribeClusterResponse = Decoded<typeof describeClusterResponse>;
-export type DescribeClusterResponseInput = Input<typeof describeClusterResponse>;

@@ -2,7 +2,7 @@
  * DescribeProducers, key 61: version 0, flexible from 0 on.
  * Lists the active producers of partitions (KIP-664).
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const describeProducersRequest = request('DescribeProducers', 61, '0', '0+', () => ({
   topics: array('0+', {
@@ -31,7 +31,4 @@ export const describeProducersResponse = response('DescribeProducers', 61, '0', 
   }),
 }));
 
-export type DescribeProducersRequest = Decoded<typeof describeProducersRequest>;
-export type DescribeProducersRequestInput = Input<typeof describeProducersRequest>;
 export type DescribeProducersResponse = Decoded<typeof describeProducersResponse>;
-export type DescribeProducersResponseInput = Input<typeof describeProducersResponse>;

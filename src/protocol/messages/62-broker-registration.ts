@@ -47,6 +47,4 @@ export const brokerRegistrationResponse = response('BrokerRegistration', 62, '0-
 }));
 
 export type BrokerRegistrationRequest = Decoded<typeof brokerRegistrationRequest>;
-export type BrokerRegistrationRequestInput = Input<typeof brokerRegistrationRequest>;
-export type BrokerRegistrationResponse = Decoded<typeof brokerRegistrationResponse>;
 export type BrokerRegistrationResponseInput = Input<typeof brokerRegistrationResponse>;

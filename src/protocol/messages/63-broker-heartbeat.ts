@@ -24,6 +24,5 @@ export const brokerHeartbeatResponse = response('BrokerHeartbeat', 63, '0-2', '0
 }));
 
 export type BrokerHeartbeatRequest = Decoded<typeof brokerHeartbeatRequest>;
-export type BrokerHeartbeatRequestInput = Input<typeof brokerHeartbeatRequest>;
 export type BrokerHeartbeatResponse = Decoded<typeof brokerHeartbeatResponse>;
 export type BrokerHeartbeatResponseInput = Input<typeof brokerHeartbeatResponse>;

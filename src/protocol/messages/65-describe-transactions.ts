@@ -2,7 +2,7 @@
  * DescribeTransactions, key 65: version 0, flexible from 0 on.
  * Describes transactions by their ids (KIP-664).
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const describeTransactionsRequest = request('DescribeTransactions', 65, '0', '0+', () => ({
   transactionalIds: array('0+', string('0+')),
@@ -25,7 +25,4 @@ export const describeTransactionsResponse = response('DescribeTransactions', 65,
   }),
 }));
 
-export type DescribeTransactionsRequest = Decoded<typeof describeTransactionsRequest>;
-export type DescribeTransactionsRequestInput = Input<typeof describeTransactionsRequest>;
 export type DescribeTransactionsResponse = Decoded<typeof describeTransactionsResponse>;
-export type DescribeTransactionsResponseInput = Input<typeof describeTransactionsResponse>;

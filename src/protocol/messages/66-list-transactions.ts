@@ -3,7 +3,7 @@
  * Lists the transactions that a broker coordinates (KIP-664).
  * By version: 1 filter by duration (KIP-994); 2 filter by a pattern for the ids (KIP-1152).
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const listTransactionsRequest = request('ListTransactions', 66, '0-2', '0+', () => ({
   stateFilters: array('0+', string('0+')),
@@ -24,6 +24,3 @@ export const listTransactionsResponse = response('ListTransactions', 66, '0-2', 
 }));
 
 export type ListTransactionsRequest = Decoded<typeof listTransactionsRequest>;
-export type ListTransactionsRequestInput = Input<typeof listTransactionsRequest>;
-export type ListTransactionsResponse = Decoded<typeof listTransactionsResponse>;
-export type ListTransactionsResponseInput = Input<typeof listTransactionsResponse>;

@@ -17,6 +17,4 @@ export const allocateProducerIdsResponse = response('AllocateProducerIds', 67, '
 }));
 
 export type AllocateProducerIdsRequest = Decoded<typeof allocateProducerIdsRequest>;
-export type AllocateProducerIdsRequestInput = Input<typeof allocateProducerIdsRequest>;
-export type AllocateProducerIdsResponse = Decoded<typeof allocateProducerIdsResponse>;
 export type AllocateProducerIdsResponseInput = Input<typeof allocateProducerIdsResponse>;

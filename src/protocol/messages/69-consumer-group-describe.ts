@@ -61,6 +61,5 @@ export const consumerGroupDescribeResponse = response('ConsumerGroupDescribe', 6
 }));
 
 export type ConsumerGroupDescribeRequest = Decoded<typeof consumerGroupDescribeRequest>;
-export type ConsumerGroupDescribeRequestInput = Input<typeof consumerGroupDescribeRequest>;
 export type ConsumerGroupDescribeResponse = Decoded<typeof consumerGroupDescribeResponse>;
 export type ConsumerGroupDescribeResponseInput = Input<typeof consumerGroupDescribeResponse>;

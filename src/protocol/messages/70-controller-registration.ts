@@ -2,19 +2,7 @@
  * ControllerRegistration, key 70: version 0, flexible from 0 on.
  * A controller registers with the active controller (KIP-919).
  */
-import {
-  array,
-  boolean,
-  type Decoded,
-  type Input,
-  int16,
-  int32,
-  request,
-  response,
-  string,
-  uint16,
-  uuid,
-} from '../schema.ts';
+import { array, boolean, type Decoded, int16, int32, request, response, string, uint16, uuid } from '../schema.ts';
 
 export const controllerRegistrationRequest = request('ControllerRegistration', 70, '0', '0+', () => ({
   controllerId: int32('0+'),
@@ -40,6 +28,3 @@ export const controllerRegistrationResponse = response('ControllerRegistration',
 }));
 
 export type ControllerRegistrationRequest = Decoded<typeof controllerRegistrationRequest>;
-export type ControllerRegistrationRequestInput = Input<typeof controllerRegistrationRequest>;
-export type ControllerRegistrationResponse = Decoded<typeof controllerRegistrationResponse>;
-export type ControllerRegistrationResponseInput = Input<typeof controllerRegistrationResponse>;

@@ -2,19 +2,7 @@
  * GetTelemetrySubscriptions, key 71: version 0, flexible from 0 on.
  * Tells a client which metrics it should report (KIP-714).
  */
-import {
-  array,
-  boolean,
-  type Decoded,
-  type Input,
-  int8,
-  int16,
-  int32,
-  request,
-  response,
-  string,
-  uuid,
-} from '../schema.ts';
+import { array, boolean, type Input, int8, int16, int32, request, response, string, uuid } from '../schema.ts';
 
 export const getTelemetrySubscriptionsRequest = request('GetTelemetrySubscriptions', 71, '0', '0+', () => ({
   clientInstanceId: uuid('0+'),
@@ -32,7 +20,4 @@ export const getTelemetrySubscriptionsResponse = response('GetTelemetrySubscript
   requestedMetrics: array('0+', string('0+')),
 }));
 
-export type GetTelemetrySubscriptionsRequest = Decoded<typeof getTelemetrySubscriptionsRequest>;
-export type GetTelemetrySubscriptionsRequestInput = Input<typeof getTelemetrySubscriptionsRequest>;
-export type GetTelemetrySubscriptionsResponse = Decoded<typeof getTelemetrySubscriptionsResponse>;
 export type GetTelemetrySubscriptionsResponseInput = Input<typeof getTelemetrySubscriptionsResponse>;

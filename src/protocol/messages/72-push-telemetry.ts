@@ -2,7 +2,7 @@
  * PushTelemetry, key 72: version 0, flexible from 0 on.
  * A client reports metrics (KIP-714).
  */
-import { boolean, bytes, type Decoded, type Input, int8, int16, int32, request, response, uuid } from '../schema.ts';
+import { boolean, bytes, type Decoded, int8, int16, int32, request, response, uuid } from '../schema.ts';
 
 export const pushTelemetryRequest = request('PushTelemetry', 72, '0', '0+', () => ({
   clientInstanceId: uuid('0+'),
@@ -18,6 +18,3 @@ export const pushTelemetryResponse = response('PushTelemetry', 72, '0', '0+', ()
 }));
 
 export type PushTelemetryRequest = Decoded<typeof pushTelemetryRequest>;
-export type PushTelemetryRequestInput = Input<typeof pushTelemetryRequest>;
-export type PushTelemetryResponse = Decoded<typeof pushTelemetryResponse>;
-export type PushTelemetryResponseInput = Input<typeof pushTelemetryResponse>;

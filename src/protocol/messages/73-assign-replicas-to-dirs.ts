@@ -34,6 +34,4 @@ export const assignReplicasToDirsResponse = response('AssignReplicasToDirs', 73,
 }));
 
 export type AssignReplicasToDirsRequest = Decoded<typeof assignReplicasToDirsRequest>;
-export type AssignReplicasToDirsRequestInput = Input<typeof assignReplicasToDirsRequest>;
-export type AssignReplicasToDirsResponse = Decoded<typeof assignReplicasToDirsResponse>;
 export type AssignReplicasToDirsResponseInput = Input<typeof assignReplicasToDirsResponse>;

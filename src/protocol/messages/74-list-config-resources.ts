@@ -3,7 +3,7 @@
  * Lists the resources that have configs.
  * By version: 0 was ListClientMetricsResources (KIP-1000); 1 all types of resources (KIP-1142).
  */
-import { array, type Decoded, type Input, int8, int16, int32, request, response, string } from '../schema.ts';
+import { array, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const listConfigResourcesRequest = request('ListConfigResources', 74, '0-1', '0+', () => ({
   resourceTypes: array('1+', int8('0+')),
@@ -17,8 +17,3 @@ export const listConfigResourcesResponse = response('ListConfigResources', 74, '
     resourceType: int8('1+', { default: 16, ignorable: true }),
   }),
 }));
-
-export type ListConfigResourcesRequest = Decoded<typeof listConfigResourcesRequest>;
-export type ListConfigResourcesRequestInput = Input<typeof listConfigResourcesRequest>;
-export type ListConfigResourcesResponse = Decoded<typeof listConfigResourcesResponse>;
-export type ListConfigResourcesResponseInput = Input<typeof listConfigResourcesResponse>;

@@ -62,6 +62,5 @@ export const describeTopicPartitionsResponse = response('DescribeTopicPartitions
 }));
 
 export type DescribeTopicPartitionsRequest = Decoded<typeof describeTopicPartitionsRequest>;
-export type DescribeTopicPartitionsRequestInput = Input<typeof describeTopicPartitionsRequest>;
 export type DescribeTopicPartitionsResponse = Decoded<typeof describeTopicPartitionsResponse>;
 export type DescribeTopicPartitionsResponseInput = Input<typeof describeTopicPartitionsResponse>;

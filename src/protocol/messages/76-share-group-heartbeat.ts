@@ -34,6 +34,5 @@ export const shareGroupHeartbeatResponse = response('ShareGroupHeartbeat', 76, '
 }));
 
 export type ShareGroupHeartbeatRequest = Decoded<typeof shareGroupHeartbeatRequest>;
-export type ShareGroupHeartbeatRequestInput = Input<typeof shareGroupHeartbeatRequest>;
 export type ShareGroupHeartbeatResponse = Decoded<typeof shareGroupHeartbeatResponse>;
 export type ShareGroupHeartbeatResponseInput = Input<typeof shareGroupHeartbeatResponse>;

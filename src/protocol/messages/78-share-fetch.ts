@@ -85,4 +85,3 @@ export const shareFetchResponse = response('ShareFetch', 78, '1-2', '0+', () => 
 export type ShareFetchRequest = Decoded<typeof shareFetchRequest>;
 export type ShareFetchRequestInput = Input<typeof shareFetchRequest>;
 export type ShareFetchResponse = Decoded<typeof shareFetchResponse>;
-export type ShareFetchResponseInput = Input<typeof shareFetchResponse>;

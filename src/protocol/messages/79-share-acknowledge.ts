@@ -7,7 +7,6 @@ import {
   array,
   boolean,
   type Decoded,
-  type Input,
   int8,
   int16,
   int32,
@@ -63,6 +62,3 @@ export const shareAcknowledgeResponse = response('ShareAcknowledge', 79, '1-2', 
 }));
 
 export type ShareAcknowledgeRequest = Decoded<typeof shareAcknowledgeRequest>;
-export type ShareAcknowledgeRequestInput = Input<typeof shareAcknowledgeRequest>;
-export type ShareAcknowledgeResponse = Decoded<typeof shareAcknowledgeResponse>;
-export type ShareAcknowledgeResponseInput = Input<typeof shareAcknowledgeResponse>;

@@ -2,7 +2,7 @@
  * InitializeShareGroupState, key 83: version 0, flexible from 0 on.
  * Starts the state of a share partition (KIP-932). Only brokers send it.
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
+import { array, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
 
 export const initializeShareGroupStateRequest = request('InitializeShareGroupState', 83, '0', '0+', () => ({
   groupId: string('0+'),
@@ -26,8 +26,3 @@ export const initializeShareGroupStateResponse = response('InitializeShareGroupS
     }),
   }),
 }));
-
-export type InitializeShareGroupStateRequest = Decoded<typeof initializeShareGroupStateRequest>;
-export type InitializeShareGroupStateRequestInput = Input<typeof initializeShareGroupStateRequest>;
-export type InitializeShareGroupStateResponse = Decoded<typeof initializeShareGroupStateResponse>;
-export type InitializeShareGroupStateResponseInput = Input<typeof initializeShareGroupStateResponse>;

@@ -2,19 +2,7 @@
  * ReadShareGroupState, key 84: version 0, flexible from 0 on.
  * Reads the state of a share partition (KIP-932). Only brokers send it.
  */
-import {
-  array,
-  type Decoded,
-  type Input,
-  int8,
-  int16,
-  int32,
-  int64,
-  request,
-  response,
-  string,
-  uuid,
-} from '../schema.ts';
+import { array, int8, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
 
 export const readShareGroupStateRequest = request('ReadShareGroupState', 84, '0', '0+', () => ({
   groupId: string('0+'),
@@ -45,8 +33,3 @@ export const readShareGroupStateResponse = response('ReadShareGroupState', 84, '
     }),
   }),
 }));
-
-export type ReadShareGroupStateRequest = Decoded<typeof readShareGroupStateRequest>;
-export type ReadShareGroupStateRequestInput = Input<typeof readShareGroupStateRequest>;
-export type ReadShareGroupStateResponse = Decoded<typeof readShareGroupStateResponse>;
-export type ReadShareGroupStateResponseInput = Input<typeof readShareGroupStateResponse>;

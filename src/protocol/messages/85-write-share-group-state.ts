@@ -3,19 +3,7 @@
  * Writes the state of a share partition (KIP-932). Only brokers send it.
  * By version: 1 count of completed deliveries (KIP-1226).
  */
-import {
-  array,
-  type Decoded,
-  type Input,
-  int8,
-  int16,
-  int32,
-  int64,
-  request,
-  response,
-  string,
-  uuid,
-} from '../schema.ts';
+import { array, int8, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
 
 export const writeShareGroupStateRequest = request('WriteShareGroupState', 85, '0-1', '0+', () => ({
   groupId: string('0+'),
@@ -47,8 +35,3 @@ export const writeShareGroupStateResponse = response('WriteShareGroupState', 85,
     }),
   }),
 }));
-
-export type WriteShareGroupStateRequest = Decoded<typeof writeShareGroupStateRequest>;
-export type WriteShareGroupStateRequestInput = Input<typeof writeShareGroupStateRequest>;
-export type WriteShareGroupStateResponse = Decoded<typeof writeShareGroupStateResponse>;
-export type WriteShareGroupStateResponseInput = Input<typeof writeShareGroupStateResponse>;

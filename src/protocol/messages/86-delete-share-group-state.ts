@@ -2,7 +2,7 @@
  * DeleteShareGroupState, key 86: version 0, flexible from 0 on.
  * Deletes the state of a share partition (KIP-932). Only brokers send it.
  */
-import { array, type Decoded, type Input, int16, int32, request, response, string, uuid } from '../schema.ts';
+import { array, int16, int32, request, response, string, uuid } from '../schema.ts';
 
 export const deleteShareGroupStateRequest = request('DeleteShareGroupState', 86, '0', '0+', () => ({
   groupId: string('0+'),
@@ -24,8 +24,3 @@ export const deleteShareGroupStateResponse = response('DeleteShareGroupState', 8
     }),
   }),
 }));
-
-export type DeleteShareGroupStateRequest = Decoded<typeof deleteShareGroupStateRequest>;
-export type DeleteShareGroupStateRequestInput = Input<typeof deleteShareGroupStateRequest>;
-export type DeleteShareGroupStateResponse = Decoded<typeof deleteShareGroupStateResponse>;
-export type DeleteShareGroupStateResponseInput = Input<typeof deleteShareGroupStateResponse>;

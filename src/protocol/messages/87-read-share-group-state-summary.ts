@@ -3,7 +3,7 @@
  * Reads the start offset and epochs of a share partition, without its records (KIP-932). Only brokers send it.
  * By version: 1 count of completed deliveries (KIP-1226).
  */
-import { array, type Decoded, type Input, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
+import { array, int16, int32, int64, request, response, string, uuid } from '../schema.ts';
 
 export const readShareGroupStateSummaryRequest = request('ReadShareGroupStateSummary', 87, '0-1', '0+', () => ({
   groupId: string('0+'),
@@ -30,8 +30,3 @@ export const readShareGroupStateSummaryResponse = response('ReadShareGroupStateS
     }),
   }),
 }));
-
-export type ReadShareGroupStateSummaryRequest = Decoded<typeof readShareGroupStateSummaryRequest>;
-export type ReadShareGroupStateSummaryRequestInput = Input<typeof readShareGroupStateSummaryRequest>;
-export type ReadShareGroupStateSummaryResponse = Decoded<typeof readShareGroupStateSummaryResponse>;
-export type ReadShareGroupStateSummaryResponseInput = Input<typeof readShareGroupStateSummaryResponse>;

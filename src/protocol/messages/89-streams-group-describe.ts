@@ -135,6 +135,5 @@ export const streamsGroupDescribeResponse = response('StreamsGroupDescribe', 89,
 }));
 
 export type StreamsGroupDescribeRequest = Decoded<typeof streamsGroupDescribeRequest>;
-export type StreamsGroupDescribeRequestInput = Input<typeof streamsGroupDescribeRequest>;
 export type StreamsGroupDescribeResponse = Decoded<typeof streamsGroupDescribeResponse>;
 export type StreamsGroupDescribeResponseInput = Input<typeof streamsGroupDescribeResponse>;

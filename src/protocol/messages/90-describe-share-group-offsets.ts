@@ -41,6 +41,4 @@ export const describeShareGroupOffsetsResponse = response('DescribeShareGroupOff
 }));
 
 export type DescribeShareGroupOffsetsRequest = Decoded<typeof describeShareGroupOffsetsRequest>;
-export type DescribeShareGroupOffsetsRequestInput = Input<typeof describeShareGroupOffsetsRequest>;
-export type DescribeShareGroupOffsetsResponse = Decoded<typeof describeShareGroupOffsetsResponse>;
 export type DescribeShareGroupOffsetsResponseInput = Input<typeof describeShareGroupOffsetsResponse>;

@@ -31,6 +31,4 @@ export const alterShareGroupOffsetsResponse = response('AlterShareGroupOffsets',
 }));
 
 export type AlterShareGroupOffsetsRequest = Decoded<typeof alterShareGroupOffsetsRequest>;
-export type AlterShareGroupOffsetsRequestInput = Input<typeof alterShareGroupOffsetsRequest>;
-export type AlterShareGroupOffsetsResponse = Decoded<typeof alterShareGroupOffsetsResponse>;
 export type AlterShareGroupOffsetsResponseInput = Input<typeof alterShareGroupOffsetsResponse>;

@@ -54,12 +54,6 @@ export const streamsGroupTopologyDescriptionUpdateResponse = response(
 );
 
 export type StreamsGroupTopologyDescriptionUpdateRequest = Decoded<typeof streamsGroupTopologyDescriptionUpdateRequest>;
-export type StreamsGroupTopologyDescriptionUpdateRequestInput = Input<
-  typeof streamsGroupTopologyDescriptionUpdateRequest
->;
-export type StreamsGroupTopologyDescriptionUpdateResponse = Decoded<
-  typeof streamsGroupTopologyDescriptionUpdateResponse
->;
 export type StreamsGroupTopologyDescriptionUpdateResponseInput = Input<
   typeof streamsGroupTopologyDescriptionUpdateResponse
 >;

@@ -2,7 +2,7 @@
  * UnregisterController, key 94: version 0, flexible from 0 on.
  * Removes the registration of a controller that will not return.
  */
-import { type Decoded, type Input, int16, int32, request, response, string } from '../schema.ts';
+import { int16, int32, request, response, string } from '../schema.ts';
 
 export const unregisterControllerRequest = request('UnregisterController', 94, '0', '0+', () => ({
   controllerId: int32('0+'),
@@ -13,8 +13,3 @@ export const unregisterControllerResponse = response('UnregisterController', 94,
   errorCode: int16('0+'),
   errorMessage: string('0+', { nullable: '0+' }),
 }));
-
-export type UnregisterControllerRequest = Decoded<typeof unregisterControllerRequest>;
-export type UnregisterControllerRequestInput = Input<typeof unregisterControllerRequest>;
-export type UnregisterControllerResponse = Decoded<typeof unregisterControllerResponse>;
-export type UnregisterControllerResponseInput = Input<typeof unregisterControllerResponse>;

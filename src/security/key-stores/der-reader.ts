@@ -1,9 +1,8 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 
-export const INTEGER = 0x02;
-export const OBJECT_ID = 0x06;
+const INTEGER = 0x02;
+const OBJECT_ID = 0x06;
 export const SEQUENCE = 0x30;
-export const SET = 0x31;
 /** The tag `[0]` around other values. */
 export const TAGGED = 0xa0;
 

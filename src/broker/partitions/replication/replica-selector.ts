@@ -1,7 +1,7 @@
 import type { ReplicaState } from './replica-state.ts';
 
 /** A replica that could serve a consumer, as a `replica.selector.class` sees it (KIP-392). */
-export interface ReplicaView {
+interface ReplicaView {
   readonly id: number;
   readonly rack: string | null;
   readonly logEndOffset: number;

@@ -8,7 +8,7 @@ import { requestOfController } from '../controller-call.ts';
 
 const FIRST_VERSION_WITH_UPGRADE_TYPE = 1;
 
-export interface VersionRange {
+interface VersionRange {
   readonly min: number;
   readonly max: number;
 }

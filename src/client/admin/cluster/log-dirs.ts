@@ -13,7 +13,7 @@ import type { KafkaClient } from '../../client.ts';
 import type { CallOptions, Result, Results } from '../../types.ts';
 import { partitionsByTopic } from '../by-topic.ts';
 
-export interface ReplicaInfo {
+interface ReplicaInfo {
   readonly sizeBytes: number;
   readonly offsetLag: number;
   readonly isFuture: boolean;
@@ -82,7 +82,7 @@ function logDirDescription(dir: DescribeLogDirsResponse['results'][number]): Log
   return { logDir, error: errorOf(dir.errorCode), replicas, totalBytes, usableBytes, isCordoned };
 }
 
-export interface ReplicaInDirectory {
+interface ReplicaInDirectory {
   readonly topic: string;
   readonly partition: number;
   readonly brokerId: number;

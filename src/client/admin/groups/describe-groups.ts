@@ -140,7 +140,7 @@ function classicDescription(group: DescribeGroupsResponse['groups'][number], coo
 }
 
 /** The partitions that the leader of a classic group assigned to a member; none when the bytes are empty. */
-export function decodeAssignment(assignment: Buffer): TopicPartition[] {
+function decodeAssignment(assignment: Buffer): TopicPartition[] {
   if (assignment.length < 2) return [];
   const reader = new Reader(assignment);
   const version = Math.min(reader.int16(), consumerProtocolAssignment.versions.max);

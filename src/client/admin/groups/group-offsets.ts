@@ -16,7 +16,7 @@ export interface OffsetAndMetadata {
   readonly metadata: string;
 }
 
-export interface CommittedOffset extends TopicPartition {
+interface CommittedOffset extends TopicPartition {
   readonly committed: OffsetAndMetadata | null;
 }
 

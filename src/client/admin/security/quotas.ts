@@ -14,7 +14,7 @@ import type { CallOptions } from '../../types.ts';
 import { requestOfController } from '../controller-call.ts';
 
 /** Entity type (`user`, `client-id`, `ip`) -> name; null = the default entity. */
-export type QuotaEntity = ReadonlyMap<string, string | null>;
+type QuotaEntity = ReadonlyMap<string, string | null>;
 
 export interface QuotaFilterComponent {
   readonly entityType: string;

@@ -38,7 +38,7 @@ const FILE_VARIABLE = /^(KAFKA_\w+)(?<!TRUSTSTORE|_CONF)_FILE$/;
 const PLAIN_NAME_IMAGE = /(?:^|\/)(?:apache|confluentinc|wurstmeister|debezium)\//;
 const OVERRIDE = /--override[\s=]+("[^"]*"|'[^']*'|(?:"[^"]*"|'[^']*'|\S)+)/g;
 
-export function isBitnamiImage({ image }: ComposeService): boolean {
+function isBitnamiImage({ image }: ComposeService): boolean {
   return image.includes('bitnami');
 }
 

@@ -6,8 +6,8 @@ import { ClusterError } from '../../layout.ts';
 export const MAX_FILE_BYTES = 4 * 1024 * 1024;
 export const MAX_DEPTH = 200;
 export const MAX_VALUES = 500_000;
-export const MAX_CHARACTERS = 32_000_000;
-export const MAX_INCLUDED_FILES = 1000;
+const MAX_CHARACTERS = 32_000_000;
+const MAX_INCLUDED_FILES = 1000;
 
 /** An error or warning that Docker would give, or a part of the file that ottla cannot treat as Docker does. */
 export interface Problem {

@@ -37,7 +37,7 @@ const IMAGE_VARIABLE =
   /^(?:KAFKA|KARAPACE|SCHEMA_REGISTRY|CLUSTER|ADVERTISED|BROKER|NODE_ID|CREATE_TOPICS|EXTRA_ARGS)/i;
 
 /** The services that a service needs, also through `links`, `volumes_from` and a shared network. */
-export function dependenciesOf(service: YamlMap): string[] {
+function dependenciesOf(service: YamlMap): string[] {
   const linked = [...itemsOf(service['links']), ...itemsOf(service['volumes_from'])].map(textOf);
   const shared = ['network_mode', 'ipc', 'pid'].flatMap((key) => /^service:(.*)/.exec(textOf(service[key]))?.[1] ?? []);
   const names = linked.flatMap((link) => (link.startsWith('container:') ? [] : link.split(':', 1)));

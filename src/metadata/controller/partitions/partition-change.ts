@@ -23,7 +23,7 @@ import {
  * `preferred`: elects the first replica if it is in the ISR. `online`: elects any online replica of ISR or ELR.
  * `unclean`: like `online`, but if there is none, elects a replica that is not in sync.
  */
-export type Election = 'preferred' | 'online' | 'unclean';
+type Election = 'preferred' | 'online' | 'unclean';
 
 /** The requested state of a partition. Missing fields keep their current value. */
 export interface PartitionTarget {

@@ -8,18 +8,18 @@ export type Primitive = (typeof PRIMITIVES)[number];
 /** The attributes that Avro does not know; logical types are among them. */
 export type Properties = ReadonlyMap<string, Json>;
 
-export interface PrimitiveType {
+interface PrimitiveType {
   readonly kind: Primitive;
   readonly properties: Properties;
 }
 
-export interface ArrayType {
+interface ArrayType {
   readonly kind: 'array';
   items: AvroType;
   readonly properties: Properties;
 }
 
-export interface MapType {
+interface MapType {
   readonly kind: 'map';
   values: AvroType;
   readonly properties: Properties;
@@ -56,7 +56,7 @@ export interface EnumType extends Named {
   readonly default: string | undefined;
 }
 
-export interface FixedType extends Named {
+interface FixedType extends Named {
   readonly kind: 'fixed';
   readonly size: number;
 }

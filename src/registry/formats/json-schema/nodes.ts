@@ -16,7 +16,7 @@ export type SchemaNode = (
 ) &
   CommonAttributes;
 
-export interface CommonAttributes {
+interface CommonAttributes {
   readonly hasDefault?: boolean;
   /** Is true for bytes that Kafka Connect converted; their type in the schema does not matter. */
   readonly isConnectBytes?: boolean;
@@ -64,7 +64,7 @@ export interface ArrayNode {
   readonly limits: Limits;
 }
 
-export type Criterion = 'allOf' | 'anyOf' | 'oneOf';
+type Criterion = 'allOf' | 'anyOf' | 'oneOf';
 
 export interface CombinedNode {
   readonly kind: 'combined';

@@ -19,7 +19,7 @@ import type { AclsLine } from './options.ts';
 export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 
 /** The part of an ACL that belongs to a principal: the principal, its host, the operation and the permission. */
-export type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
+type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 /** A resource with its requested entries; an empty list means all entries. */
 export interface ResourceEntries {

@@ -1,5 +1,5 @@
 /** An option in the help of a tool. */
-export interface ShownOption {
+interface ShownOption {
   readonly word: string;
   readonly does: string;
   /** The name of its value; undefined when it takes none. */

@@ -29,7 +29,7 @@ export interface ClusterNotes {
 }
 
 /** The name of a user, with the compose file and the service that create it. */
-export interface UserOfFile {
+interface UserOfFile {
   readonly name: string;
   readonly path: string;
   readonly service: string;

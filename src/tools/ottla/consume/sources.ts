@@ -12,7 +12,7 @@ export interface ShownRecord extends ReadRecord {
 }
 
 /** A key or value as it is in the topic, and its schema. */
-export interface EncodedPart {
+interface EncodedPart {
   readonly bytes: Buffer;
   readonly schema: DecodedRecord;
 }

@@ -10,7 +10,7 @@ const PACKAGE = 'org.apache.kafka.tools.consumer.';
  * Creates the formatter for a Java class name; undefined when there is none. Formatters of internal topics are only loaded when
  * needed.
  */
-export async function makeFormatter(
+async function makeFormatter(
   className: string,
   properties: ReadonlyMap<string, string>,
   reportError: ReportError,

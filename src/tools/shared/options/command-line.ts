@@ -17,7 +17,7 @@ export interface Example {
 }
 
 /** The output of a tool when its parser refuses the command line. Kafka's tools differ here. */
-export type ParserErrorShape =
+type ParserErrorShape =
   /** the message, then the first line of a stack trace and an empty line */
   | 'message and trace'
   /** the message, then the usage table */

@@ -14,7 +14,7 @@ export interface SecurityOptions {
   readonly acls?: boolean;
 }
 
-export const USERS_VARIABLE = 'OTTLA_USERS';
+const USERS_VARIABLE = 'OTTLA_USERS';
 
 export function addSecurityOptions(command: Command): void {
   command

@@ -152,7 +152,7 @@ function printOption({ name, value }: ProtoOption): string {
   return `${printOptionName(name)} = ${printOptionValue(value)}`;
 }
 
-export function printOptionName(name: readonly OptionNamePart[]): string {
+function printOptionName(name: readonly OptionNamePart[]): string {
   return name.map((part) => (part.isExtension ? `(${part.name})` : part.name)).join('.');
 }
 
