@@ -23,8 +23,10 @@ const ours = () => readdirSync(folder).filter((name) => name.startsWith('ottla-'
 
 describe('ready', () => {
   test('waits for a broker that is starting, and for a topic', async () => {
-    const waiting = ottla('ottla', ['ready', '--wait', '30s', '--topic', 'orders'], { env });
-    const broker = await serve(['--topic', 'orders'], { env });
+    // Until this broker runs, the tool looks at localhost:9092, where the developer's own broker may have usual topics.
+    const topic = `awaited-${process.pid}`;
+    const waiting = ottla('ottla', ['ready', '--wait', '30s', '--topic', topic], { env });
+    const broker = await serve(['--topic', topic], { env });
     expect(await waiting).toEqual({ stdout: `ottla: ${broker.bootstrap} is ready\n`, stderr: '', code: 0 });
     const missing = await ottla('ottla', ['ready', '--topic', 'ordres'], { env });
     expect(missing).toMatchObject({ stdout: '', code: 1 });
