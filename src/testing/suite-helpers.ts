@@ -228,7 +228,7 @@ export class NetworkHelpers implements SuiteHelpers {
 
   readonly waitForRecords: SuiteHelpers['waitForRecords'] = async (topic, count = 1, options = {}) => {
     checkOptions('waitForRecords', options, ['timeoutMs']);
-    const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const timeoutMs = timeoutOf(options);
     let found: string | undefined;
     let hint = '';
     const describeResult = () =>
@@ -248,7 +248,7 @@ export class NetworkHelpers implements SuiteHelpers {
 
   readonly waitForGroup: SuiteHelpers['waitForGroup'] = async (groupId, expected = {}) => {
     checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
-    const { timeoutMs = DEFAULT_TIMEOUT_MS } = expected;
+    const timeoutMs = timeoutOf(expected);
     let found: string | undefined;
     const describeResult = () => `${found ?? `no broker answered about the group ${groupId}`} after ${timeoutMs} ms`;
     await this.#withClient((client) => {
@@ -279,4 +279,10 @@ function describe(topic: string, records: readonly StoredRecord[] | undefined): 
   const shown = records.slice(-SHOWN_RECORDS).map(({ value }) => JSON.stringify(value));
   const last = shown.length === 0 ? '' : `, the last ones ${shown.join(', ')},`;
   return `${topic} has ${records.length} records${last}`;
+}
+
+/** Throws KafkaError INVALID_REQUEST for a value that no wait would ever reach. Digits, as from a variable, count as a number. */
+function timeoutOf({ timeoutMs = DEFAULT_TIMEOUT_MS }: { readonly timeoutMs?: number }): number {
+  if (!Number.isNaN(Number(timeoutMs))) return Number(timeoutMs);
+  throw new KafkaError('INVALID_REQUEST', `timeoutMs must be a number of milliseconds, received ${timeoutMs}`);
 }

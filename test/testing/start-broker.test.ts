@@ -130,6 +130,17 @@ describe('records', () => {
 });
 
 describe('consumers', () => {
+  test('a wait refuses a timeoutMs that is no number, and takes digits from a variable', async () => {
+    const broker = await start({ topics: ['orders'] });
+    const waits = (timeoutMs: unknown) => [
+      () => broker.waitForRecords('orders', 1, { timeoutMs: timeoutMs as number }),
+      () => broker.waitForGroup('readers', { timeoutMs: timeoutMs as number }),
+    ];
+    for (const wait of ['1s', Number.NaN].flatMap(waits))
+      await expect(wait()).rejects.toThrow('timeoutMs must be a number');
+    for (const wait of waits('20')) await expect(wait()).rejects.toThrow('after 20 ms');
+  });
+
   test('waitForGroup waits for members and for committed offsets', async () => {
     const broker = await start({ topics: [{ name: 'orders', records: ['a', 'b'] }] });
     await expect(broker.waitForGroup('readers', { members: 1, timeoutMs: 20 })).rejects.toThrow(
