@@ -46,3 +46,8 @@ export async function withLags<G extends GroupFacts>(
 export function totalLag({ partitions }: Pick<GroupFacts, 'partitions'>): number {
   return partitions.reduce((sum, { lag = 0 }) => sum + lag, 0);
 }
+
+/** True when a partition without a commit has records, so that the lag may be higher than {@link totalLag}. */
+export function isLagPartial(partitions: readonly GroupPartitionFacts[]): boolean {
+  return partitions.some(({ committed, log }) => committed === null && log && log.endOffset > log.startOffset);
+}

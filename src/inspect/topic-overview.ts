@@ -8,7 +8,7 @@ import { allowedTo } from '../client/refusals/allowed.ts';
 import { succeeded } from '../client/results.ts';
 import { countRecords } from './backlog.ts';
 import { readListedGroups } from './groups.ts';
-import { type Logs, totalLag, withLags } from './lag.ts';
+import { isLagPartial, type Logs, totalLag, withLags } from './lag.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes } from './topics.ts';
 import { openTransactions, transactionalProducers } from './transactions.ts';
 
@@ -17,6 +17,8 @@ export interface TopicReader {
   readonly group: string;
   /** The number of unread records; null when the group has committed no offset. */
   readonly lag: number | null;
+  /** Set when `lag` leaves out a partition that has a member and records, but no commit. */
+  readonly isLagPartial?: true;
 }
 
 /** A topic in the output of `ottla topics`. */
@@ -71,7 +73,8 @@ async function readersOf(admin: KafkaClient, logs: Logs): Promise<Map<string, To
   for (const group of await withLags(admin, groups.flat(), logs)) {
     for (const [topic, partitions] of byTopic(group.partitions)) {
       const lag = partitions.some(({ committed }) => committed !== null) ? totalLag({ partitions }) : null;
-      getOrInsert(readers, topic, () => []).push({ group: group.groupId, lag });
+      const partial = lag !== null && isLagPartial(partitions) && { isLagPartial: true as const };
+      getOrInsert(readers, topic, () => []).push({ group: group.groupId, lag, ...partial });
     }
   }
   return readers;

@@ -4,10 +4,12 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { crashingMembers } from '../../src/doctor/rules/progress.ts';
 import type { TopicDefinition } from '../../src/index.ts';
+import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
+import { overviewTable } from '../../src/tools/ottla/topics/print.ts';
 import { brokers } from '../broker/harness.ts';
 import { barrier, findingOf, practice } from './harness.ts';
 
@@ -154,6 +156,25 @@ test('a group that has never committed', async () => {
   } finally {
     open();
   }
+});
+
+test('a group has not read everything while records wait in a partition without a commit', async () => {
+  const records = [0, 1].map((partition) => ({ value: 'a', partition }));
+  const { broker, client, doctor } = await scene({ name: 'orders', partitions: 2, records });
+  await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 1 }]);
+  const readers = async () => (await topicOverviews(client, ['orders'], false))[0]?.readBy;
+  const { eachMessage, reached, open } = barrier(0);
+  await consume(broker, 'invoices', 'orders', eachMessage);
+  try {
+    await reached;
+    expect((await doctor.examineGroup('invoices')).map(({ rule }) => rule)).not.toContain('group-at-the-end');
+    expect(await readers()).toEqual([{ group: 'invoices', lag: 0, isLagPartial: true }]);
+    expect(await overviewTable(await topicOverviews(client, [], false))).toContain('invoices (0 or more behind)');
+  } finally {
+    open();
+  }
+  await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
+  expect(await readers()).toEqual([{ group: 'invoices', lag: 0 }]);
 });
 
 test('an application that crashed until it was mended', async () => {

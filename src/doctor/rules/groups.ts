@@ -4,7 +4,7 @@ import { durationText } from '../../base/text/durations.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
-import { totalLag } from '../../inspect/lag.ts';
+import { isLagPartial, totalLag } from '../../inspect/lag.ts';
 import type { ExaminedGroup, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { commandLine, listed, nameText } from '../words.ts';
@@ -236,7 +236,7 @@ export function* atTheEnd(group: ExaminedGroup, { nowMs }: Facts): Generator<Fin
   const { groupId, members, partitions, newestRecordMs } = group;
   const known = partitions.filter(({ committed, log }) => committed !== null && log !== undefined);
   // A broker that does not answer may have more records.
-  const isAllKnown = partitions.every(({ log }) => log !== undefined);
+  const isAllKnown = partitions.every(({ log }) => log !== undefined) && !isLagPartial(partitions);
   if (members.length === 0 || group.state === 'NotReady' || known.length === 0 || !isAllKnown || totalLag(group) > 0)
     return;
   const last = newestRecordMs === undefined ? '' : ` The last record came ${durationText(nowMs - newestRecordMs)} ago.`;

@@ -2,7 +2,7 @@ import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import { topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
 import { type GroupFacts, type GroupPartitionFacts, readListedGroups } from '../../inspect/groups.ts';
-import { type Logs, totalLag } from '../../inspect/lag.ts';
+import { isLagPartial, type Logs, totalLag } from '../../inspect/lag.ts';
 import type { GroupSummary } from '../api.ts';
 import type { Rates } from '../rates.ts';
 
@@ -58,7 +58,7 @@ export function summaryOf(group: GroupFacts, logs: Logs, rates: Rates, nowMs: nu
     memberCount,
     topics: [...topicsOf(group)].sort(),
     lag: partitions.some(({ lag }) => lag !== undefined) ? totalLag(group) : null,
-    isLagPartial: partitions.some(({ committed, log }) => committed === null && (log?.endOffset ?? 0) > 0),
+    isLagPartial: isLagPartial(partitions),
     // Offsets of a group without members change only when somebody sets them.
     recordsPerSecond: memberCount === 0 ? 0 : rates.of(groupId, committedSum, nowMs),
   };

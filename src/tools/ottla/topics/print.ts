@@ -19,7 +19,8 @@ export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: To
   return parts.join(', ');
 }
 
-function readerText({ group, lag }: TopicReader): string {
+function readerText({ group, lag, isLagPartial }: TopicReader): string {
+  if (isLagPartial) return `${group} (${lag} or more behind)`;
   return lag === null || lag === 0 ? group : `${group} (${lag} behind)`;
 }
 
