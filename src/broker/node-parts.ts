@@ -178,7 +178,7 @@ function buildFeatures(
   return { transactions, autoTopics, shareState, groups, shareDelivery, stopCoordinators };
 }
 
-/** Unlocks the data dirs again when the metadata log cannot be opened. */
+/** Runs `open`. When that throws, closes the logs, so that their data dirs do not stay locked. */
 function closingOnFailure<T>(logManager: LogManager, open: () => T): T {
   try {
     return open();

@@ -1,4 +1,4 @@
-/** Implements the two interfaces for code outside the broker. No other file connects them with the parts of a node. */
+/** Implements `BrokerView` and `HttpGateway`, the interfaces for code outside the broker. No other file connects them with the parts of a node. */
 
 import type { StreamsGroup } from '../groups/streams/streams-group.ts';
 import type { BrokerView } from './broker-view.ts';

@@ -42,7 +42,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
 
 /** The folders of src/broker. Each may import itself and those before it. The files directly in src/broker come last. */
 const BROKER_LAYERS = [
-  ...tableOf('ARCHITECTURE.md', '| room | content |').map(([room = '']) => room.replaceAll('`', '')),
+  ...tableOf('ARCHITECTURE.md', '| folder of `broker` | content |').map(([room = '']) => room.replaceAll('`', '')),
   '',
 ];
 

@@ -26,7 +26,7 @@ export interface CleanableLog {
   readonly firstUncleanableOffset: number;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
   readonly doubtfulRanges: readonly DoubtfulRange[];
-  /** True while the segments still belong to the log, and no further transactions have become doubtful. */
+  /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
   isValid(): boolean;
   /** Completes a replacement that a disk error has interrupted. */
   finishSwap(): void;

@@ -48,7 +48,7 @@ export interface ScramUsers {
 
 /**
  * Returns a test that is true when a user's SCRAM credential is missing or was made from another password. Without a
- * mechanism, it tests all. It computes each credential only once, so a user must always come with the same password.
+ * mechanism, it tests all. The result is cached for each credential, so callers must pass one password for each user.
  */
 export function outdatedPasswordCheck(users: () => ScramUsers) {
   const matches = new WeakMap<object, boolean>();
@@ -70,7 +70,7 @@ export interface ScramOptions {
   readonly random: Random;
 }
 
-/** The state between the two tokens of a client. */
+/** The state between the first and the final message of a client. */
 interface Conversation {
   readonly user: string;
   readonly identity: Identity;

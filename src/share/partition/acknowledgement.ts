@@ -21,7 +21,7 @@ export interface Acknowledgement {
 const BATCH_NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
 const OFFSET_NOT_ACQUIRED = 'The offset cannot be acknowledged. The offset is not acquired.';
 
-/** True when the batches are sorted and have valid types. Only a request that announces it may renew. */
+/** True when the batches are sorted and have valid types. RENEW is valid only in a request that has set IsRenewAck. */
 export function areWellFormed(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): boolean {
   const maxType = isRenewAck ? AcknowledgeType.renew : AcknowledgeType.reject;
   return batches.every((batch, i) => {
