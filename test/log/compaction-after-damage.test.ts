@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/configs/topic-configs.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
@@ -87,6 +87,18 @@ describe.each([
     const { log, repair } = damagedAt(offset);
     compactTwice(log);
     expect(repair()).toBe(true);
+    compactTwice(log);
+    expect(keysOf(log)).toEqual(['a', 'b', 'c', 'filler']);
+  });
+
+  test('has no trace of it when the repair comes while the cleaner waits for the disk', () => {
+    const { log, repair } = damagedAt(offset);
+    compactTwice(log);
+    append(log, 'filler=1');
+    const flush = log.flush.bind(log);
+    const waiting = vi.spyOn(log, 'flush').mockImplementationOnce(() => repair() && flush());
+    manager.cleaner.cleanNow(log);
+    expect(waiting).toHaveBeenCalled();
     compactTwice(log);
     expect(keysOf(log)).toEqual(['a', 'b', 'c', 'filler']);
   });

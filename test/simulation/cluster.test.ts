@@ -50,6 +50,7 @@ describe('faults of network, disks, clocks and processes', () => {
     [4554, 'a power failure after a truncation and a roll'],
     [5716, 'a deposed leader beside a new one with a flipped bit'],
     [4826, 'a power failure after a repair that rewrote a segment'],
+    [9487, 'a repair while the cleaner waits for the disk'],
     [7071, 'a kill while compacted segments replace others'],
     [7869, 'a compaction after a restart, before a marker is replicated'],
     [8037, 'a new leader whose flipped bit is not found yet'],

@@ -171,9 +171,14 @@ export class LogCleaner {
   }
 
   *#compact({ log, range }: Candidate, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
+    const checkpoint = this.#checkpoints.get(log.topicPartition);
     yield* this.#moveRecoveryPoint(log, waitsForDisk);
+    const cleanable = log.cleanable();
+    // A repair or a truncation during that wait has made the range wrong. The next round finds the new one.
+    if (this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
+    if (range.endOffset > cleanable.firstUncleanableOffset) return;
     const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
-    const cleanedUpTo = yield* compact(log.cleanable(), range, maxMapBytes, waitsForDisk);
+    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk);
     // Nothing was compacted, and an immediate second attempt would have the same result.
     if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
     if (cleanedUpTo === undefined) return;
