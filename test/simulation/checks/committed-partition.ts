@@ -65,6 +65,8 @@ export class CommittedPartition {
   isShortLived = false;
   /** Damage that is not repaired yet. */
   damage: DamagedRecords | undefined;
+  /** Damage that the log start has passed. It is back when a restart loses that start, as it may in Kafka. */
+  #deletedDamage: DamagedRecords | undefined;
   /** True when the topic is or was compacted. Each replica may then have lost other old records. */
   isCompacted = false;
 
@@ -219,6 +221,11 @@ export class CommittedPartition {
   }
 
   #damageOf(log: PartitionLog): DamagedRecords | undefined {
+    const deleted = this.#deletedDamage;
+    if (this.damage === undefined && deleted?.directory === log.directory && log.logStartOffset < deleted.nextOffset) {
+      this.damage = deleted;
+      this.#deletedDamage = undefined;
+    }
     return this.damage?.directory === log.directory ? this.damage : undefined;
   }
 
@@ -240,6 +247,7 @@ export class CommittedPartition {
       throw error;
     }
     this.damage = undefined;
+    if (from >= damage.nextOffset) this.#deletedDamage = { ...damage, secretUntilMs: 0 };
     const problem = from < damage.nextOffset ? this.difference(log, from, damage.nextOffset, held) : undefined;
     if (problem !== undefined) throw new Error(`${log.topicPartition} in ${log.directory} was repaired and ${problem}`);
     return true;
