@@ -47,6 +47,7 @@ export class LogCore {
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
   readonly onRecoveryPointLowered: (() => void) | undefined;
+  readonly syncRecoveryPoint: (() => void) | undefined;
   readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
@@ -62,6 +63,7 @@ export class LogCore {
     this.config = options.config;
     this.metadata = metadata;
     this.onRecoveryPointLowered = options.onRecoveryPointLowered;
+    this.syncRecoveryPoint = options.syncRecoveryPoint;
     this.onRecordsReplaced = options.onRecordsReplaced;
     const active = loaded.segments.at(-1);
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);

@@ -177,6 +177,7 @@ export class LogManager {
       highWatermark: directory.found.highWatermarks.get(name) ?? 0,
       cleanedOffset: directory.found.cleanerOffsets.get(name) ?? 0,
       onRecoveryPointLowered: () => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory),
+      syncRecoveryPoint: () => this.#logs.get(name)?.home.checkpointRecoveryPoints(),
       onRecordsReplaced: (offset) => {
         const home = this.#logs.get(name)?.home;
         if (this.cleaner.rewind(name, offset)) home?.checkpointAll((log) => this.cleaner.checkpointOf(log));

@@ -135,6 +135,17 @@ test.each([1, 2, 3, 4, 5, 6])('a repair that rewrites a segment lasts through po
   expect(keysOf(open(disk))).toEqual(['a', 'b', 'gone', 'c']);
 });
 
+test('a repair that leaves a gap at the end of a segment lasts through a kill', () => {
+  const disk = newDisk();
+  append(open(disk), ...RECORDS);
+  manager.abandon();
+  disk.flipBit(FIRST_SEGMENT, disk.fileSizeBytes(FIRST_SEGMENT) - 2, 0);
+  const log = open(disk);
+  expect(log.damage.map((damage) => log.replaceDamaged(damage, []))).toEqual([true]);
+  manager.abandon();
+  expect(open(disk).damage).toEqual([]);
+});
+
 test('records that replace a truncated, compacted part are compacted, too', () => {
   const log = open(newDisk());
   append(log, 'a=1', 'b=1', 'c=1', 'd=1', 'e=1');

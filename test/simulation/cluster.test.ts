@@ -51,6 +51,8 @@ describe('faults of network, disks, clocks and processes', () => {
     [5716, 'a deposed leader beside a new one with a flipped bit'],
     [4826, 'a power failure after a repair that rewrote a segment'],
     [9487, 'a repair while the cleaner waits for the disk'],
+    [18324, 'damage below a log start that a restart has lost'],
+    [18886, 'a kill after a repair that left a gap at the end of a segment'],
     [7071, 'a kill while compacted segments replace others'],
     [7869, 'a compaction after a restart, before a marker is replicated'],
     [8037, 'a new leader whose flipped bit is not found yet'],

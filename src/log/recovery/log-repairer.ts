@@ -77,6 +77,7 @@ export class LogRepairer {
     });
     if (damage === undefined || segment === undefined || stretch === undefined) return false;
     checkBatches(batches, damage.firstOffset, Math.min(endOffset, damage.nextOffset));
+    const isAtEnd = stretch.endPosition === segment.sizeBytes;
     this.#core.guarded('repairing the log', () => {
       // A running compaction must stop: it may have copied the damage already, and would bring it back.
       this.#core.generation++;
@@ -87,7 +88,6 @@ export class LogRepairer {
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
       const rest = endOffset < damage.nextOffset ? endOffset : undefined;
       const sizeBytes = batches.reduce((sum, bytes) => sum + bytes.length, 0);
-      const isAtEnd = stretch.endPosition === segment.sizeBytes;
       if (isAtEnd || (rest === undefined && sizeBytes === damage.sizeBytes)) {
         segment.repair(stretch, batches);
         if (isAtEnd && rest !== undefined) noteLostEnd(segment, rest);
@@ -96,7 +96,18 @@ export class LogRepairer {
     });
     this.#core.reader.reset();
     this.#core.isChanged = true;
+    const last = batches.at(-1);
+    const filledEnd = last === undefined ? damage.firstOffset : batch.lastOffset(last, 0) + 1;
+    if (isAtEnd && filledEnd < Math.min(endOffset, damage.nextOffset)) this.#keepGap();
     return true;
+  }
+
+  // The other replica has compacted the end of the segment. Recovery takes a gap above the recovery point for lost records.
+  #keepGap(): void {
+    this.#core.guarded('repairing the log', () => {
+      this.#core.flusher.flush(this.#core.logEndOffset);
+      this.#core.syncRecoveryPoint?.();
+    });
   }
 
   // Writes a new file that replaces the old one, like a compaction.
