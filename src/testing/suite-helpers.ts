@@ -2,14 +2,14 @@ import { systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { KafkaClient } from '../client/index.ts';
 import { Producer } from '../client/producer/producer.ts';
+import { clearRecords } from '../control/clear.ts';
+import { type GroupExpectation, isExpected, readGroupStatus, statusText } from '../control/groups.ts';
+import { type RecordToWrite, recordToProduce, type StoredRecord } from '../control/records/records.ts';
+import { encodeRecords } from '../control/records/schemas.ts';
+import { TopicReader } from '../control/records/topic-reader.ts';
 import { type Access, clientProperties } from '../security/setup/client-settings.ts';
-import { clearRecords } from './clear.ts';
-import { type GroupExpectation, isExpected, readGroupStatus, statusText } from './group-expectation.ts';
 import { type ClearOptions, checkClear, checkOptions } from './options.ts';
-import { type RecordToWrite, recordToProduce, type StoredRecord } from './records.ts';
-import { encodeRecords } from './schemas.ts';
 import { type ClientOptions, clientOptionsOf } from './security-options.ts';
-import { TopicReader } from './topic-reader.ts';
 
 /** The time limit of a wait. */
 export interface WaitOptions {

@@ -1,5 +1,5 @@
+import type { RecordToWrite } from '../control/records/records.ts';
 import type { NodeOptions } from '../node/start-node.ts';
-import type { RecordToWrite } from './records.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
 /** A topic that exists when the broker or cluster is ready. */

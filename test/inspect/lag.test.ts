@@ -4,13 +4,13 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { allSucceeded } from '../../src/client/results.ts';
+import { readGroupStatus } from '../../src/control/groups.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { countRecords, LAG_LIMITS } from '../../src/inspect/backlog.ts';
 import { totalLag } from '../../src/inspect/lag.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../src/page/api.ts';
-import { readGroupStatus } from '../../src/testing/group-expectation.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
 import { until } from '../support/wait.ts';

@@ -1,10 +1,10 @@
-import { KafkaError } from '../base/kafka-error.ts';
-import { describeTopics } from '../client/admin/topics/describe-topics.ts';
-import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
-import { Fetcher } from '../client/consumer/fetcher.ts';
-import { allSucceeded } from '../client/results.ts';
-import { partitionName, type TopicPartition } from '../client/types.ts';
-import type { TopicDecoder } from '../registry/index.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
+import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
+import { Fetcher } from '../../client/consumer/fetcher.ts';
+import { allSucceeded } from '../../client/results.ts';
+import { partitionName, type TopicPartition } from '../../client/types.ts';
+import type { TopicDecoder } from '../../registry/index.ts';
 import { ReadRecord, type StoredRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
 

@@ -1,9 +1,9 @@
-import { KafkaError } from '../base/kafka-error.ts';
-import type { ProducerRecord } from '../client/producer/producer.ts';
-import type { RecordCursor } from '../records/record-cursor.ts';
-import type { TopicDecoder } from '../registry/index.ts';
-import { mayHaveSchema } from '../registry/serde/schema-marks.ts';
-import { unknownOption } from './options.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { ProducerRecord } from '../../client/producer/producer.ts';
+import type { RecordCursor } from '../../records/record-cursor.ts';
+import type { TopicDecoder } from '../../registry/index.ts';
+import { mayHaveSchema } from '../../registry/serde/schema-marks.ts';
+import { unknownOption } from '../../testing/options.ts';
 
 /** A key, value or header to write. An object is written as JSON. */
 export type Content = string | Uint8Array | object | null;

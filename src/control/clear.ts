@@ -11,7 +11,7 @@ import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';
 import { transactionalIds } from '../inspect/transactions.ts';
-import type { ClearOptions } from './options.ts';
+import type { ClearOptions } from '../testing/options.ts';
 
 const UP_TO_THE_END = -1;
 /** Errors that mean that there is nothing left to remove. */

@@ -1,14 +1,14 @@
-import { systemClock } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import { KafkaError } from '../base/kafka-error.ts';
-import type { TopicDecoder } from '../registry/index.ts';
+import { systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { TopicDecoder } from '../../registry/index.ts';
 import type { RecordToProduce } from './records.ts';
 
 type Settings = ReadonlyMap<string, string>;
 
 /** Loads the code for schemas, which most test suites do not need. The caller closes the decoder. */
 export async function openDecoder(properties: Settings): Promise<TopicDecoder> {
-  const registry = await import('../registry/index.ts');
+  const registry = await import('../../registry/index.ts');
   return new registry.TopicDecoder({ properties, environment: {} }, () => systemClock.monotonicMs());
 }
 
@@ -19,7 +19,7 @@ export async function encodeRecords(
   properties: Settings,
 ): Promise<readonly RecordToProduce[]> {
   if (!records.some(({ needsSchema }) => needsSchema)) return records;
-  const { TopicEncoder } = await import('../registry/index.ts');
+  const { TopicEncoder } = await import('../../registry/index.ts');
   const decoder = await openDecoder(properties);
   try {
     const encoder = await TopicEncoder.create(decoder, topic);
