@@ -1,7 +1,11 @@
 import { sleep } from '../base/clock.ts';
+import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
+import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
+import { reachableBrokers } from './faults/unavailable-nodes.ts';
 import { ClusterError, type NodeSpec } from './layout.ts';
 
 const START_TIMEOUT_MS = 60_000;
@@ -37,6 +41,16 @@ export async function waitUntilReady(
       throw new ClusterError(`not ready after ${START_TIMEOUT_MS} ms: node ${missing.join(', ')}\n${output}`);
     }
     await sleep(clock, POLL_MS);
+  }
+}
+
+/** Waits until every broker that can be reached knows the topics, and their leaders serve them. Throws ClusterError. */
+export async function waitForTopics(cluster: Cluster, client: KafkaClient, names: readonly string[]): Promise<void> {
+  try {
+    await waitUntilTopicsKnown(client, names, { brokerIds: reachableBrokers(cluster).map(({ id }) => id) });
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    throw new ClusterError(`the topics are not ready: ${error.message}`, { cause: error });
   }
 }
 

@@ -14,6 +14,7 @@ import { clientOfAll } from './cluster-client.ts';
 import { ClusterError, type NodeRole } from './layout.ts';
 import type { NodeState } from './processes/node-process.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
+import { waitForTopics } from './readiness.ts';
 import { userAccess } from './security/access.ts';
 
 /** A topic that exists when the cluster is ready. */
@@ -189,7 +190,7 @@ async function openOrCreate(
   return found;
 }
 
-/** Creates the topics that the cluster lacks. Throws ClusterError. */
+/** Creates the topics that the cluster lacks. Resolves when every broker knows them. Throws ClusterError. */
 export async function createMissingTopics(cluster: Cluster, topics: readonly (ClusterTopic | string)[]): Promise<void> {
   if (topics.length === 0) return;
   const definitions = topics.map((topic): ClusterTopic => (typeof topic === 'string' ? { name: topic } : topic));
@@ -208,6 +209,7 @@ export async function createMissingTopics(cluster: Cluster, topics: readonly (Cl
       if (!(result instanceof KafkaError) || result.errorName === 'TOPIC_ALREADY_EXISTS') continue;
       throw new ClusterError(`topic ${name} cannot be created: ${result.message}`, { cause: result });
     }
+    await waitForTopics(cluster, client, [...results.keys()]);
   } finally {
     client.close();
   }

@@ -1,5 +1,6 @@
 import { plural } from '../../base/text/counts.ts';
 import type { Cluster } from '../cluster.ts';
+import type { NodeSpec } from '../layout.ts';
 
 /**
  * Nodes that cannot take part now, each with the reason: a user paused them, or cut them off from the majority of the
@@ -19,6 +20,14 @@ export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'cut 
     else if (reached.length <= controllers.length / 2) unavailable.set(id, 'cut off');
   }
   return unavailable;
+}
+
+/** The brokers that run and can follow the metadata log. */
+export function reachableBrokers(cluster: Cluster): NodeSpec[] {
+  const unavailable = unavailableNodes(cluster);
+  return cluster.nodes.filter(
+    ({ id, port }) => port !== undefined && !unavailable.has(id) && cluster.process(id).state() === 'running',
+  );
 }
 
 /** Describes which nodes are paused or cut off, and the commands that bring them back; undefined when there are none. */

@@ -16,19 +16,12 @@ import { clientProperties } from '../../security/setup/client-settings.ts';
 import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { Cluster } from '../cluster.ts';
 import { clientOf } from '../cluster-client.ts';
-import { unavailableNodes } from '../faults/unavailable-nodes.ts';
+import { reachableBrokers } from '../faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from '../layout.ts';
 import { userAccess } from './access.ts';
 
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
-
-function reachableBrokers(cluster: Cluster): NodeSpec[] {
-  const unavailable = unavailableNodes(cluster);
-  return cluster.nodes.filter(
-    ({ id, port }) => port !== undefined && !unavailable.has(id) && cluster.process(id).state() === 'running',
-  );
-}
 
 /** The names of the users whose SCRAM credentials were changed or removed: PLAIN refuses exactly these. Throws ClusterError. */
 export async function usersWithOtherPassword(cluster: Cluster, users: readonly User[]): Promise<string[]> {

@@ -7,6 +7,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { clientOfAll } from '../../../cluster/cluster-client.ts';
 import type { WantedConfigs, WantedTopic } from '../../../cluster/compose/planning/topics.ts';
+import { waitForTopics } from '../../../cluster/readiness.ts';
 import { addressHere, type ProjectCluster } from './project.ts';
 
 export interface TopicResults {
@@ -33,7 +34,7 @@ export async function createMissingTopics(
     const client = await clientOfAll(server);
     const isHere = (wanted: WantedTopic | WantedConfigs): boolean => serverOf(wanted) === server;
     try {
-      await create(client, topics.filter(isHere), results);
+      await waitForTopics(server, client, await create(client, topics.filter(isHere), results));
       await setConfigs(client, configs.filter(isHere), results);
     } finally {
       client.close();
@@ -42,20 +43,24 @@ export async function createMissingTopics(
   return results;
 }
 
-async function create(client: KafkaClient, topics: readonly WantedTopic[], results: TopicResults): Promise<void> {
+/** Returns the names of the new topics. */
+async function create(client: KafkaClient, topics: readonly WantedTopic[], results: TopicResults): Promise<string[]> {
   const all = topics.map(({ name, partitions, replicationFactor, configs }) => ({
     name,
     numPartitions: partitions,
     replicationFactor,
     configs: new Map(Object.entries(configs)),
   }));
-  if (all.length === 0) return;
+  if (all.length === 0) return [];
+  const created: string[] = [];
   const unique = [...new Map(all.map((topic) => [topic.name, topic])).values()];
   for (const [name, result] of await createTopics(client, unique)) {
-    if (!(result instanceof KafkaError)) results.created.push(name);
+    if (!(result instanceof KafkaError)) created.push(name);
     else if (result.errorName !== 'TOPIC_ALREADY_EXISTS')
       results.problems.push(`topic ${name} could not be created: ${result.message}`);
   }
+  results.created.push(...created);
+  return created;
 }
 
 async function setConfigs(client: KafkaClient, wanted: readonly WantedConfigs[], results: TopicResults): Promise<void> {

@@ -1,0 +1,94 @@
+import type { KafkaError } from '../../../base/kafka-error.ts';
+import type { Connection } from '../../../network/connection.ts';
+import { errorOf, isRetriable, timeoutError } from '../../../network/errors.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
+import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
+import type { KafkaClient } from '../../client.ts';
+import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../metadata.ts';
+import type { CallOptions } from '../../types.ts';
+import { askEveryBroker } from '../every-broker.ts';
+import { OffsetSpec } from './offsets.ts';
+
+const POLL_MS = 10;
+
+export interface KnownTopicsOptions extends CallOptions {
+  /** The brokers to wait for. The default is every broker that is not fenced. */
+  readonly brokerIds?: readonly number[];
+}
+
+/** A topic that a broker does not know or serve. */
+interface Obstacle {
+  readonly topic: string;
+  readonly error: KafkaError;
+}
+
+/**
+ * Waits until every broker knows the topics and serves the partitions that it leads. The controller answers CreateTopics
+ * before the brokers have read the change. Partitions without a leader are not waited for.
+ *
+ * Rejects with REQUEST_TIMED_OUT, or with an error that waiting cannot end, such as TOPIC_AUTHORIZATION_FAILED.
+ */
+export async function waitUntilTopicsKnown(
+  client: KafkaClient,
+  names: readonly string[],
+  { brokerIds, timeoutMs = client.config.defaultApiTimeoutMs }: KnownTopicsOptions = {},
+): Promise<void> {
+  if (names.length === 0) return;
+  const { clock } = client.environment;
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const topics = [...new Set(names)];
+  const waitForBroker = async (node: number): Promise<void> => {
+    for (;;) {
+      const obstacle = await client.call({
+        name: 'waitUntilTopicsKnown',
+        node,
+        timeoutMs,
+        attempt: (connection, attemptMs) => findObstacle(connection, node, topics, attemptMs),
+      });
+      if (obstacle === undefined) return;
+      const { topic, error } = obstacle;
+      if (!isRetriable(error)) throw error;
+      if (clock.monotonicMs() >= deadlineMs)
+        throw timeoutError(`broker ${node} does not serve topic ${topic} after ${timeoutMs} ms`, error);
+      await client.sleep(POLL_MS);
+    }
+  };
+  await (brokerIds === undefined ? askEveryBroker(client, waitForBroker) : Promise.all(brokerIds.map(waitForBroker)));
+}
+
+async function findObstacle(
+  connection: Connection,
+  brokerId: number,
+  names: readonly string[],
+  timeoutMs: number,
+): Promise<Obstacle | undefined> {
+  const metadata = await connection.send(
+    metadataRequest,
+    metadataResponse,
+    (version) => ({
+      topics: names.map((name) => ({ name })),
+      ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
+    }),
+    { timeoutMs },
+  );
+  const topics = [];
+  for (const { name, errorCode, partitions } of metadata.topics) {
+    const error = errorOf(errorCode);
+    if (error !== undefined) return { topic: name ?? '', error };
+    const queries = partitions
+      .filter(({ leaderId }) => leaderId === brokerId)
+      .map(({ partitionIndex }) => ({ partitionIndex, timestamp: OffsetSpec.EARLIEST }));
+    if (queries.length > 0) topics.push({ name: name ?? '', partitions: queries });
+  }
+  if (topics.length === 0) return undefined;
+  // Apache Kafka names itself as the leader before it has opened the log.
+  const body = { replicaId: -1, topics, timeoutMs };
+  const offsets = await connection.send(listOffsetsRequest, listOffsetsResponse, body, { timeoutMs });
+  for (const { name, partitions } of offsets.topics) {
+    for (const { errorCode } of partitions) {
+      const error = errorOf(errorCode);
+      if (error !== undefined) return { topic: name, error };
+    }
+  }
+  return undefined;
+}
