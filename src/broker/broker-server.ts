@@ -2,7 +2,9 @@ import { resolve } from 'node:path';
 import { KafkaError } from '../base/kafka-error.ts';
 import { randomUuid } from '../base/random.ts';
 import type { Uuid } from '../base/uuid.ts';
+import { LOCAL_BROKER_PROPERTIES } from '../configs/config-tables.ts';
 import { disabledFeaturesAdvice } from '../configs/features.ts';
+import { defaultsWith } from '../configs/kindnesses.ts';
 import { Loggers } from '../configs/loggers.ts';
 import { DiskReserves } from '../log/directories/disk-reserve.ts';
 import { BrokerConfig } from '../metadata/configs/broker-config.ts';
@@ -87,9 +89,9 @@ export class BrokerServer {
    */
   static async start(options: BrokerServerOptions): Promise<BrokerServer> {
     const given = { ...systemEnvironment, ...options.environment };
-    const loggers = new Loggers(given.logger, given.logLevel);
+    const loggers = new Loggers(given.logger, given.logLevel, given.kindnesses.has('package-loggers'));
     const environment = { ...given, loggers, logger: loggers.of('node') };
-    const config = new BrokerConfig(options.properties);
+    const config = new BrokerConfig(options.properties, defaultsWith(given.kindnesses, LOCAL_BROKER_PROPERTIES));
     const node = nodeConfig(options.properties, config);
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;

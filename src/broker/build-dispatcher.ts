@@ -48,6 +48,8 @@ export function buildDispatcher(
       maxFetchWaitMs: context.maxFetchWaitMs,
     },
     autoTopics: parts.autoTopics,
+    kindnesses: context.kindnesses,
+    kindnessNotes: parts.kindnessNotes,
     groups: parts.groups.coordinator,
     share: { coordinator: parts.shareState.coordinator, delivery: parts.shareDelivery },
     transactions: parts.transactions,

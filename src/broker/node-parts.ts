@@ -19,6 +19,7 @@ import { Replication } from './partitions/replication/replication.ts';
 import { BrokerChannels } from './peers/broker-channel.ts';
 import { endOffsetsThrough } from './peers/end-offsets.ts';
 import { producerIdsFrom } from './peers/producer-ids.ts';
+import { KindnessNotes } from './requests/kindness-notes.ts';
 import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
 import { nodeAuthorizer } from './security/authorizer.ts';
 import type { NodeSecurity } from './security/node-security.ts';
@@ -147,7 +148,12 @@ function buildFeatures(
     handleFrame: (...request) => listeners.handleFrame(...request),
   });
   const coordinators = new CoordinatorHost({ clock, logger, replicaManager });
-  const producerIds = producerIdsFrom(channel, nodeId, () => lifecycle.brokerEpoch);
+  const producerIds = producerIdsFrom(
+    channel,
+    nodeId,
+    () => lifecycle.brokerEpoch,
+    context.kindnesses.has('first-producer-id'),
+  );
   const transactions = new Transactions(context, { coordinators, replicaManager, producerIds, brokers });
   const autoTopics = new AutoTopics({ clock, logger, config, image, purgatory, channel });
   const shareState = new ShareState(context, { coordinators, autoTopics, channel: brokers.open('share-state') });
@@ -175,7 +181,8 @@ function buildFeatures(
     coordinators.shutdown();
     brokers.close();
   };
-  return { transactions, autoTopics, shareState, groups, shareDelivery, stopCoordinators };
+  const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
+  return { transactions, autoTopics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
 }
 
 /** Runs `open`. When that throws, closes the logs, so that their data dirs do not stay locked. */

@@ -48,7 +48,10 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     ],
     connections: () => Array.from(listeners.connections(), ({ info }) => info),
     observeRequests: (observer) => listeners.observe(observer),
-    clientProblems: () => listeners.problems.all(),
+    clientProblems() {
+      parts.kindnessNotes.decideAll();
+      return listeners.problems.all();
+    },
     clientMetrics: () => telemetry.clients(),
     permissionsOf: (principal, address) =>
       authorizer?.isSuperUser(principal) === false ? authorizer.permissionsOf(principal, address) : undefined,

@@ -262,6 +262,7 @@ export class Cluster {
       ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(hasPage ? [] : ['--no-page']),
+      ...(this.#spec.isLikeKafka === true ? ['--like-kafka'] : []),
       // Outside of compose the launcher guards the protection itself, so its nodes need not refuse a weaker start.
       ...(fileSystem.exists(this.layout.composeNotesPath) ? this.consents : ['--no-users', '--no-acls', '--no-tls']),
     ];

@@ -92,6 +92,8 @@ export interface ClusterSpec {
   readonly overrides: Readonly<Record<string, string>>;
   /** False when the brokers serve no page; default true. */
   readonly hasPage?: boolean;
+  /** True when the nodes have none of ottla's kindnesses. */
+  readonly isLikeKafka?: boolean | undefined;
   /** Host names that browsers may use for the brokers, beside those of this machine. */
   readonly allowedHosts?: readonly string[];
   readonly security?: ClusterSecurity | undefined;

@@ -41,6 +41,12 @@ export interface LaunchOptions {
    * broker after 3 seconds (`broker.session.timeout.ms`).
    */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
+  /**
+   * True to answer as Apache Kafka does where ottla is friendlier, so that a program that passes here also passes there: the first
+   * request for a new topic fails, a new group waits 3 s, and more. `config` wins over it. The default is false, or what the
+   * cluster in `dataDir` had.
+   */
+  readonly likeKafka?: boolean;
   /** Topics to create before the cluster is ready; existing topics are not changed. */
   readonly topics?: readonly (ClusterTopic | string)[];
   /** The port of the first broker; the other brokers get the next ports. The default 0 takes any free ports. */
@@ -175,7 +181,7 @@ async function openOrCreate(
 ): Promise<Cluster> {
   const { brokers, controllers, replicationFactor, port = 0, config = {} } = options;
   const overrides = Object.fromEntries(Object.entries(config).map(([name, value]) => [name, String(value)]));
-  const plan = { port, overrides, security, replicationFactor };
+  const plan = { port, overrides, security, replicationFactor, isLikeKafka: options.likeKafka };
   const found = Cluster.find(dataDir, environment);
   if (found === undefined) return Cluster.create(dataDir, { ...plan, brokers, controllers }, environment);
   if (found.runningIds().length > 0) throw new ClusterError(`the cluster in ${dataDir} is running already`);

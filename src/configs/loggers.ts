@@ -26,11 +26,68 @@ const NAME_BY_PART = {
 
 export type LoggingPart = keyof typeof NAME_BY_PART;
 
-export const LOGGER_NAMES: readonly string[] = [
+/** Kafka has a logger for each class. The well-known ones are further names for the logger of their part. */
+const CLASSES_BY_PART: Readonly<Partial<Record<LoggingPart, readonly string[]>>> = {
+  node: [
+    'kafka.server.ControllerServer',
+    'kafka.server.KafkaRaftServer',
+    'org.apache.kafka.server.BrokerLifecycleManager',
+  ],
+  listeners: ['kafka.network.Processor', 'kafka.network.ConnectionQuotas', 'org.apache.kafka.common.network.Selector'],
+  requests: ['kafka.server.KafkaApis', 'kafka.server.ControllerApis', 'kafka.network.RequestChannel$'],
+  replicas: ['kafka.cluster.Partition', 'kafka.server.ReplicaFetcherManager', 'kafka.server.ReplicaFetcherThread'],
+  logs: [
+    'kafka.log.LogCleaner',
+    ...classesOf(
+      'logs',
+      'LogCleaner',
+      'LogCleaner$CleanerThread',
+      'Cleaner',
+      'LogManager',
+      'LogLoader',
+      'UnifiedLog',
+      'LocalLog',
+    ),
+  ],
+  raft: classesOf('raft', 'KafkaRaftClient', 'QuorumState', 'LeaderState'),
+  controller: classesOf('controller', 'QuorumController', 'ReplicationControlManager', 'ClusterControlManager'),
+  groups: classesOf(
+    'groups',
+    'GroupCoordinatorService',
+    'GroupCoordinatorShard',
+    'GroupMetadataManager',
+    'OffsetMetadataManager',
+  ),
+  shareState: classesOf('shareState', 'ShareCoordinatorService', 'ShareCoordinatorShard'),
+  transactions: classesOf(
+    'transactions',
+    'TransactionCoordinator',
+    'TransactionStateManager',
+    'TransactionMarkerChannelManager',
+  ),
+};
+
+function classesOf(part: LoggingPart, ...names: string[]): string[] {
+  return names.map((name) => `${NAME_BY_PART[part]}.${name}`);
+}
+
+const PART_NAME_BY_CLASS: ReadonlyMap<string, string> = new Map(
+  Object.entries(CLASSES_BY_PART).flatMap(([part, names]) =>
+    names.map((name) => [name, NAME_BY_PART[part as LoggingPart]]),
+  ),
+);
+
+/** The packages that Kafka's own log4j2.yaml does not name, so that they are no loggers there. */
+const OWN_PACKAGES: readonly string[] = (['logs', 'raft', 'groups', 'shareState', 'transactions'] as const).map(
+  (part) => NAME_BY_PART[part],
+);
+
+const LOGGER_NAMES: readonly string[] = [
   ROOT_LOGGER,
   'kafka',
   'org.apache.kafka',
   ...Object.values(NAME_BY_PART),
+  ...PART_NAME_BY_CLASS.keys(),
 ];
 
 /** Passes the lines of one part on, as far as its level allows. A name in a message cannot begin a new line. */
@@ -67,11 +124,15 @@ class PartLogger implements Logger {
 
 /** All loggers of a node. A logger without a level of its own has that of its parent: `a.b` of `a`, and `a` of the root. */
 export class Loggers {
+  /** The names that requests may use. */
+  readonly names: readonly string[];
   readonly #output: Logger;
   readonly #levels: Map<string, string>;
   readonly #loggers = new Map<string, PartLogger>();
 
-  constructor(output: Logger, rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG') {
+  /** @param hasPackages the kindness `package-loggers` */
+  constructor(output: Logger, rootLevel: string = output.debug === undefined ? 'INFO' : 'DEBUG', hasPackages = true) {
+    this.names = hasPackages ? LOGGER_NAMES : LOGGER_NAMES.filter((name) => !OWN_PACKAGES.includes(name));
     this.#output = output;
     this.#levels = new Map([[ROOT_LOGGER, rootLevel]]);
   }
@@ -81,14 +142,16 @@ export class Loggers {
     return getOrInsert(this.#loggers, name, () => new PartLogger(this.#output, this.levelOf(name)));
   }
 
-  levelOf(name: string): string {
+  levelOf(anyName: string): string {
+    const name = PART_NAME_BY_CLASS.get(anyName) ?? anyName;
     return (
       this.#levels.get(name) ?? this.levelOf(name.includes('.') ? name.slice(0, name.lastIndexOf('.')) : ROOT_LOGGER)
     );
   }
 
   /** Sets a level until the node stops. Null removes a logger's own level; the root must keep one. */
-  setLevel(name: string, level: string | null): void {
+  setLevel(anyName: string, level: string | null): void {
+    const name = PART_NAME_BY_CLASS.get(anyName) ?? anyName;
     if (level === null) this.#levels.delete(name);
     else this.#levels.set(name, level);
     for (const [other, logger] of this.#loggers) logger.setLevel(this.levelOf(other));

@@ -5,10 +5,18 @@ import type { CoordinatorRecord, TransactionProducer } from './types.ts';
 /** An upper limit for the bytes of a batch besides its records. */
 export const BATCH_OVERHEAD_BYTES = 64;
 const RECORD_OVERHEAD_BYTES = 32;
+const MIN_RECORD_OVERHEAD_BYTES = 7;
 
 /** An upper limit for the bytes of a record in a batch. */
 export function maxRecordBytes({ key, value }: CoordinatorRecord): number {
   return key.length + (value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
+}
+
+/** A lower limit for the bytes of an uncompressed batch with these records. */
+export function minBatchBytes(records: readonly CoordinatorRecord[]): number {
+  let bytes = 0;
+  for (const { key, value } of records) bytes += key.length + (value?.length ?? 0) + MIN_RECORD_OVERHEAD_BYTES;
+  return bytes;
 }
 
 /**

@@ -10,7 +10,7 @@ import { collectPendingOffsets, collectTransactions } from './collect-transactio
 import type { ClusterFacts, ExaminedGroup, Facts, InsideFacts } from './facts.ts';
 import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from './hidden.ts';
 import { GroupProgress } from './progress.ts';
-import { CLIENT_RULES, clientFindings } from './rules/clients.ts';
+import { CLIENT_RULES, clientFindings, kindnessFindings } from './rules/clients.ts';
 import * as clusterRules from './rules/cluster.ts';
 import * as groupRules from './rules/groups.ts';
 import { crashingMembers, membersThatDoNotFetch, slowGroups } from './rules/progress.ts';
@@ -141,7 +141,7 @@ export class Doctor {
       if (found.length > 0) untrue.add(healthy);
       return found;
     });
-    for (const finding of clientFindings(facts)) {
+    for (const finding of [...clientFindings(facts), ...kindnessFindings(facts)]) {
       findings.push(finding);
       untrue.add(CLIENT_RULES[finding.rule] ?? '');
     }

@@ -62,6 +62,10 @@ export interface GroupCoordinatorConfig {
   readonly offsetsTopicNumPartitions: number;
   /** message.max.bytes: the largest batch that `__consumer_offsets` accepts. */
   readonly messageMaxBytes: number;
+  /** True to store a commit in several batches when it does not fit into one (the kindness `large-commit`). */
+  readonly splitsLargeCommits: boolean;
+  /** True to give members of share groups their partitions sooner than Kafka does (the kindness `share-assignment`). */
+  readonly hurriesShareAssignments: boolean;
   /** group.share.initialize.retry.interval.ms: the time after which an unanswered initialisation is started again. */
   readonly shareInitializeRetryIntervalMs: number;
   readonly consumer: MembershipConfig;
@@ -76,7 +80,7 @@ export interface GroupCoordinatorConfig {
   readonly consumerRegexRefreshIntervalMs: number;
 }
 
-/** Kafka's defaults. */
+/** Kafka's defaults, with ottla's kindnesses. */
 export const defaultGroupCoordinatorConfig: GroupCoordinatorConfig = {
   groupMinSessionTimeoutMs: 6_000,
   groupMaxSessionTimeoutMs: 1_800_000,
@@ -88,6 +92,8 @@ export const defaultGroupCoordinatorConfig: GroupCoordinatorConfig = {
   offsetsCommitTimeoutMs: 5_000,
   offsetsTopicNumPartitions: 50,
   messageMaxBytes: 1_048_588,
+  splitsLargeCommits: true,
+  hurriesShareAssignments: true,
   shareInitializeRetryIntervalMs: 30_000,
   consumer: defaultMembershipConfig,
   share: { ...defaultMembershipConfig, maxSize: 200 },

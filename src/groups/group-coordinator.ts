@@ -1,8 +1,10 @@
 import { collector } from '../base/collector.ts';
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
+import type { KafkaError } from '../base/kafka-error.ts';
 import { oncePerKey } from '../base/once-per-key.ts';
 import type { Uuid } from '../base/uuid.ts';
+import { minBatchBytes } from '../coordinator/batch.ts';
 import { commitErrorCode, coordinatorError, coordinatorErrorCode } from '../coordinator/errors.ts';
 import { CoordinatorRuntime } from '../coordinator/runtime.ts';
 import type { Reply } from '../coordinator/types.ts';
@@ -174,10 +176,12 @@ export class GroupCoordinator {
     reply({ groups: describeEach(this.runtime, request.groupIds, describeConsumerGroup) });
   }
 
+  /** @param onParts called when the offsets were stored although they do not fit into one batch */
   commitOffsets(
     request: OffsetCommitRequest,
     context: GroupRequestContext,
     reply: Reply<OffsetCommitResponseInput>,
+    onParts?: () => void,
   ): void {
     const { apiVersion } = context;
     const usesIds = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
@@ -191,15 +195,19 @@ export class GroupCoordinator {
       return { topics: answers.topics };
     };
     this.runtime.onKey(request.groupId, reply, fail, (shard, answer) => {
-      const decision = commitOffsets(shard, { ...request, topics }, apiVersion);
-      shard.performInParts(decision.records, (error) => {
+      const { records, topics: results } = commitOffsets(shard, { ...request, topics }, apiVersion);
+      const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
+      const done = (error?: KafkaError): void => {
         if (error !== undefined) {
-          answer(fail(commitErrorCode(error)));
+          answer(fail(splitsLargeCommits ? commitErrorCode(error) : coordinatorErrorCode(error)));
           return;
         }
-        for (const { name, topicId, partitions } of decision.topics) answers.add(name, topicId, partitions);
+        if (splitsLargeCommits && minBatchBytes(records) > messageMaxBytes) onParts?.();
+        for (const { name, topicId, partitions } of results) answers.add(name, topicId, partitions);
         answer({ topics: answers.topics });
-      });
+      };
+      if (splitsLargeCommits) shard.performInParts(records, done);
+      else shard.perform({ records }, done);
     });
   }
 

@@ -6,6 +6,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
+import { defaultsWith, kindnessesOf } from '../configs/kindnesses.ts';
 import { Faults } from '../node/faults.ts';
 import { dataDirsOf } from '../node/security/prepare.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
@@ -60,6 +61,11 @@ export interface StartBrokerOptions extends SecurityOptions {
   readonly page?: boolean;
   /** True for a schema registry at {@link Broker.url}; the same as `page`. */
   readonly schemaRegistry?: boolean;
+  /**
+   * True to answer as Apache Kafka does where ottla is friendlier, so that a program that passes here also passes there: the first
+   * request for a new topic fails, a new group waits 3 s, and more. `config` wins over it. The default is false.
+   */
+  readonly likeKafka?: boolean;
   /** The receiver of the broker's log messages. By default there is none. */
   readonly logger?: Logger;
   /**
@@ -92,6 +98,7 @@ const OPTION_NAMES: readonly (keyof StartBrokerOptions)[] = [
   'schemaRegistry',
   'logger',
   'keepAlive',
+  'likeKafka',
   'onFatal',
 ];
 
@@ -161,6 +168,8 @@ function nodeOptions(options: StartBrokerOptions, properties: ReadonlyMap<string
   const { dataDir, noUsers = false, tls, acls, config = {}, keepAlive = false, logger = silentLogger } = options;
   const hasHttp = options.page === true || options.schemaRegistry === true;
   const command = (): string => commandName(process.env, process.cwd());
+  const kindnesses = kindnessesOf(options.likeKafka);
+  const hasShortFetch = !keepAlive && kindnesses.has('short-fetch');
   const namesListeners = 'listeners' in config;
   const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
   return {
@@ -174,7 +183,7 @@ function nodeOptions(options: StartBrokerOptions, properties: ReadonlyMap<string
     },
     http: hasHttp ? { isForEverybody: true, allowedHosts: [], command } : undefined,
     isInBackground: !keepAlive,
-    environment: keepAlive ? { logger } : { logger, maxFetchWaitMs: MAX_FETCH_WAIT_MS },
+    environment: { logger, kindnesses, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
     onFatal: options.onFatal ?? ((error) => warnProcess(`the broker cannot go on: ${messageOf(error)}`)),
   };
 }
@@ -193,7 +202,7 @@ function isInTestRunner(): boolean {
 /** An error text for the first option with a value of a wrong type; undefined when there is none. */
 function wrongType(options: StartBrokerOptions): string | undefined {
   const { dataDir, logger } = options;
-  for (const name of ['ephemeral', 'page', 'schemaRegistry', 'keepAlive'] as const) {
+  for (const name of ['ephemeral', 'page', 'schemaRegistry', 'likeKafka', 'keepAlive'] as const) {
     const value: unknown = options[name];
     if (value === undefined || typeof value === 'boolean') continue;
     const advice = name === 'schemaRegistry' ? '; the registry answers at the port of the broker' : '';
@@ -316,6 +325,6 @@ function brokerProperties(options: StartBrokerOptions): Map<string, string> {
     for (const prefix of ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'])
       properties.set(`${prefix}.num.partitions`, '1');
   }
-  for (const [name, value] of Object.entries(config)) properties.set(name, String(value));
-  return properties;
+  const own = Object.entries(config).map(([name, value]) => [name, String(value)] as const);
+  return new Map([...defaultsWith(kindnessesOf(options.likeKafka), properties), ...own]);
 }

@@ -34,6 +34,7 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
   'noUsers',
   'tls',
   'acls',
+  'likeKafka',
 ];
 
 /**
@@ -46,6 +47,9 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
 export async function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
   const wrong = reviewOptions('startCluster', options, OPTION_NAMES) ?? wrongNumber(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new ClusterError(wrong);
+  const { likeKafka = false } = options;
+  if (typeof likeKafka !== 'boolean')
+    throw new ClusterError(`likeKafka must be true or false, received ${JSON.stringify(likeKafka)}`);
   const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) }, choiceOf(options));
   const closeNodes = cluster.close.bind(cluster);
   // A client must also know the brokers that are down now.

@@ -1,6 +1,9 @@
 /** Goal: IncrementalAlterConfigs and AlterConfigs, checked by the broker and the controller, answer as in Kafka 4.4.0. */
+
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
+import { silentLogger } from '../../src/base/logger.ts';
+import { Loggers } from '../../src/configs/loggers.ts';
 import { type AlteredResource, checkAlteredResource } from '../../src/metadata/configs/alter-checks.ts';
 import { errorCodeOf } from '../../src/protocol/error-codes.ts';
 import { ControllerHarness, topic } from './harness.ts';
@@ -32,7 +35,13 @@ function harnessWithTopic(configs: Record<string, string> = {}): ControllerHarne
 
 /** Runs the checks of the broker, then those of the controller, and returns the error code and text. */
 function answer(harness: ControllerHarness, altered: ReturnType<typeof resource>, isLegacy = false) {
-  const context = { image: harness.image, config: harness.config, nodeId: 100, isLegacy };
+  const context = {
+    image: harness.image,
+    config: harness.config,
+    nodeId: 100,
+    isLegacy,
+    loggerNames: new Loggers(silentLogger).names,
+  };
   try {
     checkAlteredResource(altered satisfies AlteredResource, context);
   } catch (error) {

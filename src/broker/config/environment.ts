@@ -3,6 +3,7 @@ import { type Clock, systemClock } from '../../base/clock.ts';
 import { type Logger, silentLogger } from '../../base/logger.ts';
 import { type Random, systemRandom } from '../../base/random.ts';
 import { type FileSystem, nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { type Kindnesses, kindnessesOf } from '../../configs/kindnesses.ts';
 import { type Connector, tcpConnector } from '../../network/connector.ts';
 import { type ListenFunction, tcpListen } from '../listeners/tcp-server.ts';
 
@@ -18,6 +19,8 @@ export interface BrokerEnvironment {
   readonly listen: ListenFunction;
   /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */
   readonly maxFetchWaitMs: number;
+  /** The places where this node is friendlier than Apache Kafka. */
+  readonly kindnesses: Kindnesses;
   /** The current addresses of the controllers, if they have moved since the metadata log was written. */
   readonly controllerAddresses?: readonly { readonly id: number; readonly host: string; readonly port: number }[];
   /** Asks the system for the address of a host name. It prefers IPv4, as Java does. */
@@ -35,6 +38,7 @@ export const systemEnvironment: BrokerEnvironment = {
   connector: tcpConnector,
   listen: tcpListen,
   maxFetchWaitMs: Number.POSITIVE_INFINITY,
+  kindnesses: kindnessesOf(),
   addressOfHost(name, done) {
     void import('node:dns').then(({ lookup }) =>
       lookup(name, { verbatim: false }, (error, address) => done(error === null ? address : undefined)),

@@ -1,4 +1,5 @@
 import { IN_MEMORY_DESCRIPTION_PLUGIN, taskAssignorName } from '../../configs/group-configs.ts';
+import type { Kindnesses } from '../../configs/kindnesses.ts';
 import { assignorNames } from '../../groups/consumer/assignors/assignor.ts';
 import type { ModernGroupType } from '../../groups/group.ts';
 import {
@@ -16,7 +17,7 @@ import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 const MINUTE_MS = 60_000;
 
 /** Reads the configs of the group coordinator. */
-export function groupCoordinatorConfig(config: BrokerConfig): GroupCoordinatorConfig {
+export function groupCoordinatorConfig(config: BrokerConfig, kindnesses: Kindnesses): GroupCoordinatorConfig {
   validateShareAssignors(config.list('group.share.assignors'));
   return {
     groupMinSessionTimeoutMs: config.number('group.min.session.timeout.ms'),
@@ -31,11 +32,13 @@ export function groupCoordinatorConfig(config: BrokerConfig): GroupCoordinatorCo
     get messageMaxBytes() {
       return config.number('message.max.bytes');
     },
+    splitsLargeCommits: kindnesses.has('large-commit'),
+    hurriesShareAssignments: kindnesses.has('share-assignment'),
     shareInitializeRetryIntervalMs: config.number('group.share.initialize.retry.interval.ms'),
     consumer: membershipConfig(config, 'consumer'),
     share: membershipConfig(config, 'share'),
     streams: membershipConfig(config, 'streams'),
-    streamsTasks: streamsTaskConfig(config),
+    streamsTasks: streamsTaskConfig(config, kindnesses),
     consumerAssignors: assignorNames(config.list('group.consumer.assignors')),
     consumerMigrationPolicy:
       MIGRATION_POLICIES.get(config.string('group.consumer.migration.policy').toLowerCase()) ??
@@ -65,7 +68,7 @@ function membershipConfig(config: BrokerConfig, type: ModernGroupType): Membersh
 }
 
 /** Throws RangeError for a class that does not come with Kafka, because this broker cannot load Java code. */
-function streamsTaskConfig(config: BrokerConfig): StreamsTaskConfig {
+function streamsTaskConfig(config: BrokerConfig, kindnesses: Kindnesses): StreamsTaskConfig {
   const assignor = config.list('group.streams.assignors').find((entry) => taskAssignorName(entry) !== STICKY_ASSIGNOR);
   if (assignor !== undefined) {
     throw new RangeError(`group.streams.assignors can name ${STICKY_ASSIGNOR}, received ${JSON.stringify(assignor)}`);
@@ -76,7 +79,7 @@ function streamsTaskConfig(config: BrokerConfig): StreamsTaskConfig {
     throw new RangeError(`group.streams.topology.description.plugin.class ${rule}, received ${JSON.stringify(plugin)}`);
   }
   return {
-    initialRebalanceDelayMs: streamsInitialDelayMs(config),
+    initialRebalanceDelayMs: streamsInitialDelayMs(config, kindnesses),
     standbyReplicas: config.number('group.streams.num.standby.replicas'),
     rackAwareTags: config.list('group.streams.rack.aware.assignment.tags'),
     taskOffsetIntervalMs: config.number('group.streams.task.offset.interval.ms'),
@@ -88,8 +91,8 @@ function streamsTaskConfig(config: BrokerConfig): StreamsTaskConfig {
 }
 
 // A broker that starts classic groups at once does the same for streams groups, unless their own delay is set.
-function streamsInitialDelayMs(config: BrokerConfig): number {
+function streamsInitialDelayMs(config: BrokerConfig, kindnesses: Kindnesses): number {
   const name = 'group.streams.initial.rebalance.delay.ms';
   const startsAtOnce = config.number('group.initial.rebalance.delay.ms') === 0 && !config.allProperties().has(name);
-  return startsAtOnce ? 0 : config.number(name);
+  return startsAtOnce && kindnesses.has('first-rebalance') ? 0 : config.number(name);
 }

@@ -21,7 +21,7 @@ export class Groups {
   readonly #metadata: ImageView;
 
   constructor(
-    { clock, random, loggers, config, loader }: NodeContext,
+    { clock, random, loggers, config, loader, kindnesses }: NodeContext,
     { coordinators, persister, endOffsets }: GroupsParts,
   ) {
     this.#metadata = new ImageView(loader);
@@ -31,7 +31,7 @@ export class Groups {
       logger: loggers.of('groups'),
       persister,
       endOffsets,
-      config: groupCoordinatorConfig(config),
+      config: groupCoordinatorConfig(config, kindnesses),
       metadata: this.#metadata,
       append: coordinators.appenderTo(OFFSETS_TOPIC),
     });

@@ -4,8 +4,8 @@
  * of topics. v8-10: authorized operations of the cluster. v10: topic ids in the response. v12: topic ids in the
  * request.
  *
- * The response waits until missing topics are created. Kafka responds UNKNOWN_TOPIC_OR_PARTITION at once; clients then
- * wait longer than the creation takes, or give up.
+ * The response waits until missing topics are created (the kindness `new-topic`). Kafka responds UNKNOWN_TOPIC_OR_PARTITION
+ * at once; clients then wait longer than the creation takes, or give up.
  *
  * In KRaft every broker forwards requests to the controller, so controllerId is any live broker.
  */
@@ -70,8 +70,20 @@ export const metadata = defineHandler({
     };
     const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
-    if (toCreate.length === 0) answer();
-    else services.autoTopics.create(toCreate, context.link, answer);
+    const { autoTopics, image, kindnesses, kindnessNotes } = services;
+    if (toCreate.length === 0) {
+      kindnessNotes.askedFor(request.topics ?? []);
+      answer();
+    } else if (kindnesses.has('new-topic')) {
+      autoTopics.create(toCreate, context.link, () => {
+        const created = toCreate.filter((name) => image.topic(name) !== undefined);
+        kindnessNotes.createdTopics(context, created);
+        answer();
+      });
+    } else {
+      answer();
+      autoTopics.createMissing(toCreate);
+    }
   },
   errorResponse: (error, request, context) => ({
     errorCode: error.code,

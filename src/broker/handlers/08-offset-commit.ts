@@ -17,7 +17,9 @@ export const offsetCommit = defineHandler({
   needs: [onGroup('READ'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
     if (request.generationIdOrMemberEpoch < 0) context.connection.committedGroupId = request.groupId;
-    services.groups.commitOffsets(request, context, reply);
+    services.groups.commitOffsets(request, context, reply, () =>
+      services.kindnessNotes.committedInParts(context, request.groupId),
+    );
   },
   errorResponse: (error, request) => ({
     topics: request.topics.map(({ name, topicId, partitions }) => ({

@@ -1,7 +1,7 @@
 /**
  * FindCoordinator, key 10, versions 0-6: finds the broker that coordinates a group, a transactional id or a share
- * partition. The first request creates the coordinator's topic and waits for it. The error is COORDINATOR_NOT_AVAILABLE
- * while the key's partition has no leader.
+ * partition. The first request creates the coordinator's topic and waits for it (the kindness `new-coordinator`). The error
+ * is COORDINATOR_NOT_AVAILABLE while the key's partition has no leader.
  *
  * v1: key types (0 group, 1 transaction, 2 share). v4: several keys. v6: share coordinators (KIP-932); older versions
  * get INVALID_REQUEST.
@@ -54,8 +54,13 @@ export const findCoordinator = defineHandler({
     // Without its log, this broker would answer the client's next request with NOT_COORDINATOR.
     const respondAfterLogs = (): void =>
       services.replicaManager.afterLogsOf(topic, LOGS_WAIT_MS, context.link, respond);
-    if (services.image.topic(topic) === undefined) services.autoTopics.create([topic], context.link, respondAfterLogs);
-    else respondAfterLogs();
+    if (services.image.topic(topic) !== undefined) respondAfterLogs();
+    else if (services.kindnesses.has('new-coordinator'))
+      services.autoTopics.create([topic], context.link, respondAfterLogs);
+    else {
+      respond();
+      services.autoTopics.createMissing([topic]);
+    }
   },
   errorResponse(error, request, context) {
     const failed = { ...noCoordinator(error.code), errorMessage: errorInfo(error.code).message };

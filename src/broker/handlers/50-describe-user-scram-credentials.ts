@@ -1,6 +1,7 @@
 /** DescribeUserScramCredentials, key 50, version 0 (KIP-554): mechanisms and iterations; no users means all users. */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
   describeUserScramCredentialsRequest,
@@ -14,7 +15,11 @@ export const describeUserScramCredentials = defineHandler({
   response: describeUserScramCredentialsResponse,
   listeners: ['broker', 'controller'],
   needs: [onCluster('DESCRIBE')],
-  handle(services, request, _context, reply) {
+  handle(services, request, context, reply) {
+    // Kafka's controllers advertise this API, but ControllerApis has no case for it.
+    if (context.listener.type === 'controller' && !services.kindnesses.has('users-on-controllers')) {
+      throw new KafkaError('UNKNOWN_SERVER_ERROR');
+    }
     const known = new Map<string, { mechanism: number; iterations: number }[]>();
     for (const { name, mechanism, iterations } of services.image.security.scramCredentials()) {
       getOrInsert(known, name, () => []).push({ mechanism, iterations });

@@ -39,6 +39,7 @@ export function alterConfigs<R extends AlteredResource>(
 ): void {
   const { image, config } = services;
   const { checkKeyStores } = services.security;
+  const loggerNames = services.monitoring.loggers.names;
   // The broker that forwarded the request has already checked the broker id.
   const isForThisNode = context.listener.type === 'broker' && !context.isForwarded;
   const counts = new Map<string, number>();
@@ -55,7 +56,14 @@ export function alterConfigs<R extends AlteredResource>(
       }
       if (isForThisNode) admitOnBroker(context.access, resource, isLegacy);
       else admitOnController(context.access, resource, isLegacy);
-      checkAlteredResource(resource, { image, config, nodeId, isLegacy, ...(isOwn ? { checkKeyStores } : {}) });
+      checkAlteredResource(resource, {
+        image,
+        config,
+        nodeId,
+        isLegacy,
+        loggerNames,
+        ...(isOwn ? { checkKeyStores } : {}),
+      });
       if (!isLogger) continue;
       for (const { name, configOperation, value } of validateOnly ? [] : configs) {
         services.monitoring.loggers.setLevel(name, configOperation === OP_DELETE ? null : value);

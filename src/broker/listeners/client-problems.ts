@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { KindnessId } from '../../configs/kindnesses.ts';
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
@@ -18,6 +19,7 @@ export type ClientProblemKind =
   | 'fenced-member'
   | 'throttled'
   | 'starved'
+  | 'relies-on-kindness'
   | 'unreachable-address';
 
 /** A permission that a user lacks. */
@@ -37,6 +39,8 @@ export interface ProblemSubject {
   readonly isAddressLocal?: boolean;
   /** True when a healthy client could behave in the same way. */
   readonly isGuess?: boolean;
+  /** The kindness without which the client would have failed. */
+  readonly kindness?: KindnessId;
   /** The quota that holds the client back. */
   readonly quota?: Quota;
   /** The reason for which a TLS handshake failed. */

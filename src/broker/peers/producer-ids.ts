@@ -17,6 +17,7 @@ const ALLOCATION_TIMEOUT_MS = 5000;
 /** Hands out producer ids from blocks of the controller. Requests the next block when 90 % of a block are used. */
 export class ProducerIds {
   readonly #allocate: (reply: Callback<ProducerIdBlock>) => void;
+  readonly #waitsForBlock: boolean;
   #nextId = 0;
   #endId = 0;
   #prefetchAt = 0;
@@ -24,9 +25,13 @@ export class ProducerIds {
   #isAllocating = false;
   #waiting: Callback<number>[] = [];
 
-  /** @param allocate requests a block from the controller */
-  constructor(allocate: (reply: Callback<ProducerIdBlock>) => void) {
+  /**
+   * @param allocate requests a block from the controller
+   * @param waitsForBlock false to answer COORDINATOR_LOAD_IN_PROGRESS while there is no block, as Kafka's RPCProducerIdManager does
+   */
+  constructor(allocate: (reply: Callback<ProducerIdBlock>) => void, waitsForBlock: boolean) {
     this.#allocate = allocate;
+    this.#waitsForBlock = waitsForBlock;
   }
 
   next(reply: Callback<number>): void {
@@ -35,11 +40,8 @@ export class ProducerIds {
       reply(id);
       return;
     }
-    if (this.#waiting.length >= MAX_WAITING) {
-      reply(new KafkaError('COORDINATOR_LOAD_IN_PROGRESS'));
-      return;
-    }
-    this.#waiting.push(reply);
+    if (this.#waitsForBlock && this.#waiting.length < MAX_WAITING) this.#waiting.push(reply);
+    else reply(new KafkaError('COORDINATOR_LOAD_IN_PROGRESS'));
     this.#allocateBlock();
   }
 
@@ -75,7 +77,12 @@ export class ProducerIds {
 }
 
 /** Makes the producer ids of a broker, which asks the active controller for its blocks. */
-export function producerIdsFrom(channel: ControllerChannel, brokerId: number, brokerEpoch: () => number): ProducerIds {
+export function producerIdsFrom(
+  channel: ControllerChannel,
+  brokerId: number,
+  brokerEpoch: () => number,
+  waitsForBlock: boolean,
+): ProducerIds {
   return new ProducerIds((reply) => {
     channel.allocateProducerIds(
       { brokerId, brokerEpoch: brokerEpoch() },
@@ -85,5 +92,5 @@ export function producerIdsFrom(channel: ControllerChannel, brokerId: number, br
       },
       ALLOCATION_TIMEOUT_MS,
     );
-  });
+  }, waitsForBlock);
 }

@@ -16,6 +16,7 @@ import type { ShareDelivery } from '../share/share-delivery.ts';
 import type { Transactions } from '../transactions/transactions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
+import type { KindnessNotes } from './kindness-notes.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts';
 
@@ -27,7 +28,8 @@ export interface AdvertisedApi {
 }
 
 /** The parts of a broker that request handlers may use: first those that many need, then one group for each feature. */
-export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image'> {
+export interface BrokerServices
+  extends FromNode<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image' | 'kindnesses'> {
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
@@ -62,6 +64,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
   };
   readonly fetch: FromNode<'maxFetchWaitMs'> & { readonly sessions: FetchSessionCache };
   readonly autoTopics: AutoTopics;
+  readonly kindnessNotes: KindnessNotes;
   readonly groups: GroupCoordinator;
   readonly share: { readonly coordinator: ShareCoordinator; readonly delivery: ShareDelivery };
   readonly transactions: Transactions;

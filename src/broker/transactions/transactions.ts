@@ -11,6 +11,11 @@ import type { ProducerIds } from '../peers/producer-ids.ts';
 import { TransactionMarkers } from './transaction-markers.ts';
 import { TransactionVerifier } from './transaction-verifier.ts';
 
+/** Kafka's markers need a few milliseconds. Without the kindness, ottla's are late enough for a client to notice each time. */
+const MARKER_DELAY_MS = 20;
+
+type SendMarkers = TransactionMarkers['send'];
+
 /** The parts of the node that transactions use. */
 export interface TransactionsParts {
   readonly coordinators: CoordinatorHost;
@@ -26,7 +31,7 @@ export class Transactions {
   readonly verifier: TransactionVerifier;
   readonly producerIds: ProducerIds;
 
-  constructor({ nodeId, clock, loggers, config, image }: NodeContext, parts: TransactionsParts) {
+  constructor({ nodeId, clock, loggers, config, image, kindnesses }: NodeContext, parts: TransactionsParts) {
     const logger = loggers.of('transactions');
     const { coordinators, replicaManager, producerIds, brokers } = parts;
     this.producerIds = producerIds;
@@ -41,10 +46,19 @@ export class Transactions {
       coordinators,
       channel,
     });
+    const isInstant = kindnesses.has('instant-transactions');
+    const sendNow: SendMarkers = (marker, topics, report) => this.markers.send(marker, topics, report);
+    // The purgatory ends the wait when the broker stops.
+    const sendLater: SendMarkers = (...send) =>
+      replicaManager.purgatory.waitOrComplete(
+        { isReady: () => false, complete: () => sendNow(...send) },
+        [this],
+        MARKER_DELAY_MS,
+      );
     this.coordinator = new TransactionCoordinator({
       clock,
       logger,
-      config: transactionConfig(config),
+      config: transactionConfig(config, isInstant),
       commitTimeoutMs: requestTimeoutMs,
       append: coordinators.appenderTo(TRANSACTIONS_TOPIC),
       messageMaxBytes: () => config.number('message.max.bytes'),
@@ -54,7 +68,7 @@ export class Transactions {
       coordinatorEpoch: (partition) => replicaManager.getOrThrow(TRANSACTIONS_TOPIC, partition).leaderEpoch,
       partitionExists: (topic, partition) => replicaManager.exists(topic, partition),
       nextProducerId: (reply) => producerIds.next(reply),
-      sendMarkers: (marker, topics, report) => this.markers.send(marker, topics, report),
+      sendMarkers: isInstant ? sendNow : sendLater,
     });
     this.verifier = new TransactionVerifier({
       nodeId,
@@ -72,12 +86,12 @@ export class Transactions {
   }
 }
 
-function transactionConfig(config: BrokerConfig): TransactionConfig {
+function transactionConfig(config: BrokerConfig, waitsForMarkers: boolean): TransactionConfig {
   return {
     maxTimeoutMs: config.number('transaction.max.timeout.ms'),
     timeoutCheckIntervalMs: config.number('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
     idExpirationMs: config.number('transactional.id.expiration.ms'),
     expirationCheckIntervalMs: config.number('transaction.remove.expired.transaction.cleanup.interval.ms'),
-    maxMarkerWaitMs: config.number('add.partitions.to.txn.retry.backoff.max.ms'),
+    maxMarkerWaitMs: waitsForMarkers ? config.number('add.partitions.to.txn.retry.backoff.max.ms') : 0,
   };
 }

@@ -39,10 +39,21 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
   const { hasPage: hadPage = true } = spec;
   const { hasPage = hadPage } = plan;
   if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the page again' : 'no page any more'}`);
+  const { isLikeKafka = spec.isLikeKafka } = plan;
+  if ((isLikeKafka === true) !== (spec.isLikeKafka === true))
+    changes.push(`--like-kafka is ${isLikeKafka ? 'on' : 'off'}`);
   const nodes = await movedNodes(spec, plan.port);
   if (nodes !== spec.nodes) changes.push(`the brokers are on ${portsOf(nodes)} (before: ${portsOf(spec.nodes)})`);
   return {
-    spec: { ...spec, nodes, replicationFactor, overrides: Object.fromEntries(properties), hasPage, security },
+    spec: {
+      ...spec,
+      nodes,
+      replicationFactor,
+      overrides: Object.fromEntries(properties),
+      hasPage,
+      security,
+      isLikeKafka,
+    },
     changes,
   };
 }

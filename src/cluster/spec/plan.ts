@@ -18,6 +18,8 @@ export interface ClusterPlan {
   readonly overrides?: Readonly<Record<string, string>>;
   /** False when the brokers serve no page; default true. */
   readonly hasPage?: boolean;
+  /** True when the nodes have none of ottla's kindnesses. */
+  readonly isLikeKafka?: boolean | undefined;
   /** Parts that are not named stay as they are; a new cluster is open. */
   readonly security?: Partial<SecurityChoice>;
 }
@@ -77,8 +79,17 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
       makeNode(i + 1, isBroker ? ports.brokers[i] : undefined, ports.controllers[controllerIndex], random, true),
     );
   }
-  const { overrides = {}, hasPage = true } = plan;
-  return { version: 1, clusterId: randomUuid(random), nodes, replicationFactor, overrides, hasPage, security };
+  const { overrides = {}, hasPage = true, isLikeKafka } = plan;
+  return {
+    version: 1,
+    clusterId: randomUuid(random),
+    nodes,
+    replicationFactor,
+    overrides,
+    hasPage,
+    security,
+    isLikeKafka,
+  };
 }
 
 /** Describes a node; its roles follow from its ports. */

@@ -1,3 +1,4 @@
+import { defaultsWith, kindnessesOf } from '../../configs/kindnesses.ts';
 import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
 
 /** The names of the listeners, the same on every node. */
@@ -73,7 +74,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
       .map(({ name, securityProtocol }) => `${name}:${securityProtocol}`)
       .join(','),
     'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
-    ...QUICK,
+    ...Object.fromEntries(defaultsWith(kindnessesOf(spec.isLikeKafka), Object.entries(QUICK))),
     'log.dirs': dataDir,
     ...(node.rack === undefined ? {} : { 'broker.rack': node.rack }),
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',

@@ -42,6 +42,7 @@ export const CLIENT_RULES: Readonly<Record<string, string>> = {
   throttled: 'no quota slows a client down',
   starved: 'no batch is too large for the quota of a consumer',
   'fenced-member': 'each group.instance.id has one process',
+  'relies-on-kindness': 'no client is seen to rely on an answer that Apache Kafka does not give',
   'unreachable-address': 'clients can reach the addresses that they are told',
 };
 
@@ -51,7 +52,8 @@ export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside
   const grants = new Set<string>();
   for (const problem of problems) {
     const { kind, subject, sentence, clientId, firstMs, lastMs, count } = problem;
-    const { denied, quota } = subject;
+    const { denied, quota, kindness } = subject;
+    if (kindness !== undefined) continue;
     const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
     const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
     if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'unknown-topic', 'missing-login'].includes(kind)) continue;
@@ -83,6 +85,30 @@ export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside
             : quota === undefined
               ? (remedy?.command ?? null)
               : raiseQuotaCommand(terminal, quota),
+    };
+  }
+}
+
+/**
+ * Clients that would have failed on Apache Kafka. Nothing is wrong here, so these are notes. They do not expire, because a client
+ * creates its topic only once.
+ */
+export function* kindnessFindings({ nowMs, inside }: Facts): Generator<Finding> {
+  for (const { kind, subject, sentence, clientId, lastMs } of inside?.clientProblems() ?? []) {
+    const { topic, group, kindness } = subject;
+    if (kindness === undefined) continue;
+    const advice = "With --like-kafka (likeKafka: true in the library), ottla gives Kafka's answer.";
+    yield {
+      rule: kind,
+      severity: 'note',
+      about: {
+        ...(topic === undefined ? {} : { topic }),
+        ...(group === undefined ? {} : { group }),
+        ...(clientId === '' ? {} : { client: clientId }),
+      },
+      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}. ${advice}`,
+      evidence: [`kindness ${kindness}`, `${durationText(nowMs - lastMs)} ago`],
+      command: null,
     };
   }
 }

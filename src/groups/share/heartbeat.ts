@@ -187,7 +187,8 @@ function updateGroup(
     return update;
   }
   // Nobody reads new partitions yet, so they do not wait for the assignment interval.
-  if (!group.hasNewPartitions && assignmentDelayMs(ctx, group) > 0) return update;
+  const isUrgent = group.hasNewPartitions && ctx.config.hurriesShareAssignments;
+  if (!isUrgent && assignmentDelayMs(ctx, group) > 0) return update;
   const newTargets = assign(ctx, group, members, assignable, records);
   records.push(newTargetAssignmentEpochRecord(groupId, groupEpoch, ctx.clock.nowMs()));
   const text = `has a new target assignment for epoch ${groupEpoch} (${SIMPLE_ASSIGNOR})`;
@@ -262,6 +263,7 @@ function heartbeatIntervalMs(
   update: GroupUpdate,
   member: ShareGroupMember,
 ): number {
+  if (!ctx.config.hurriesShareAssignments) return settingsOf(ctx, group).heartbeatIntervalMs;
   const { uninitializedSinceMs, assignmentEpoch, groupEpoch } = update;
   let waitMs = Infinity;
   if (uninitializedSinceMs !== undefined) waitMs = Math.ceil(ctx.clock.monotonicMs() - uninitializedSinceMs);

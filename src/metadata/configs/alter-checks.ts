@@ -5,7 +5,7 @@
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
-import { LOG_LEVELS, LOGGER_NAMES, ROOT_LOGGER } from '../../configs/loggers.ts';
+import { LOG_LEVELS, ROOT_LOGGER } from '../../configs/loggers.ts';
 import { checkConfigNames, OP_APPEND, OP_DELETE, OP_SET, OP_SUBTRACT } from '../controller/config-changes.ts';
 import {
   type MetadataImage,
@@ -35,6 +35,8 @@ export interface AlterCheckContext {
   /** The id of this node, the only one that the request may name; undefined when another node has to check that. */
   readonly nodeId: number | undefined;
   readonly isLegacy: boolean;
+  /** The names of this node's loggers. */
+  readonly loggerNames: readonly string[];
   /** Checks the key stores of a change; set when the resource is this node, which alone can read its files. */
   readonly checkKeyStores?: (changed: BrokerConfig, names: readonly string[]) => void;
 }
@@ -57,7 +59,7 @@ export function checkAlteredResource(resource: AlteredResource, context: AlterCh
       return;
     case RESOURCE_BROKER_LOGGER:
       if (context.isLegacy) break;
-      checkLoggers(resource, context.nodeId);
+      checkLoggers(resource, context);
       return;
     default:
   }
@@ -107,7 +109,7 @@ function changedBrokerList(name: string, operation: number, current: string | un
   return changedList(current, definition.defaultValue, value, verb);
 }
 
-function checkLoggers({ resourceName, configs }: AlteredResource, nodeId: number | undefined): void {
+function checkLoggers({ resourceName, configs }: AlteredResource, { nodeId, loggerNames }: AlterCheckContext): void {
   checkNodeId(resourceName, undefined);
   if (Number(resourceName) !== nodeId) {
     throw invalidRequest(`Unexpected node id. Expected ${nodeId}, but received ${Number(resourceName)}`);
@@ -120,7 +122,7 @@ function checkLoggers({ resourceName, configs }: AlteredResource, nodeId: number
     if (configOperation !== OP_SET && configOperation !== OP_DELETE) {
       throw invalidRequest(`Unknown operation type ${configOperation} is not allowed for the BROKER_LOGGER resource`);
     }
-    if (!LOGGER_NAMES.includes(name)) throw new KafkaError('INVALID_CONFIG', `Logger ${name} does not exist!`);
+    if (!loggerNames.includes(name)) throw new KafkaError('INVALID_CONFIG', `Logger ${name} does not exist!`);
     if (configOperation === OP_DELETE && name === ROOT_LOGGER) {
       throw invalidRequest('Removing the log level of the root logger is not allowed');
     }

@@ -14,7 +14,7 @@ import {
   isDynamic,
   withoutListenerPrefix,
 } from '../../configs/config-tables.ts';
-import { LOGGER_NAMES, type Loggers } from '../../configs/loggers.ts';
+import type { Loggers } from '../../configs/loggers.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import {
   type BrokerConfig,
@@ -184,14 +184,16 @@ export function describeDefaultBrokerConfigs(
 
 /** The level of each logger. */
 export function describeLoggers(loggers: Loggers, names: ReadonlySet<string> | undefined): DescribedConfig[] {
-  return LOGGER_NAMES.filter((name) => names === undefined || names.has(name)).map((name) => ({
-    name,
-    value: loggers.levelOf(name),
-    readOnly: false,
-    configSource: SOURCE_LOGGER,
-    isSensitive: false,
-    synonyms: [],
-    configType: TYPE_UNKNOWN,
-    documentation: '',
-  }));
+  return loggers.names
+    .filter((name) => names === undefined || names.has(name))
+    .map((name) => ({
+      name,
+      value: loggers.levelOf(name),
+      readOnly: false,
+      configSource: SOURCE_LOGGER,
+      isSensitive: false,
+      synonyms: [],
+      configType: TYPE_UNKNOWN,
+      documentation: '',
+    }));
 }

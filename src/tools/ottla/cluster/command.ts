@@ -137,6 +137,8 @@ class ClusterProgram {
     start
       .option('--page', 'serve the page again after --no-page')
       .option('--no-page', 'serve no page, no schema registry and no metrics')
+      .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
+      .option('--no-like-kafka', 'end --like-kafka')
       .option('--detach', 'leave the cluster running in the background')
       .action((node: string | undefined, options: CommonOptions) =>
         this.#runVerb(options, (context, verbs) => {

@@ -27,6 +27,7 @@ interface StartOptions extends SecurityOptions {
   readonly rf?: number;
   readonly override: Record<string, string>;
   readonly page?: boolean;
+  readonly likeKafka?: boolean;
   readonly detach?: boolean;
 }
 
@@ -110,6 +111,7 @@ function planOf(options: StartOptions): ClusterPlan {
     ...(options.rf === undefined ? {} : { replicationFactor: options.rf }),
     ...(Object.keys(options.override).length === 0 ? {} : { overrides: options.override }),
     ...(options.page === undefined ? {} : { hasPage: options.page }),
+    isLikeKafka: options.likeKafka,
   };
 }
 

@@ -162,6 +162,8 @@ class ComposeProgram {
       .option('--remove-orphans', 'stop and remove services that are no longer in the file')
       .option('--no-users', 'start although the data had logins, and the file has none or fewer')
       .option('--no-acls', 'start although the data had ACLs, and the file has no authorizer')
+      .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
+      .option('--no-like-kafka', 'end --like-kafka')
       .addOption(new Option('--no-start').hideHelp())
       .action((services: string[], options: object) =>
         this.#runVerb(async (context) => (await import('./up.ts')).up(context, services, options)),

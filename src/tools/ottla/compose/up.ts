@@ -45,6 +45,8 @@ export interface UpOptions {
   /** False after `--no-users` and `--no-acls`. */
   readonly users?: boolean;
   readonly acls?: boolean;
+  /** Undefined to keep what the clusters had. */
+  readonly likeKafka?: boolean;
   /** True when it is an error that a named service is not run. */
   readonly mustRun?: boolean;
 }
@@ -205,12 +207,16 @@ async function startOne(
   isCancelled: () => boolean,
   usersOf: (found: ProjectCluster) => UserChanges | undefined,
 ): Promise<Started> {
-  const { former, spec } = planned;
+  const { former } = planned;
+  const spec = { ...planned.spec, isLikeKafka: (options.likeKafka ?? former?.spec.isLikeKafka) || undefined };
   const isNew = former === undefined || JSON.stringify(former.spec) !== JSON.stringify(spec);
   const running = former?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
     const [before, after] = [former?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));
-    return JSON.stringify([before, former?.spec.security]) !== JSON.stringify([after, spec.security]);
+    return (
+      JSON.stringify([before, former?.spec.security, former?.spec.isLikeKafka]) !==
+      JSON.stringify([after, spec.security, spec.isLikeKafka])
+    );
   };
   const restarting = options.forceRecreate === true ? running : running.filter(isChanged);
   if (former !== undefined && restarting.length > 0) {
@@ -228,7 +234,7 @@ async function startOne(
     const names = paused.map((id) => shellWord(former?.serviceNames.get(id) ?? '')).join(' ');
     throw new ClusterError(`paused services do not start; continue them with: ottla compose unpause ${names}`);
   }
-  const found = context.project.write(planned);
+  const found = context.project.write({ ...planned, spec });
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
   found.cluster.consents = (['users', 'acls'] as const).flatMap((name) =>

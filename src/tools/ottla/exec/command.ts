@@ -19,6 +19,7 @@ const EXAMPLES: readonly Example[] = [
 /** The options of `ottla exec`. */
 export interface ExecOptions extends SecurityOptions {
   readonly brokers: number;
+  readonly likeKafka?: boolean;
   readonly topic: readonly string[];
   readonly override: Readonly<Record<string, string>>;
 }
@@ -31,6 +32,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
     .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
+    .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
     .passThroughOptions();
   addSecurityOptions(program);
   const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');

@@ -13,6 +13,7 @@ import { addressVariables } from './variables.ts';
 
 export interface PrivateClusterOptions {
   readonly brokers: number;
+  readonly likeKafka?: boolean;
   /** The properties of every broker. */
   readonly override: Readonly<Record<string, string>>;
   readonly topics: readonly TopicSpec[];
@@ -32,7 +33,7 @@ export interface PrivateCluster {
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
 export async function startPrivateCluster(
-  { brokers, override, topics, security }: PrivateClusterOptions,
+  { brokers, likeKafka, override, topics, security }: PrivateClusterOptions,
   { clock, random, stderr }: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
@@ -41,7 +42,11 @@ export async function startPrivateCluster(
   const environment = { fileSystem: nodeFileSystem, clock, random, command, endsWithUs: true };
   const folder = await makeClusterFolder(environment);
   try {
-    const cluster = await Cluster.create(folder, { brokers, port: 0, overrides: override, security }, environment);
+    const cluster = await Cluster.create(
+      folder,
+      { brokers, port: 0, overrides: override, isLikeKafka: likeKafka, security },
+      environment,
+    );
     try {
       await cluster.start(isCancelled);
       await createMissingTopics(cluster, topics);

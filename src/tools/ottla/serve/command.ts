@@ -69,6 +69,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
         .default([])
         .argParser((text, previous: readonly number[]) => [...previous, wholeNumber(0, 65_535)(text)]),
     )
+    .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
     .option('--verbose', 'report clients, topics, rebalances and refused requests on stderr')
     .option('--exit-with-parent', 'stop when the process that started it ends for any reason')
     .option('--until-stdin-ends', 'stop when stdin ends')

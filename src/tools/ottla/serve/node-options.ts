@@ -5,6 +5,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
+import { kindnessesOf } from '../../../configs/kindnesses.ts';
 import { unknownPropertyWarning } from '../../../configs/unknown-property.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
@@ -52,6 +53,7 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
     environment: {
       logger: { ...logger, info: timed, debug: timed },
       logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
+      kindnesses: kindnessesOf(options.likeKafka),
       clock: io.clock,
       random: io.random,
       controllerAddresses: controllersAt ?? [],

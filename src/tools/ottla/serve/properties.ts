@@ -17,6 +17,7 @@ export interface ServeOptions extends SecurityOptions {
   readonly exitWithParent?: boolean;
   /** True to report clients, topics, rebalances and refused requests. */
   readonly verbose?: boolean;
+  readonly likeKafka?: boolean;
   readonly config?: string;
   readonly override: Readonly<Record<string, string>>;
   readonly topic: readonly string[];

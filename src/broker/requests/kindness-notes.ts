@@ -1,0 +1,78 @@
+import type { FromNode } from '../config/node-context.ts';
+import { type ClientProblems, quoted } from '../listeners/client-problems.ts';
+import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { RequestContext } from './request-context.ts';
+
+/** The newest Metadata version of kafkajs. Clients with older versions (aiokafka, kafka-python) ask again for an unknown topic. */
+const KAFKAJS_METADATA_VERSION = 6;
+/** The default client ids of libraries that ask again, and that may not tell their name. */
+const RETRYING_CLIENT_ID = /^(?:sarama|aiokafka|kafka-python)/;
+const MAX_UNDECIDED = 100;
+
+type Client = Pick<RequestContext, 'connection' | 'clientId'>;
+
+export interface KindnessNotesOptions extends FromNode<'image'> {
+  readonly problems: ClientProblems;
+  readonly replicaManager: Pick<ReplicaManager, 'get'>;
+}
+
+/**
+ * Notes for the doctor the clients that would have failed on Apache Kafka. Most clients repeat a request after Kafka's first error;
+ * they are not noted.
+ */
+export class KindnessNotes {
+  readonly #options: KindnessNotesOptions;
+  /** The kafkajs clients that have just created a topic, by topic. A producer of kafkajs asks again, but a consumer throws. */
+  readonly #undecided = new Map<string, Client>();
+
+  constructor(options: KindnessNotesOptions) {
+    this.#options = options;
+  }
+
+  /** Called when the response to Metadata has topics that the request has created. */
+  createdTopics({ connection, clientId, apiVersion }: RequestContext, topics: readonly string[]): void {
+    // The libraries that tell their name ask again: Java's, librdkafka, franz-go, ottla's own.
+    const isRetrying = connection.clientSoftwareName !== 'unknown' || RETRYING_CLIENT_ID.test(clientId);
+    if (isRetrying || apiVersion < KAFKAJS_METADATA_VERSION) return;
+    for (const topic of topics) {
+      if (apiVersion > KAFKAJS_METADATA_VERSION) this.#noteNewTopic({ connection, clientId }, topic);
+      else if (this.#undecided.size < MAX_UNDECIDED) this.#undecided.set(topic, { connection, clientId });
+    }
+  }
+
+  /** Called for a Metadata request that creates nothing. A producer would have written to its new topic before that. */
+  askedFor(topics: readonly { readonly name: string | null }[]): void {
+    if (this.#undecided.size === 0) return;
+    for (const { name } of topics) this.#decide(name ?? '');
+  }
+
+  /** Called before the notes are read. */
+  decideAll(): void {
+    for (const topic of this.#undecided.keys()) this.#decide(topic);
+  }
+
+  committedInParts({ connection, clientId }: Client, group: string): void {
+    const describe = (): string =>
+      `has committed more offsets for group ${quoted(group)} than fit into message.max.bytes. Apache Kafka answers UNKNOWN_SERVER_ERROR, and stores none`;
+    this.#options.problems.note('relies-on-kindness', connection, clientId, describe, {
+      group,
+      kindness: 'large-commit',
+    });
+  }
+
+  #decide(topic: string): void {
+    const client = this.#undecided.get(topic);
+    if (client === undefined) return;
+    this.#undecided.delete(topic);
+    const { image, replicaManager } = this.#options;
+    // Without a replica of each partition, this broker cannot know that the client has not written.
+    const isEmpty = (_: unknown, index: number): boolean => replicaManager.get(topic, index)?.log.logEndOffset === 0;
+    if (image.topic(topic)?.partitions.every(isEmpty)) this.#noteNewTopic(client, topic);
+  }
+
+  #noteNewTopic({ connection, clientId }: Client, topic: string): void {
+    const describe = (): string =>
+      `asked for topic ${topic} before it existed, and got it at once. Apache Kafka answers UNKNOWN_TOPIC_OR_PARTITION first, and kafkajs's subscribe and kafka-go's Writer fail then. Create the topic before the client starts`;
+    this.#options.problems.note('relies-on-kindness', connection, clientId, describe, { topic, kindness: 'new-topic' });
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * The places where ottla is friendlier than Apache Kafka, so that a program can pass here and fail there. `--like-kafka` turns all
+ * of them off. docs/like-kafka.md shows this table.
+ */
+
+interface Kindness {
+  readonly here: string;
+  readonly kafka: string;
+  /** The programs that pass here and fail on Kafka. */
+  readonly noticedBy: string;
+  /** The broker properties to which ottla gives the kinder default. */
+  readonly properties?: readonly string[];
+}
+
+const TABLE = {
+  'new-topic': {
+    here: 'Metadata waits for a topic that it creates, also for a deleted topic that is named again',
+    kafka: 'answers UNKNOWN_TOPIC_OR_PARTITION, and creates the topic afterwards',
+    noticedBy: "kafkajs's `subscribe`, NestJS, kafka-go's `Writer`",
+  },
+  'new-coordinator': {
+    here: 'the first FindCoordinator for groups, transactions or share state waits for its internal topic',
+    kafka: 'answers COORDINATOR_NOT_AVAILABLE, and creates the topic afterwards',
+    noticedBy: 'clients without retries',
+  },
+  'first-producer-id': {
+    here: "a broker's first InitProducerId waits for a block of producer ids",
+    kafka: 'answers COORDINATOR_LOAD_IN_PROGRESS, and gets the block afterwards',
+    noticedBy: 'idempotent and transactional producers without retries',
+  },
+  'instant-transactions': {
+    here: 'the markers of a transaction are written at once, and the next transaction waits for them',
+    kafka: 'writes the markers some milliseconds after the commit, and answers CONCURRENT_TRANSACTIONS until then',
+    noticedBy: 'programs that read records or offsets right after the commit',
+  },
+  'large-commit': {
+    here: 'an OffsetCommit of more than `message.max.bytes` is stored in parts',
+    kafka: 'answers UNKNOWN_SERVER_ERROR',
+    noticedBy: 'consumers with about 10,000 partitions, or with long metadata',
+  },
+  'first-rebalance': {
+    here: 'a new classic or streams group gets its partitions at once',
+    kafka: 'waits 3 s for more members',
+    noticedBy: 'tests that write right after a consumer has started at `latest`; short timeouts',
+    properties: ['group.initial.rebalance.delay.ms'],
+  },
+  'share-assignment': {
+    here: 'a member of a share group that waits for partitions is asked back early, and new partitions are assigned at once',
+    kafka: 'lets it wait for the heartbeat interval of 5 s, and for `share.assignment.interval.ms`',
+    noticedBy: 'tests that write right after a share consumer has started; short timeouts',
+  },
+  'short-fetch': {
+    here: 'a fetch waits 200 ms at most on a broker of `startBroker` without `keepAlive`',
+    kafka: 'waits as long as the client asks',
+    noticedBy: 'tests that stop an idle consumer, which takes 5 s in kafkajs',
+  },
+  'small-internal-topics': {
+    here: 'the internal topics of `startBroker` without `dataDir` have one partition',
+    kafka: 'gives them 50',
+    noticedBy: 'programs that read partition 0 of `__consumer_offsets`',
+    properties: [
+      'offsets.topic.num.partitions',
+      'transaction.state.log.num.partitions',
+      'share.coordinator.state.topic.num.partitions',
+    ],
+  },
+  'quick-failover': {
+    here: 'a cluster notices a dead broker after 3 s, and elects a controller sooner',
+    kafka: 'notices it after 9 s',
+    noticedBy: 'clients that give up in less than 9 s',
+    properties: [
+      'broker.session.timeout.ms',
+      'broker.heartbeat.interval.ms',
+      'controller.quorum.election.timeout.ms',
+      'controller.quorum.election.backoff.max.ms',
+    ],
+  },
+  'topology-descriptions': {
+    here: 'the descriptions of the topologies of streams groups are kept',
+    kafka: 'keeps them only with a plugin',
+    noticedBy: 'programs that ask a broker for a topology',
+    properties: ['group.streams.topology.description.plugin.class'],
+  },
+  'users-on-controllers': {
+    here: 'controllers serve DescribeUserScramCredentials',
+    kafka: 'answers UNKNOWN_SERVER_ERROR',
+    noticedBy: 'admin clients with `bootstrap.controllers`',
+  },
+  'package-loggers': {
+    here: 'a package such as `org.apache.kafka.raft` is a logger',
+    kafka: 'answers INVALID_CONFIG, unless its `log4j2.yaml` names the package',
+    noticedBy: 'scripts that change log levels',
+  },
+} as const satisfies Readonly<Record<string, Kindness>>;
+
+export type KindnessId = keyof typeof TABLE;
+export const KINDNESSES: Readonly<Record<KindnessId, Kindness>> = TABLE;
+
+/** The kindnesses that a node has. */
+export type Kindnesses = ReadonlySet<KindnessId>;
+
+export function kindnessesOf(isLikeKafka = false): Kindnesses {
+  return new Set(isLikeKafka ? [] : (Object.keys(TABLE) as KindnessId[]));
+}
+
+/** Removes the defaults that belong to kindnesses which are off, so that Kafka's defaults apply. */
+export function defaultsWith(
+  kindnesses: Kindnesses,
+  defaults: Iterable<readonly [string, string]>,
+): Map<string, string> {
+  const remaining = new Map(defaults);
+  for (const id of kindnessesOf()) {
+    if (kindnesses.has(id)) continue;
+    for (const name of KINDNESSES[id].properties ?? []) remaining.delete(name);
+  }
+  return remaining;
+}
