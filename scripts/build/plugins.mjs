@@ -69,6 +69,7 @@ export const LATE_PARTS = new Map([
   [join(root, 'src/node/http/service.ts'), 'http'],
   [join(root, 'src/node/http/site.ts'), 'site'],
   [join(root, 'src/registry/index.ts'), 'registry'],
+  [join(root, 'src/control/http/owner-server.ts'), 'owner-server'],
 ]);
 
 /** The API loads these parts as files of their own, so that a test runner's `require` sees them. */
@@ -81,7 +82,7 @@ export const PARTS_WITH_FILES = ['http', 'registry'];
 export const partsLoadLate = (importer) => ({
   name: 'parts-load-late',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /\/(?:index|service|site)\.ts$/ }, ({ path, resolveDir, kind }) => {
+    onResolve({ filter: /\/(?:index|service|site|owner-server)\.ts$/ }, ({ path, resolveDir, kind }) => {
       const part = kind === 'dynamic-import' ? LATE_PARTS.get(resolve(resolveDir, path)) : undefined;
       return part === undefined ? undefined : { path: part, namespace: 'part' };
     });

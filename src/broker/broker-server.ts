@@ -27,6 +27,7 @@ import { brokerView, httpGateway } from './outside.ts';
 import { createInitialTopics, type TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
 import { type NodeSecurity, openSecurity } from './security/node-security.ts';
+import { type BrokerSteering, brokerSteering } from './steering.ts';
 import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
@@ -74,6 +75,7 @@ export class BrokerServer {
   /** The facts that code outside the broker may read. */
   readonly view: BrokerView;
   readonly gateway: HttpGateway;
+  readonly steering: BrokerSteering;
   readonly #options: BrokerServerOptions;
   readonly #context: NodeContext;
   readonly #parts: NodeParts;
@@ -175,6 +177,7 @@ export class BrokerServer {
     });
     this.view = brokerView(this.#context, this.#parts);
     this.gateway = httpGateway(this.#context, this.#parts);
+    this.steering = brokerSteering(this.#context, this.#parts);
     listeners.handleFrame = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS).handleFrame;
   }
 

@@ -9,6 +9,7 @@ import { propertiesText } from '../configs/properties.ts';
 import { passwordResetText } from '../security/setup/choice.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import { clientOf } from './cluster-client.ts';
+import { writeConsent } from './control-consent.ts';
 import { Cuts } from './faults/cuts.ts';
 import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, type NodeSpec, portsOf } from './layout.ts';
@@ -49,6 +50,8 @@ export class Cluster {
   #resetsPasswords = false;
   /** `--no-users` and `--no-acls` of `compose up`: they let nodes start with less protection than their data had. */
   consents: readonly string[] = [];
+  /** True when the next start allows calls by HTTP that destroy data or disturb clients. */
+  allowsControl = false;
 
   private constructor(layout: ClusterLayout, spec: ClusterSpec, environment: ClusterEnvironment) {
     this.layout = layout;
@@ -148,6 +151,7 @@ export class Cluster {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.#cuts.forget(this.#ids);
+    writeConsent(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
     const unavailable = unavailableNodes(this);
     if (unavailable.size === this.nodes.length)
       throw new ClusterError(`the cluster cannot start: ${recoveryAdvice(this)}`);

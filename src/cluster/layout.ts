@@ -123,7 +123,12 @@ const NODE_FILES: OwnFiles = [
 ];
 
 /** The files of a cluster's folder. cluster.json is removed last, so that an interrupted removal can be repeated. */
-const CLUSTER_FILES: OwnFiles = [[/^node-\d+$/, NODE_FILES], ...SECURITY_FILES, [/^cluster\.json(\.tmp)?$/]];
+const CLUSTER_FILES: OwnFiles = [
+  [/^node-\d+$/, NODE_FILES],
+  ...SECURITY_FILES,
+  [/^control-consent\.json(\.tmp)?$/],
+  [/^cluster\.json(\.tmp)?$/],
+];
 
 /** The default folder of the cluster, or of all compose projects. Throws ClusterError when the user has no home folder. */
 export function requireDefaultFolder(
@@ -138,11 +143,11 @@ export function requireDefaultFolder(
 /** The paths and files of a cluster's folder. */
 export class ClusterLayout {
   readonly directory: string;
-  readonly #fileSystem: FileSystem;
+  readonly fileSystem: FileSystem;
 
   constructor(directory: string, fileSystem: FileSystem) {
     this.directory = directory;
-    this.#fileSystem = fileSystem;
+    this.fileSystem = fileSystem;
   }
 
   get specPath(): string {
@@ -152,6 +157,11 @@ export class ClusterLayout {
   /** The file in which `ottla compose` keeps its own data about a project. */
   get composeNotesPath(): string {
     return join(this.directory, 'compose.json');
+  }
+
+  /** The file of `control-consent.ts`. */
+  get consentPath(): string {
+    return join(this.directory, 'control-consent.json');
   }
 
   nodeDirectory(id: number): string {
@@ -187,7 +197,7 @@ export class ClusterLayout {
   }
 
   exists(): boolean {
-    return this.#fileSystem.exists(this.specPath);
+    return this.fileSystem.exists(this.specPath);
   }
 
   /** Throws ClusterError when there is no cluster. */
@@ -198,7 +208,7 @@ export class ClusterLayout {
 
   /** The ids of the nodes that have a folder. cluster.json is not read. */
   nodeIds(): number[] {
-    return this.#fileSystem.list(this.directory).flatMap((name) => {
+    return this.fileSystem.list(this.directory).flatMap((name) => {
       const [, id] = /^node-(\d+)$/.exec(name) ?? [];
       return id === undefined ? [] : [Number(id)];
     });
@@ -209,7 +219,7 @@ export class ClusterLayout {
     this.checkExists();
     let value: unknown;
     try {
-      value = JSON.parse(this.#fileSystem.readFile(this.specPath).toString());
+      value = JSON.parse(this.fileSystem.readFile(this.specPath).toString());
     } catch {
       // The parser's error is left out, because it may quote a password.
       this.checkIsOwn();
@@ -228,9 +238,9 @@ export class ClusterLayout {
    */
   checkIsOwn(): void {
     this.checkExists();
-    if (this.nodeIds().some((id) => this.#fileSystem.exists(this.propertiesPath(id)))) return;
+    if (this.nodeIds().some((id) => this.fileSystem.exists(this.propertiesPath(id)))) return;
     try {
-      if (isClusterSpec(JSON.parse(this.#fileSystem.readFile(this.specPath).toString()))) return;
+      if (isClusterSpec(JSON.parse(this.fileSystem.readFile(this.specPath).toString()))) return;
     } catch {
       // The file is not JSON, so another program wrote it.
     }
@@ -240,7 +250,7 @@ export class ClusterLayout {
   /** Removes a node's data. Throws ClusterError when a process outside this cluster uses it. */
   removeData(id: number): void {
     try {
-      removeDataDir(this.#fileSystem, this.dataDir(id));
+      removeDataDir(this.fileSystem, this.dataDir(id));
     } catch (error) {
       if (!(error instanceof FileInUseError)) throw error;
       throw new ClusterError(`the data of node ${id} cannot be removed: ${error.message}`, { cause: error });
@@ -250,26 +260,26 @@ export class ClusterLayout {
   /** Removes all files of a stopped node. */
   removeNode(id: number): void {
     this.removeData(id);
-    removeOwnFiles(this.#fileSystem, this.nodeDirectory(id), NODE_FILES);
+    removeOwnFiles(this.fileSystem, this.nodeDirectory(id), NODE_FILES);
   }
 
   /** Removes the cluster's files, and also the folder when it is empty then. Returns the files that are kept. */
   remove(): string[] {
     const notes: OwnFiles = this.hasComposeNotes() ? [[/^compose\.json$/]] : [];
-    return removeOwnFiles(this.#fileSystem, this.directory, [...notes, ...CLUSTER_FILES]);
+    return removeOwnFiles(this.fileSystem, this.directory, [...notes, ...CLUSTER_FILES]);
   }
 
   /** True when compose.json was written by `ottla compose`; it may also be a compose file of the user's. */
   hasComposeNotes(): boolean {
     const path = this.composeNotesPath;
-    return this.#fileSystem.exists(path) && /^\{"keepsData":/.test(this.#fileSystem.readFile(path).toString());
+    return this.fileSystem.exists(path) && /^\{"keepsData":/.test(this.fileSystem.readFile(path).toString());
   }
 
   writeSpec(spec: ClusterSpec): void {
-    const isNew = !this.#fileSystem.exists(this.directory);
-    this.#fileSystem.makeDirectory(this.directory);
-    if (isNew && spec.security?.users.length) this.#fileSystem.restrictToOwner?.(this.directory);
-    this.#fileSystem.writeFileAtomically(this.specPath, `${JSON.stringify(spec, null, 2)}\n`, OWNER_ONLY);
+    const isNew = !this.fileSystem.exists(this.directory);
+    this.fileSystem.makeDirectory(this.directory);
+    if (isNew && spec.security?.users.length) this.fileSystem.restrictToOwner?.(this.directory);
+    this.fileSystem.writeFileAtomically(this.specPath, `${JSON.stringify(spec, null, 2)}\n`, OWNER_ONLY);
   }
 }
 

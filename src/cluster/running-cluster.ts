@@ -4,15 +4,14 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { systemRandom } from '../base/random.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { abandonedFolders, makeTemporaryFolder } from '../base/system/files/temporary-folder.ts';
-import { guardFrozenProcess } from '../base/system/processes/detached.ts';
 import { blockUntilReleased, killProcess } from '../base/system/processes/signals.ts';
 import { createTopics } from '../client/admin/topics/topic-changes.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clientOfAll } from './cluster-client.ts';
-import { ClusterError, type NodeRole } from './layout.ts';
-import type { NodeState } from './processes/node-process.ts';
+import { ClusterError } from './layout.ts';
+import { ClusterNodes, type NodeControl } from './node-control.ts';
 import { ottlaCommand } from './processes/ottla-command.ts';
 import { waitForTopics } from './readiness.ts';
 import { userAccess } from './security/access.ts';
@@ -61,34 +60,12 @@ export interface LaunchOptions {
    * holds other files is kept, with those files.
    */
   readonly ephemeral?: boolean;
+  /** True to allow calls by HTTP that destroy data or disturb clients, although the cluster is not ephemeral. */
+  readonly allowControl?: boolean;
 }
 
-/** One node of a {@link LaunchedCluster}, at the time of the call. */
-export interface ClusterNode {
-  /** The `node.id`. Brokers count from 1; nodes that are only controllers follow. */
-  readonly id: number;
-  readonly roles: readonly NodeRole[];
-  readonly host: string;
-  /** The port for clients; undefined on a node that is only a controller. */
-  readonly port: number | undefined;
-  /** The port of the controller listener; undefined on a node that is only a broker. */
-  readonly controllerPort: number | undefined;
-  /** The `broker.rack`; each broker has its own. */
-  readonly rack: string | undefined;
-  readonly state: NodeState;
-  /** The process id; undefined when the node does not run. */
-  readonly pid: number | undefined;
-  /** The folder of the node's data. */
-  readonly dataDir: string;
-  /** The file with the node's output. */
-  readonly logFile: string;
-}
-
-/**
- * A cluster of node processes on this machine. Each method resolves when its work is done. Methods that take a node id throw
- * ClusterError when there is no such node.
- */
-export interface LaunchedCluster {
+/** A cluster of node processes on this machine. */
+export interface LaunchedCluster extends NodeControl {
   readonly clusterId: string;
   /** `host:port,...` of all brokers. */
   readonly bootstrapServers: string;
@@ -98,27 +75,6 @@ export interface LaunchedCluster {
   readonly controllerBootstrapServers: string;
   /** The cluster's folder. */
   readonly dataDir: string;
-  /** The nodes and their present state. */
-  readonly nodes: readonly ClusterNode[];
-  /** Kills a node, like a crash. */
-  kill(id: number): Promise<void>;
-  /** Stops a node cleanly; the node hands over its leaderships first. */
-  stop(id: number): Promise<void>;
-  /** Starts a stopped or killed node. Resolves when its broker is unfenced. */
-  start(id: number): Promise<void>;
-  /** Stops a node cleanly and starts it again. */
-  restart(id: number): Promise<void>;
-  /** Freezes a node: it keeps its connections and does not answer. On Windows it throws ClusterError. */
-  pause(id: number): Promise<void>;
-  /** Lets a frozen node continue. */
-  resume(id: number): Promise<void>;
-  /**
-   * Cuts the traffic between the nodes of different groups, in both directions: `[[1], [2, 3]]`. Clients still reach all nodes.
-   * Earlier cuts of the named nodes are replaced.
-   */
-  partition(groups: readonly (readonly number[])[]): Promise<void>;
-  /** Removes all cuts. */
-  heal(): Promise<void>;
   /** Stops all nodes. An ephemeral cluster is killed and its folder removed. Repeated calls are allowed. */
   close(): Promise<void>;
 }
@@ -133,7 +89,7 @@ export interface LaunchedCluster {
 export async function launchCluster(
   options: LaunchOptions = {},
   security: Partial<SecurityChoice> = {},
-): Promise<LaunchedCluster & { readonly access: Access }> {
+): Promise<{ running: LaunchedCluster; cluster: Cluster }> {
   const environment: ClusterEnvironment = {
     fileSystem: nodeFileSystem,
     clock: systemClock,
@@ -151,6 +107,7 @@ export async function launchCluster(
     if (options.dataDir === undefined) nodeFileSystem.removeDirectory(dataDir);
     throw error;
   }
+  cluster.allowsControl = isEphemeral || options.allowControl === true;
   const running = new OwnedCluster(cluster, isEphemeral);
   try {
     await cluster.start();
@@ -159,7 +116,7 @@ export async function launchCluster(
     await running.close();
     throw error;
   }
-  return running;
+  return { running, cluster };
 }
 
 const FOLDER_KIND = 'cluster';
@@ -221,113 +178,47 @@ export async function createMissingTopics(cluster: Cluster, topics: readonly (Cl
   }
 }
 
+/** `http://host:port` of the first broker that runs. */
+export function brokerUrl({ nodes }: NodeControl, hasTls: boolean): string {
+  const brokers = nodes.filter(({ port }) => port !== undefined);
+  const { host, port } = brokers.find(({ state }) => state === 'running') ?? brokers[0] ?? {};
+  return `${hasTls ? 'https' : 'http'}://${host}:${port}`;
+}
+
 /** A cluster that belongs to this process. */
-class OwnedCluster implements LaunchedCluster {
-  readonly #cluster: Cluster;
+class OwnedCluster extends ClusterNodes implements LaunchedCluster {
   readonly #isEphemeral: boolean;
   readonly #onExit = (): void => this.#killNow();
-  /** Ends the guards of frozen nodes, by node id. */
-  readonly #guards = new Map<number, () => void>();
   #closing: Promise<void> | undefined;
 
   constructor(cluster: Cluster, isEphemeral: boolean) {
-    this.#cluster = cluster;
+    super(cluster, true);
     this.#isEphemeral = isEphemeral;
     process.on('exit', this.#onExit);
   }
 
   get clusterId(): string {
-    return this.#cluster.spec.clusterId;
+    return this.cluster.spec.clusterId;
   }
 
   get bootstrapServers(): string {
-    return this.#cluster.bootstrapServers;
+    return this.cluster.bootstrapServers;
   }
 
   get access(): Access {
-    return userAccess(this.#cluster);
+    return userAccess(this.cluster);
   }
 
   get url(): string {
-    const brokers = this.nodes.filter(({ port }) => port !== undefined);
-    const { host, port } = brokers.find(({ state }) => state === 'running') ?? brokers[0] ?? {};
-    return `${this.access.tls ? 'https' : 'http'}://${host}:${port}`;
+    return brokerUrl(this, this.access.tls);
   }
 
   get controllerBootstrapServers(): string {
-    return this.#cluster.controllerBootstrapServers;
+    return this.cluster.controllerBootstrapServers;
   }
 
   get dataDir(): string {
-    return this.#cluster.layout.directory;
-  }
-
-  get nodes(): readonly ClusterNode[] {
-    const { layout } = this.#cluster;
-    return this.#cluster.nodes.map(({ id, roles, host, port, controllerPort, rack }) => {
-      const process = this.#cluster.process(id);
-      const paths = { dataDir: layout.dataDir(id), logFile: layout.logPath(id) };
-      return {
-        id,
-        roles,
-        host,
-        port,
-        controllerPort,
-        rack,
-        state: process.state(),
-        pid: process.identity()?.pid,
-        ...paths,
-      };
-    });
-  }
-
-  async kill(id: number): Promise<void> {
-    this.#endGuard(id);
-    await this.#cluster.process(id).kill();
-  }
-
-  async stop(id: number): Promise<void> {
-    this.#endGuard(id);
-    await this.#cluster.stopNode(id);
-  }
-
-  async start(id: number): Promise<void> {
-    await this.#cluster.startNode(id);
-  }
-
-  async restart(id: number): Promise<void> {
-    this.#endGuard(id);
-    await this.#cluster.restartNode(id);
-  }
-
-  async pause(id: number): Promise<void> {
-    const process = this.#cluster.process(id);
-    process.pause();
-    const identity = process.identity();
-    if (identity !== undefined && !this.#guards.has(id)) this.#guards.set(id, guardFrozenProcess(identity));
-  }
-
-  async resume(id: number): Promise<void> {
-    this.#endGuard(id);
-    this.#cluster.process(id).resume();
-  }
-
-  #endGuard(id: number): void {
-    this.#guards.get(id)?.();
-    this.#guards.delete(id);
-  }
-
-  async partition(groups: readonly (readonly number[])[]): Promise<void> {
-    if (!Array.isArray(groups) || groups.length < 2 || !groups.every(Array.isArray)) {
-      throw new ClusterError(
-        `partition takes groups of nodes, such as [[1], [2, 3]]; received ${JSON.stringify(groups)}`,
-      );
-    }
-    await this.#cluster.partition(groups);
-  }
-
-  async heal(): Promise<void> {
-    await this.#cluster.heal();
+    return this.cluster.layout.directory;
   }
 
   close(): Promise<void> {
@@ -336,21 +227,21 @@ class OwnedCluster implements LaunchedCluster {
   }
 
   async #close(): Promise<void> {
-    for (const id of [...this.#guards.keys()]) this.#endGuard(id);
-    if (this.#isEphemeral) await this.#cluster.purge();
-    else await this.#cluster.stop();
+    this.endGuards();
+    if (this.#isEphemeral) await this.cluster.purge();
+    else await this.cluster.stop();
   }
 
   // An exit handler cannot wait. Nodes with kept data notice the end of this process and stop; a frozen one cannot, so it is
   // killed.
   #killNow(): void {
-    for (const { id } of this.#cluster.nodes) {
-      const node = this.#cluster.process(id);
+    for (const { id } of this.cluster.nodes) {
+      const node = this.cluster.process(id);
       const identity = this.#isEphemeral || node.state() === 'paused' ? node.identity() : undefined;
       if (identity === undefined) continue;
       killProcess(identity);
       blockUntilReleased(identity);
     }
-    if (this.#isEphemeral) this.#cluster.layout.remove();
+    if (this.#isEphemeral) this.cluster.layout.remove();
   }
 }

@@ -11,19 +11,43 @@ import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';
 import { transactionalIds } from '../inspect/transactions.ts';
-import type { ClearOptions } from '../testing/options.ts';
+import { checkOptions } from './options.ts';
+import type { Session } from './session.ts';
 
 const UP_TO_THE_END = -1;
 /** Errors that mean that there is nothing left to remove. */
 const GONE = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'NON_EMPTY_GROUP']);
 
+/** Options of `clear`. */
+export interface ClearOptions {
+  /**
+   * True to remove the schemas of the registry, too. The next schema gets the id 1 again, so serializers that remember ids must be
+   * created again. The default is false.
+   */
+  readonly schemas?: boolean;
+}
+
+/** Throws KafkaError INVALID_REQUEST for wrong arguments of `clear`. */
+export function checkClear(options: ClearOptions): void {
+  if (typeof options !== 'object') {
+    const problem = `clear affects all topics and takes only { schemas }, received ${JSON.stringify(options)}`;
+    throw new KafkaError('INVALID_REQUEST', problem);
+  }
+  checkOptions('clear', options, ['schemas']);
+}
+
 /**
- * Removes the records of all topics except Kafka's internal ones, and all groups without members. By default the schemas stay,
- * because serializers remember their ids.
+ * Removes the faults, the records of all topics except Kafka's internal ones, and all groups without members. By default the
+ * schemas stay, because serializers remember their ids.
  */
-export async function clearRecords(client: KafkaClient, { schemas = false }: ClearOptions): Promise<void> {
-  await abortTransactions(client);
-  await Promise.all([clearTopics(client), clearGroups(client), schemas ? clearSchemas(client) : undefined]);
+export async function clear(session: Session, { schemas = false }: ClearOptions): Promise<void> {
+  session.checkOpen();
+  // A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any.
+  await Promise.allSettled(session.target.brokers().map(({ steering }) => steering.forget()));
+  await session.withClient(async (client) => {
+    await abortTransactions(client);
+    await Promise.all([clearTopics(client), clearGroups(client), schemas ? clearSchemas(client) : undefined]);
+  });
 }
 
 // A transaction that a test has left open would hide all records of the next test from read_committed consumers.

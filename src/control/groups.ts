@@ -4,6 +4,8 @@ import { succeeded } from '../client/results.ts';
 import { type DescribedGroup, describeGroups, isOtherType, withOffsets } from '../inspect/groups.ts';
 import { totalLag, withLag, withLags } from '../inspect/lag.ts';
 import { readLogOffsets } from '../inspect/topics.ts';
+import type { Session } from './session.ts';
+import { waitUntil } from './waiting.ts';
 
 /** The expected state of a group. */
 export interface GroupExpectation {
@@ -24,6 +26,33 @@ export interface GroupStatus {
 
 /** A test waits for an exact number, so more is read than for a view. */
 const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000, maxTotalBytes: 256_000_000, timeoutMs: 10_000 };
+
+const POLL_MS = 10;
+
+/** Waits until a group is in the expected state, and returns that state. */
+export function waitForGroup(
+  session: Session,
+  groupId: string,
+  expected: GroupExpectation,
+  timeoutMs: number,
+): Promise<GroupStatus> {
+  let found = `no broker answered about the group ${groupId}`;
+  return session.withClient((client) =>
+    waitUntil(session, {
+      client,
+      timeoutMs,
+      about: { group: groupId },
+      missing: () => `${found} after ${timeoutMs} ms`,
+      async attempt() {
+        const status = await readGroupStatus(client, groupId, expected);
+        if (isExpected(status, expected)) return status;
+        found = statusText(groupId, status, expected);
+        await client.sleep(POLL_MS);
+        return undefined;
+      },
+    }),
+  );
+}
 
 /** Reads the state of a group. A missing group has no members. */
 export async function readGroupStatus(
@@ -59,7 +88,7 @@ async function readLag(
 }
 
 /** True when a group is in the expected state. */
-export function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpectation): boolean {
+function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpectation): boolean {
   const hasMembers =
     expected.members === undefined ? members > 0 || expected.lag !== undefined : members === expected.members;
   const isSettled = state === 'Stable' || members === 0;
@@ -68,7 +97,7 @@ export function isExpected({ state, members, lag }: GroupStatus, expected: Group
 }
 
 /** Describes a group that is not in the expected state. */
-export function statusText(groupId: string, status: GroupStatus, expected: GroupExpectation): string {
+function statusText(groupId: string, status: GroupStatus, expected: GroupExpectation): string {
   const { state, members, lag } = status;
   const lagText = expected.lag === undefined ? '' : ` and lag ${lag ?? 'unknown'}`;
   const wanted = [

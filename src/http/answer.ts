@@ -13,12 +13,19 @@ export function isPrivatePath(path: string): boolean {
   return path.startsWith('/_/');
 }
 
+/** The calls for tests are below this path. */
+export const CONTROL_PATH = '/ottla/v1';
+
+/** True for the calls for tests. Other websites may not even ask for them. */
+export function isControlPath(path: string): boolean {
+  return path === CONTROL_PATH || path.startsWith(`${CONTROL_PATH}/`);
+}
+
 /** A request that passed the checks. */
-export type CheckedRequest = RequestHead & Omit<RouteRequest, 'params'>;
+export type CheckedRequest = Omit<RouteRequest, 'params'>;
 
 /** A request to a route. */
-export interface RouteRequest {
-  readonly method: string;
+export interface RouteRequest extends RequestHead {
   /** The parts of the path that the route names, decoded. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;

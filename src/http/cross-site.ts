@@ -5,7 +5,7 @@
 
 import type { OutgoingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
-import { isPrivatePath, type RequestHead } from './answer.ts';
+import { isControlPath, isPrivatePath, type RequestHead } from './answer.ts';
 
 /** Names that always mean this machine, also from a container. */
 const LOCAL_NAMES: ReadonlySet<string> = new Set(['localhost', 'host.docker.internal', 'gateway.docker.internal']);
@@ -23,7 +23,7 @@ function hostName(header: string | undefined): string | undefined {
  * The Host header must name this machine. A website whose name was changed to point to 127.0.0.1 (DNS rebinding) fails here,
  * because its name is in the header.
  *
- * Requests that change something, and all private paths, must come from the server's own origin. `Sec-Fetch-Site` tells this, or
+ * Requests that change something, all private paths and the calls for tests must come from the server's own origin. `Sec-Fetch-Site` tells this, or
  * else `Origin`; a program sends neither.
  */
 export function refusalOf(
@@ -37,7 +37,7 @@ export function refusalOf(
   if (!isLocal && !allowedHosts.has(host)) {
     return `the name ${host} is not known to this broker; to allow it, start with --allowed-host ${host}`;
   }
-  if ((method === 'GET' || method === 'HEAD') && !isPrivatePath(path)) return undefined;
+  if ((method === 'GET' || method === 'HEAD') && !isPrivatePath(path) && !isControlPath(path)) return undefined;
   const site = headers['sec-fetch-site'];
   if (site !== undefined) {
     return site === 'same-origin' || site === 'none' ? undefined : 'requests of other websites are refused';

@@ -8,7 +8,7 @@ import { HttpError, REFUSAL_HEADER, type RefusalKind, type RequestHead } from '.
 import { credentialsOf, type LoginPeer, Logins, type LoginsOptions } from './logins.ts';
 import type { AccessRule, Mount, Peer } from './mount.ts';
 
-const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
+export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="ottla", charset="UTF-8"' };
 
 export interface GuardedBroker {
   readonly view: BrokerView;

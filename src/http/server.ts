@@ -26,7 +26,9 @@ export interface HttpServerOptions {
   readonly logger: Logger;
   readonly allowedHosts: ReadonlySet<string>;
   /** Undefined for a server without logins. */
-  readonly guard: Guard | undefined;
+  readonly guard: Pick<Guard, 'admit'> | undefined;
+  /** The default is that of each connection's listener. */
+  readonly scheme?: 'http' | 'https';
   readonly mountOf: (request: RequestHead) => Promise<Mount>;
 }
 
@@ -112,7 +114,7 @@ export class HttpServer {
     const path = queryAt < 0 ? url : url.slice(0, queryAt);
     const head = { method, path, headers };
     const peer = this.#peers.get(request.socket);
-    const refusal = refusalOf(head, this.#options.allowedHosts, schemeOf(peer?.listener));
+    const refusal = refusalOf(head, this.#options.allowedHosts, this.#options.scheme ?? schemeOf(peer?.listener));
     if (refusal !== undefined) throw new HttpError(403, refusal);
     const mount = await this.#options.mountOf(head);
     const admit = async () => this.#options.guard?.admit(head, mount, peer);

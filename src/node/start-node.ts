@@ -4,6 +4,8 @@ import { ephemeralFileSystem } from '../base/system/files/file-system.ts';
 import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { BrokerServer, type BrokerServerOptions, systemEnvironment, tcpListenInBackground } from '../broker/index.ts';
+import type { BrokerSteering } from '../broker/steering.ts';
+import type { Finding } from '../doctor/types.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { EphemeralData } from './ephemeral-data.ts';
 import { HttpEntry, type HttpOptions } from './http/entry.ts';
@@ -15,6 +17,8 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly security: SecurityRequest;
   /** Undefined for a node without a page, a schema registry and metrics. */
   readonly http: HttpOptions | undefined;
+  /** True to serve calls by HTTP that destroy data or disturb clients, although the folder is not ephemeral. */
+  readonly allowsControl?: boolean;
   /** True when the timers and sockets of the node must not keep the process running. */
   readonly isInBackground?: boolean;
   /** Called when the folder and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
@@ -25,12 +29,18 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
 
 export interface StartedNode {
   readonly broker: BrokerView;
+  readonly steering: BrokerSteering;
+  /** Lets the broker's doctor examine it. */
+  findings(): Promise<readonly Finding[]>;
   readonly http: Pick<HttpEntry, 'url' | 'localUrl' | 'registryUrls'> | undefined;
   /** The settings for clients; undefined unless ottla's own options protect the node. */
   readonly access: Access | undefined;
   /** Stops the node cleanly, and removes ephemeral data. */
   close(): Promise<void>;
 }
+
+/** The doctor is a part of the HTTP side, and also examines a broker that serves no HTTP. */
+const WITHOUT_HTTP: HttpOptions = { isForEverybody: false, allowedHosts: [], command: () => 'ottla' };
 
 const backgroundClock: Clock = {
   ...systemClock,
@@ -68,15 +78,18 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,
       onOpened(opened) {
         if (ephemeral !== undefined) ephemeral.broker = opened;
-        const shared = { clock, random, logger: opened.logger, isInBackground };
-        http = options.http && new HttpEntry(opened, { ...options.http, ...shared });
+        const allowsControl = options.allowsControl === true || ephemeral !== undefined;
+        const shared = { clock, random, logger: opened.logger, isInBackground, allowsControl };
+        http = new HttpEntry(opened, { ...(options.http ?? WITHOUT_HTTP), ...shared });
+        if (options.http !== undefined) http.open();
         options.onOpened?.(opened);
       },
     });
-    const { view: broker } = server;
+    const { view: broker, steering } = server;
     if (ephemeral !== undefined) ephemeral.path = broker.node.logDirs[0];
     await http?.openRegistryPorts();
-    const node = { broker, http, access: secured?.accessOf(server), close };
+    const findings = async () => (await http?.findings()) ?? [];
+    const node = { broker, steering, findings, http: options.http && http, access: secured?.accessOf(server), close };
     await options.announce?.(node);
     // The warning comes last, where the user looks.
     const warning = protectionWarning(broker, secured);

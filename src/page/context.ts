@@ -2,8 +2,10 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
+import type { BrokerSteering } from '../broker/steering.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Allowed } from '../client/refusals/allowed.ts';
+import type { Finding } from '../doctor/types.ts';
 import type { Terminal } from '../doctor/words.ts';
 import type { Route } from '../http/answer.ts';
 import type { HttpTarget } from '../http/client.ts';
@@ -33,12 +35,22 @@ export interface PageContext {
   registry(): Promise<SchemaRegistry>;
   /** The broker in this process that serves the page; undefined when the page shows another Kafka (`ottla ui`). */
   readonly broker: BrokerView | undefined;
+  /** The means to steer that broker. */
+  readonly own: OwnBroker | undefined;
   /** The HTTP side of another broker of the cluster, reached with the login of this one; undefined when it is gone. */
   httpOf(nodeId: number): HttpTarget | undefined;
   /** The folder of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
   /** Calls `run` when the page is closed with its broker. */
   onClose(run: () => void): void;
+}
+
+export interface OwnBroker {
+  readonly steering: BrokerSteering;
+  /** True when the broker is ephemeral, or its start has allowed calls that destroy data or disturb clients. */
+  readonly allowsControl: boolean;
+  /** Lets the broker's doctor examine it. */
+  findings(): Promise<readonly Finding[]>;
 }
 
 /** A part of the page: it makes its routes from the context. Nothing may run before the first request to one of them. */

@@ -70,7 +70,7 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
 }
 
 /** Keeps the last diagnosis for a while, because every open page asks for it. */
-class Diagnoses {
+export class Diagnoses {
   readonly #context: PageContext;
   #doctor: Doctor | undefined;
   #diagnosis: Promise<Diagnosis> | undefined;

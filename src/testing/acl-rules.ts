@@ -3,6 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';
 import { KafkaClient } from '../client/index.ts';
+import { unknownOption } from '../control/options.ts';
 import {
   type Acl,
   AclOperation,
@@ -12,7 +13,6 @@ import {
   CLUSTER_NAME,
   OPERATIONS_BY_RESOURCE,
 } from '../protocol/acls.ts';
-import { unknownOption } from './options.ts';
 import type { AclRule, SecurityOptions } from './security-options.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 

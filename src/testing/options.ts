@@ -1,38 +1,6 @@
-import { KafkaError } from '../base/kafka-error.ts';
 import { closest } from '../base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
-
-/** Names of options in other programs, in lower case. */
-const OTHER_WORDS: Readonly<Record<string, string>> = {
-  numpartitions: 'partitions',
-  partitioncount: 'partitions',
-  topic: 'name',
-  configentries: 'configs',
-  config: 'configs',
-  configs: 'config',
-  properties: 'config',
-  messages: 'records',
-  numbrokers: 'brokers',
-  timestampms: 'timestamp',
-  timeout: 'timeoutMs',
-};
-
-/** A text for each name in `options` that is not in `known`. */
-function unknownOptions(what: string, options: object, known: readonly string[]): string[] {
-  return Object.keys(options)
-    .filter((name) => !known.includes(name))
-    .map((name) => {
-      const word = OTHER_WORDS[name.toLowerCase()] ?? '';
-      const [similar] = known.includes(word) ? [word] : closest(name, known);
-      const hint = similar === undefined ? `it takes ${known.join(', ')}` : `did you mean ${similar}?`;
-      return `${what} takes no option "${name}"; ${hint}`;
-    });
-}
-
-/** An error text for the first unknown name in `options`; undefined when all names are in `known`. */
-export function unknownOption(what: string, options: object, known: readonly string[]): string | undefined {
-  return unknownOptions(what, options, known)[0];
-}
+import { unknownOptions } from '../control/options.ts';
 
 /** A text for each property that Kafka's brokers do not have. */
 function unknownProperties(config: object): string[] {
@@ -74,33 +42,6 @@ function wrongTopic(topics: unknown): string | undefined {
 export interface FaultOptions {
   /** The number of requests that fail; default 1. `Infinity` lasts until clear(). */
   readonly times?: number;
-}
-
-/** Options of `clear`. */
-export interface ClearOptions {
-  /**
-   * True to remove the schemas of the registry, too. The next schema gets the id 1 again, so serializers that remember ids must be
-   * created again. The default is false.
-   */
-  readonly schemas?: boolean;
-}
-
-/** Throws KafkaError INVALID_REQUEST for wrong arguments of `clear`. */
-export function checkClear(options: ClearOptions): void {
-  if (typeof options !== 'object') {
-    const problem = `clear affects all topics and takes only { schemas }, received ${JSON.stringify(options)}`;
-    throw new KafkaError('INVALID_REQUEST', problem);
-  }
-  checkOptions('clear', options, ['schemas']);
-}
-
-/** Throws KafkaError INVALID_REQUEST for options of a call that it does not have. */
-export function checkOptions(call: string, options: object, known: readonly string[]): void {
-  const isObject = typeof options === 'object' && options !== null;
-  const wrong = isObject
-    ? unknownOption(call, options, known)
-    : `${call} takes its options as { ${known.join(', ')} }, received ${JSON.stringify(options)}`;
-  if (wrong !== undefined) throw new KafkaError('INVALID_REQUEST', wrong);
 }
 
 /** The common options of startBroker and startCluster. */

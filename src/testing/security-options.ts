@@ -1,7 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
-import { type Access, clientProperties, librdkafkaProperties } from '../security/setup/client-settings.ts';
 import { aclsOfRule } from './acl-rules.ts';
 
 /** ACLs in the words of `kafka-acls --add`: a principal, operations, and one or more resources. The name `*` means all. */
@@ -40,23 +38,6 @@ export interface SecurityOptions {
    * `[{ principal: 'User:bob', operation: 'Write', topic: 'orders' }]`. The default is false.
    */
   readonly acls?: boolean | readonly AclRule[];
-}
-
-/** The address, the login and the certificate to trust, in the forms that clients take. */
-export interface ClientOptions {
-  /** For `new Kafka(…)` of kafkajs. */
-  readonly kafkajs: {
-    brokers: string[];
-    ssl?: { ca: string[] } | true;
-    sasl?: { mechanism: 'scram-sha-512'; username: string; password: string };
-  };
-  /** For clients that are built on librdkafka: confluent-kafka, node-rdkafka, kcat. */
-  readonly librdkafka: Record<string, string>;
-  /** For Java clients and Kafka's tools. */
-  readonly properties: Record<string, string>;
-  /** The certificate of the authority in PEM, and its file; undefined without `tls`. */
-  readonly ca: string | undefined;
-  readonly caFile: string | undefined;
 }
 
 /** An error text for the first option of a wrong type; undefined when there is none. It never has a password. */
@@ -98,31 +79,5 @@ export function choiceOf({ users, noUsers, tls, acls }: SecurityOptions): Partia
     ...(users && { users: Object.entries(users).map(([name, password]) => ({ name, password })) }),
     ...(tls === undefined ? {} : { tls }),
     ...(acls === undefined ? {} : { acls: acls !== false }),
-  };
-}
-
-/** Throws KafkaError INVALID_REQUEST for an unknown user. */
-export function clientOptionsOf(bootstrapServers: string, access: Access, userName?: string): ClientOptions {
-  const user = userName === undefined ? access.users[0] : access.users.find(({ name }) => name === userName);
-  if (userName !== undefined && user === undefined) {
-    const known = access.users.map(({ name }) => name).join(', ') || 'none';
-    throw new KafkaError(
-      'INVALID_REQUEST',
-      `there is no user ${JSON.stringify(userName)}; the option users has ${known}`,
-    );
-  }
-  const own = { ...access, users: user === undefined ? [] : [user] };
-  const { caFile, tls } = access;
-  const ca = caFile === undefined ? undefined : readFileSync(caFile, 'utf8');
-  return {
-    kafkajs: {
-      brokers: bootstrapServers.split(','),
-      ...(tls ? { ssl: ca === undefined ? true : { ca: [ca] } } : {}),
-      ...(user && { sasl: { mechanism: 'scram-sha-512', username: user.name, password: user.password } }),
-    },
-    librdkafka: { 'bootstrap.servers': bootstrapServers, ...librdkafkaProperties(own) },
-    properties: { 'bootstrap.servers': bootstrapServers, ...clientProperties(own) },
-    ca,
-    caFile,
   };
 }

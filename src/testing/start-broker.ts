@@ -7,23 +7,20 @@ import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { defaultsWith, kindnessesOf } from '../configs/kindnesses.ts';
+import { checkClear } from '../control/clear.ts';
+import { checkOptions } from '../control/options.ts';
+import { localSteering, STEERED } from '../control/remote.ts';
+import { CONTROL_CLIENT_ID, Session } from '../control/session.ts';
+import type { SteeredBroker } from '../control/target.ts';
 import { Faults } from '../node/faults.ts';
 import { dataDirsOf } from '../node/security/prepare.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
-import { OPEN_ACCESS } from '../security/setup/client-settings.ts';
+import { clientProperties, OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
-import {
-  type ClearOptions,
-  checkClear,
-  checkOptions,
-  type FaultOptions,
-  reviewOptions,
-  warnProcess,
-} from './options.ts';
-import { brokerRefusals } from './refusals.ts';
+import { type FaultOptions, reviewOptions, warnProcess } from './options.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
-import { HELPER_CLIENT_ID, NetworkHelpers, type SuiteHelpers } from './suite-helpers.ts';
+import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startBroker}. All of them have a default. */
@@ -45,6 +42,8 @@ export interface StartBrokerOptions extends SecurityOptions {
    * data already. Only the broker's own files are removed; a folder that holds other files is kept.
    */
   readonly ephemeral?: boolean;
+  /** True to allow calls by HTTP that destroy data or disturb clients, although the broker is not ephemeral. */
+  readonly allowControl?: boolean;
   /** The cluster id for a new folder; an existing folder must have the same id. The default is a random id. */
   readonly clusterId?: string;
   /**
@@ -87,6 +86,7 @@ const OPTION_NAMES: readonly (keyof StartBrokerOptions)[] = [
   'host',
   'dataDir',
   'ephemeral',
+  'allowControl',
   'clusterId',
   'config',
   'topics',
@@ -149,14 +149,15 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
-  const faults = new Faults(HELPER_CLIENT_ID);
+  const faults = new Faults(CONTROL_CLIENT_ID);
   const properties = brokerProperties(options);
   const node = await startNode({ ...nodeOptions(options, properties), handlers: faults.handlers });
   try {
-    const broker = new EmbeddedBroker(node, faults);
+    const hold = new ProcessHold();
+    const broker = embeddedBroker(node, faults, hold);
     await createRules(broker, options.acls);
     await writeFirstRecords(broker, options.topics);
-    if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) broker.holdProcess();
+    if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
     return broker;
   } catch (error) {
     await node.close();
@@ -175,6 +176,7 @@ function nodeOptions(options: StartBrokerOptions, properties: ReadonlyMap<string
   return {
     properties,
     folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
+    allowsControl: options.allowControl === true,
     clusterId: options.clusterId,
     topics: topicDefinitions(options.topics),
     security: {
@@ -202,7 +204,7 @@ function isInTestRunner(): boolean {
 /** An error text for the first option with a value of a wrong type; undefined when there is none. */
 function wrongType(options: StartBrokerOptions): string | undefined {
   const { dataDir, logger } = options;
-  for (const name of ['ephemeral', 'page', 'schemaRegistry', 'likeKafka', 'keepAlive'] as const) {
+  for (const name of ['ephemeral', 'allowControl', 'page', 'schemaRegistry', 'likeKafka', 'keepAlive'] as const) {
     const value: unknown = options[name];
     if (value === undefined || typeof value === 'boolean') continue;
     const advice = name === 'schemaRegistry' ? '; the registry answers at the port of the broker' : '';
@@ -225,95 +227,73 @@ async function keepingProcess<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-class EmbeddedBroker implements Broker {
-  readonly nodeId: number;
-  readonly clusterId: string;
-  readonly bootstrapServers: string;
-  readonly host: string;
-  readonly port: number;
-  readonly dataDir: string;
-  readonly clientOptions: SuiteHelpers['clientOptions'];
-  readonly produce: SuiteHelpers['produce'];
-  readonly records: SuiteHelpers['records'];
-  readonly waitForRecords: SuiteHelpers['waitForRecords'];
-  readonly waitForGroup: SuiteHelpers['waitForGroup'];
-  readonly refusals = async (): Promise<string[]> => brokerRefusals(this.#node.broker, this.#clearedMs);
-  readonly #helpers: NetworkHelpers;
-  readonly #node: StartedNode;
-  readonly #faults: Faults;
-  #clearedMs = 0;
-  #closing: Promise<void> | undefined;
-  /** Set while the broker keeps the process running. */
-  #hold: Timer | undefined;
+/** Keeps the process running until the broker is closed, or a call for tests shows that the program is a test. */
+class ProcessHold {
+  #timer: Timer | undefined;
 
-  constructor(started: StartedNode, faults: Faults) {
-    const { bootstrapServers, node, clusterId, port } = started.broker;
-    this.#node = started;
-    this.#faults = faults;
-    this.nodeId = node.nodeId;
-    this.clusterId = clusterId;
-    this.bootstrapServers = bootstrapServers;
-    this.host = bootstrapServers.slice(0, bootstrapServers.lastIndexOf(':'));
-    this.port = port();
-    this.dataDir = node.logDirs[0] ?? '';
-    this.#helpers = new NetworkHelpers({
-      what: 'broker',
-      bootstrapServers: () => bootstrapServers,
-      access: () => started.access ?? OPEN_ACCESS,
-      refusals: this.refusals,
-    });
-    const { clientOptions, produce, records, waitForRecords, waitForGroup } = this.#helpers;
-    this.clientOptions = clientOptions;
-    this.produce = this.#forTests(produce);
-    this.records = this.#forTests(records);
-    this.waitForRecords = this.#forTests(waitForRecords);
-    this.waitForGroup = this.#forTests(waitForGroup);
+  start(): void {
+    this.#timer = systemClock.schedule(VERY_LONG_MS, () => this.start());
   }
 
-  /** Keeps the process running until the broker is closed or a call for tests is used. */
-  holdProcess(): void {
-    this.#hold = systemClock.schedule(VERY_LONG_MS, () => this.holdProcess());
+  end(): void {
+    this.#timer?.cancel();
   }
+}
 
-  /** Wraps a call that shows the program to be a test. A test must end without closing its broker. */
-  #forTests<A extends unknown[], R>(call: (...args: A) => R): (...args: A) => R {
-    return (...args) => {
-      this.#hold?.cancel();
-      return call(...args);
-    };
-  }
-
-  get url(): string {
-    const { http, access } = this.#node;
-    if (http !== undefined) return `${access?.tls ? 'https' : 'http'}://${this.bootstrapServers}`;
-    throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
-  }
-
-  fail(api: string, errorName: string, options: FaultOptions = {}): void {
-    this.#hold?.cancel();
-    checkOptions('fail', options, ['times']);
-    this.#faults.add(api, errorName, options.times);
-  }
-
-  async clear(options: ClearOptions = {}): Promise<void> {
-    this.#hold?.cancel();
-    checkClear(options);
-    this.#faults.clear();
-    this.#clearedMs = systemClock.nowMs();
-    await this.#helpers.clear(options);
-  }
-
-  // A property, so that it works without its object: `afterAll(broker.close)`.
-  readonly close = (): Promise<void> => {
-    this.#hold?.cancel();
-    this.#helpers.endCalls();
-    this.#closing ??= keepingProcess(this.#node.close());
-    return this.#closing;
+function embeddedBroker(started: StartedNode, faults: Faults, hold: ProcessHold): Broker {
+  const { bootstrapServers, node, clusterId, port } = started.broker;
+  const { access = OPEN_ACCESS } = started;
+  const findings = () => keepingProcess(started.findings());
+  const steered: SteeredBroker = { id: node.nodeId, steering: localSteering(started.steering), findings };
+  const properties = Object.entries({ 'bootstrap.servers': bootstrapServers, ...clientProperties(access, 'PLAIN') });
+  const session = new Session({
+    kind: 'broker',
+    forClients: () => ({ bootstrapServers, access }),
+    // A test must end without closing its broker.
+    clientProperties() {
+      hold.end();
+      return properties;
+    },
+    brokers() {
+      hold.end();
+      return [steered];
+    },
+  });
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    hold.end();
+    session.end();
+    closing ??= keepingProcess(started.close());
+    return closing;
   };
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
-  }
+  const helpers = suiteHelpers(session);
+  const broker: Omit<Broker, 'url'> = {
+    ...helpers,
+    nodeId: node.nodeId,
+    clusterId,
+    bootstrapServers,
+    host: bootstrapServers.slice(0, bootstrapServers.lastIndexOf(':')),
+    port: port(),
+    dataDir: node.logDirs[0] ?? '',
+    fail(api, errorName, options = {}) {
+      hold.end();
+      checkOptions('fail', options, ['times']);
+      faults.add(api, errorName, options.times);
+    },
+    async clear(options = {}) {
+      checkClear(options);
+      faults.clear();
+      await helpers.clear(options);
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+  const url = (): string => {
+    if (started.http !== undefined) return `${access.tls ? 'https' : 'http'}://${bootstrapServers}`;
+    throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
+  };
+  // These are not enumerable, so that printing or copying a broker does not touch them.
+  return Object.defineProperties(broker, { url: { get: url }, [STEERED]: { value: steered } }) as Broker;
 }
 
 function brokerProperties(options: StartBrokerOptions): Map<string, string> {

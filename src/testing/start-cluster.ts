@@ -1,12 +1,13 @@
 import { resolve } from 'node:path';
 import { ClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, type LaunchOptions, launchCluster } from '../cluster/running-cluster.ts';
+import { clusterTarget } from '../control/cluster-target.ts';
+import { Session } from '../control/session.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import { createRules } from './acl-rules.ts';
 import { reviewOptions } from './options.ts';
-import { clusterRefusals } from './refusals.ts';
-import { choiceOf, clientOptionsOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
-import { NetworkHelpers, type SuiteHelpers } from './suite-helpers.ts';
+import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
+import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
 import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
 
 /** Options of {@link startCluster}. All of them have a default. */
@@ -30,6 +31,7 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
   'port',
   'dataDir',
   'ephemeral',
+  'allowControl',
   'users',
   'noUsers',
   'tls',
@@ -47,47 +49,28 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
 export async function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
   const wrong = reviewOptions('startCluster', options, OPTION_NAMES) ?? wrongNumber(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new ClusterError(wrong);
-  const { likeKafka = false } = options;
-  if (typeof likeKafka !== 'boolean')
-    throw new ClusterError(`likeKafka must be true or false, received ${JSON.stringify(likeKafka)}`);
-  const cluster = await launchAlone({ ...options, topics: topicDefinitions(options.topics) }, choiceOf(options));
-  const closeNodes = cluster.close.bind(cluster);
-  // A client must also know the brokers that are down now.
-  const clientOptions = (user?: string) => clientOptionsOf(cluster.bootstrapServers, cluster.access, user);
-  const { endCalls, ...helpers } = new NetworkHelpers({
-    what: 'cluster',
-    bootstrapServers: () => runningBrokers(cluster),
-    access: () => cluster.access,
-    // A doctor waits for frozen nodes, so the failing waits of an open cluster do without it.
-    refusals: async () =>
-      cluster.access.tls || cluster.access.users.length > 0 ? clusterRefusals(cluster, clientOptions().properties) : [],
-    // Only a controller gives out producer ids.
-    isIdempotent: () => hasQuorum(cluster),
-  });
+  for (const name of ['likeKafka', 'allowControl'] as const) {
+    if (typeof (options[name] ?? false) !== 'boolean')
+      throw new ClusterError(`${name} must be true or false, received ${JSON.stringify(options[name])}`);
+  }
+  const launch = { ...options, topics: topicDefinitions(options.topics) };
+  const { running, cluster } = await launchAlone(launch, choiceOf(options));
+  const closeNodes = running.close.bind(running);
+  const session = new Session(clusterTarget(cluster, running));
+  const helpers = suiteHelpers(session);
   const close = (): Promise<void> => {
-    endCalls();
+    session.end();
     return closeNodes();
   };
-  const whole = Object.assign(cluster, { ...helpers, clientOptions, close, [Symbol.asyncDispose]: close });
+  const whole = Object.assign(running, { ...helpers, close, [Symbol.asyncDispose]: close });
   try {
     await createRules(whole, options.acls);
     await writeFirstRecords(whole, options.topics);
   } catch (error) {
-    await cluster.close();
+    await close();
     throw error;
   }
   return whole;
-}
-
-/** `host:port,...` of the brokers that can answer; of all brokers when none can. */
-function runningBrokers({ nodes, bootstrapServers }: LaunchedCluster): string {
-  const running = nodes.filter(({ port, state }) => port !== undefined && state === 'running');
-  return running.map(({ host, port }) => `${host}:${port}`).join() || bootstrapServers;
-}
-
-function hasQuorum({ nodes }: LaunchedCluster): boolean {
-  const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
-  return 2 * controllers.filter(({ state }) => state === 'running').length > controllers.length;
 }
 
 /** The latest start in each folder. */

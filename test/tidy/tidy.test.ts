@@ -37,7 +37,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
       ['base', ...imports.split(', ')],
     ]),
   ),
-  'index.ts': ['testing', 'cluster', 'base'],
+  'index.ts': ['testing', 'control', 'doctor', 'cluster', 'base'],
 };
 
 /** The folders of src/broker. Each may import itself and those before it. The files directly in src/broker come last. */
@@ -73,6 +73,7 @@ const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
   security: ['re2js'],
   page: ['preact', '@preact/signals', 're2js'],
   cluster: ['yaml'],
+  control: ['valibot', '@valibot/to-json-schema', 'yaml'],
   tools: ['commander', 'inquirer', 'chalk', 'cli-table3', 'cli-progress', 're2js'],
 };
 

@@ -3,7 +3,7 @@ import type { ProducerRecord } from '../../client/producer/producer.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
 import { mayHaveSchema } from '../../registry/serde/schema-marks.ts';
-import { unknownOption } from '../../testing/options.ts';
+import { unknownOption } from '../options.ts';
 
 /** A key, value or header to write. An object is written as JSON. */
 export type Content = string | Uint8Array | object | null;
@@ -122,6 +122,11 @@ export class ReadRecord implements StoredRecord {
 
   get valueBytes(): Buffer | null {
     return this.#valueBytes;
+  }
+
+  /** All headers in their order, also those of the same name. */
+  get headerBytes(): readonly { readonly key: string; readonly value: Buffer | null }[] {
+    return this.#headers;
   }
 
   json(): unknown {

@@ -1,26 +1,26 @@
-import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
+import type { Session } from '../session.ts';
 import type { RecordToProduce } from './records.ts';
 
-type Settings = ReadonlyMap<string, string>;
-
 /** Loads the code for schemas, which most test suites do not need. The caller closes the decoder. */
-export async function openDecoder(properties: Settings): Promise<TopicDecoder> {
+export async function openDecoder({ clientProperties, clientEnvironment, clock }: Session): Promise<TopicDecoder> {
   const registry = await import('../../registry/index.ts');
-  return new registry.TopicDecoder({ properties, environment: {} }, () => systemClock.monotonicMs());
+  return new registry.TopicDecoder({ properties: clientProperties, environment: clientEnvironment }, () =>
+    clock.monotonicMs(),
+  );
 }
 
 /** Encodes the records that ask for it with the schemas of their topic. Throws KafkaError INVALID_RECORD. */
 export async function encodeRecords(
+  session: Session,
   topic: string,
   records: readonly RecordToProduce[],
-  properties: Settings,
 ): Promise<readonly RecordToProduce[]> {
   if (!records.some(({ needsSchema }) => needsSchema)) return records;
   const { TopicEncoder } = await import('../../registry/index.ts');
-  const decoder = await openDecoder(properties);
+  const decoder = await openDecoder(session);
   try {
     const encoder = await TopicEncoder.create(decoder, topic);
     const encoded: RecordToProduce[] = [];

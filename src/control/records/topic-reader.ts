@@ -5,39 +5,42 @@ import { Fetcher } from '../../client/consumer/fetcher.ts';
 import { allSucceeded } from '../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
-import { ReadRecord, type StoredRecord } from './records.ts';
+import type { Session } from '../session.ts';
+import { ReadRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
 
 const POLL_MS = 50;
+/** A fetch cannot wait for a topic that does not exist. */
+const TOPIC_POLL_MS = 5;
 
 /** Reads one topic from its start and continues with new records. */
 export class TopicReader {
   readonly #topic: string;
   readonly #fetcher: Fetcher;
-  readonly #properties: ReadonlyMap<string, string>;
+  readonly #session: Session;
   readonly #records: ReadRecord[] = [];
   /** The records that may have a schema and are not decoded yet. */
   #encoded: ReadRecord[] = [];
   #decoder: Promise<TopicDecoder> | undefined;
   #partitions: TopicPartition[] = [];
 
-  private constructor(topic: string, fetcher: Fetcher, properties: ReadonlyMap<string, string>) {
+  private constructor(topic: string, fetcher: Fetcher, session: Session) {
     this.#topic = topic;
-    this.#properties = properties;
+    this.#session = session;
     this.#fetcher = fetcher;
   }
 
   /** Creates a reader, passes it to `use`, and closes it afterwards. */
-  static async using<T>(
-    topic: string,
-    properties: ReadonlyMap<string, string>,
-    use: (reader: TopicReader) => Promise<T>,
-  ): Promise<T> {
-    const settings = new Map([...properties, ['isolation.level', 'read_committed'], ['auto.offset.reset', 'earliest']]);
-    const fetcher = await Fetcher.create(settings);
-    const reader = new TopicReader(topic, fetcher, properties);
+  static async using<T>(session: Session, topic: string, use: (reader: TopicReader) => Promise<T>): Promise<T> {
+    const settings = new Map([
+      ...session.clientProperties,
+      ['isolation.level', 'read_committed'],
+      ['auto.offset.reset', 'earliest'],
+    ]);
+    const fetcher = await Fetcher.create(settings, { environment: session.clientEnvironment });
+    const reader = new TopicReader(topic, fetcher, session);
     try {
-      return await use(reader);
+      return await session.using(reader, () => use(reader));
     } finally {
       reader.close();
     }
@@ -53,7 +56,7 @@ export class TopicReader {
   }
 
   /** Reads all present records. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when there is no such topic. */
-  async readAll(): Promise<StoredRecord[]> {
+  async readAll(): Promise<ReadRecord[]> {
     if (this.#partitions.length === 0) await this.#findPartitions();
     const ends = await this.#offsets(OffsetSpec.LATEST);
     for (;;) {
@@ -73,7 +76,7 @@ export class TopicReader {
     const records = this.#encoded;
     this.#encoded = [];
     if (records.length === 0) return;
-    this.#decoder ??= openDecoder(this.#properties);
+    this.#decoder ??= openDecoder(this.#session);
     for (const record of records) await record.decode(this.#topic, await this.#decoder);
   }
 
@@ -87,7 +90,7 @@ export class TopicReader {
 
   /** Waits a short time for more records. */
   async waitForMore(): Promise<void> {
-    if (this.#partitions.length === 0) await this.#fetcher.client.sleep(POLL_MS);
+    if (this.#partitions.length === 0) await this.#fetcher.client.sleep(TOPIC_POLL_MS);
     else await this.#poll(POLL_MS);
   }
 
@@ -119,7 +122,7 @@ export class TopicReader {
 }
 
 /** Merges the records of several partitions by time. Records of one partition stay in the order of their offsets. */
-function inOrderOfTime(records: readonly StoredRecord[]): StoredRecord[] {
+function inOrderOfTime(records: readonly ReadRecord[]): ReadRecord[] {
   const sorted = [...records].sort((a, b) => a.partition - b.partition || a.offset - b.offset);
   let latestMs = 0;
   const placed = sorted.map((record, i) => {

@@ -3,9 +3,9 @@ import type { Duplex } from 'node:stream';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { listenOn } from '../../base/system/listen.ts';
 import type { ConnectionView, ListenerInfo } from '../../broker/broker-view.ts';
+import type { Finding } from '../../doctor/types.ts';
 import { isLoopback, schemeOf } from '../../http/addresses.ts';
-import type { GuardedBroker } from '../../http/guard.ts';
-import type { HttpService, HttpServiceOptions } from './service.ts';
+import type { HttpService, HttpServiceOptions, ServedBroker } from './service.ts';
 
 const PAGE_IS_OFF =
   'The page is off, because other machines can reach this port. Start the broker with --page to allow it.';
@@ -32,12 +32,13 @@ export interface RegistryPort {
   readonly isOpen: boolean;
 }
 
-type EntryOptions = HttpOptions & Pick<HttpServiceOptions, 'clock' | 'random' | 'logger' | 'isInBackground'>;
+type EntryOptions = HttpOptions &
+  Pick<HttpServiceOptions, 'clock' | 'random' | 'logger' | 'isInBackground' | 'allowsControl'>;
 
 /** Takes the HTTP connections of a broker and decides which clients are served. The server is loaded with the first one. */
 export class HttpEntry {
   readonly registryUrls: string[] = [];
-  readonly #broker: GuardedBroker;
+  readonly #broker: ServedBroker;
   readonly #options: EntryOptions;
   readonly #listeners: readonly ListenerInfo[];
   readonly #registryServers: Server[] = [];
@@ -46,11 +47,21 @@ export class HttpEntry {
   #service: Promise<HttpService> | undefined;
   #isClosed = false;
 
-  constructor(broker: GuardedBroker, options: EntryOptions) {
+  constructor(broker: ServedBroker, options: EntryOptions) {
     this.#broker = broker;
     this.#options = options;
     this.#listeners = broker.view.node.listeners.filter(({ type }) => type === 'broker');
-    broker.gateway.serveHttp((connection, client) => this.#accept(connection, client));
+  }
+
+  /** Takes the HTTP clients of the broker's listeners from now on. */
+  open(): void {
+    this.#broker.gateway.serveHttp((connection, client) => this.#accept(connection, client));
+  }
+
+  /** The findings of the broker's doctor. They need no {@link open}. */
+  async findings(): Promise<readonly Finding[]> {
+    this.#service ??= this.#load();
+    return (await this.#service).findings();
   }
 
   /** The address for a browser on this machine; undefined when no listener serves the page. */

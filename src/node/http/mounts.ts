@@ -2,6 +2,7 @@ import type { Mount } from '../../http/mount.ts';
 import { health, metrics } from '../../metrics/index.ts';
 import type { PageContext } from '../../page/context.ts';
 import { pageData } from '../../page/index.ts';
+import { control } from './control.ts';
 import { registry } from './registry.ts';
 
 /**
@@ -12,5 +13,6 @@ export const MOUNTS: readonly ((context: PageContext) => Mount)[] = [
   health, // /healthz, /readyz
   metrics, // /metrics
   registry, // /subjects, /schemas, /config and the other paths of Confluent's registry
+  control, // /ottla/v1, /_/steer
   pageData, // /_/
 ];

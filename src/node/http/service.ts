@@ -6,7 +6,9 @@ import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
+import type { BrokerSteering } from '../../broker/steering.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
+import type { Finding } from '../../doctor/types.ts';
 import { commandLine, type Terminal } from '../../doctor/words.ts';
 import type { RequestHead } from '../../http/answer.ts';
 import { Guard, type GuardedBroker } from '../../http/guard.ts';
@@ -16,12 +18,18 @@ import { pageAccess } from '../../page/access.ts';
 import { pageFiles } from '../../page/assets.ts';
 import type { Site } from './site.ts';
 
+export interface ServedBroker extends GuardedBroker {
+  readonly steering: BrokerSteering;
+}
+
 export interface HttpServiceOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   /** The broker in this process; undefined for `ottla ui`, which shows another Kafka. */
-  readonly broker?: GuardedBroker;
+  readonly broker?: ServedBroker;
+  /** True to serve the calls that destroy data or disturb clients. */
+  readonly allowsControl?: boolean;
   /** The settings of the clients of another Kafka, with `bootstrap.servers`. */
   readonly clientProperties?: ReadonlyMap<string, string>;
   readonly terminal: Terminal;
@@ -60,6 +68,10 @@ export class HttpService {
   /** Serves an HTTP connection. The service of a broker refuses a connection without a `peer`. */
   accept(connection: Duplex, peer?: Peer): void {
     this.#server.accept(connection, peer);
+  }
+
+  async findings(): Promise<readonly Finding[]> {
+    return (await this.#loadSite()).findings();
   }
 
   close(): void {

@@ -4,10 +4,12 @@ import { silentLogger } from '../../base/logger.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { ALL_ALLOWED, allowedTo } from '../../client/refusals/allowed.ts';
+import type { Finding } from '../../doctor/types.ts';
 import { HttpError, type RequestHead } from '../../http/answer.ts';
 import type { Mount } from '../../http/mount.ts';
 import { pageAccess } from '../../page/access.ts';
 import type { PageContext } from '../../page/context.ts';
+import { Diagnoses } from '../../page/doctor.ts';
 import type { SchemaRegistry } from '../../registry/index.ts';
 import { innerEnvironment, innerProperties, interBrokerAddress } from './client-settings.ts';
 import { MOUNTS } from './mounts.ts';
@@ -41,6 +43,7 @@ export class Site {
   readonly #closing: (() => void)[] = [];
   readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
+  #diagnoses: Diagnoses | undefined;
 
   constructor(options: HttpServiceOptions) {
     const { clock, random, logger, broker, terminal } = options;
@@ -58,6 +61,11 @@ export class Site {
       random,
       logger,
       broker: broker?.view,
+      own: broker && {
+        steering: broker.steering,
+        allowsControl: options.allowsControl === true,
+        findings: () => this.findings(),
+      },
       httpOf: (nodeId) => {
         const address = broker && interBrokerAddress(broker.view, nodeId);
         return broker && address && { address, route: broker.gateway.brokerRoute, clock };
@@ -78,6 +86,12 @@ export class Site {
     // An address that no mount owns has the strictest rule.
     const access = pageAccess(terminal, this.#context.bootstrapServers);
     this.#unknownPaths = { owns: () => true, access, handler: { answer: () => NOT_FOUND } };
+  }
+
+  /** The findings of a new examination by the doctor. */
+  async findings(): Promise<readonly Finding[]> {
+    this.#diagnoses ??= new Diagnoses(this.#context);
+    return (await this.#diagnoses.diagnosis(true)).findings;
   }
 
   close(): void {

@@ -3,6 +3,7 @@ import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { ClusterError } from '../../cluster/layout.ts';
+import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
 import { schemeOf } from '../../http/addresses.ts';
@@ -12,18 +13,9 @@ import type { PageContext } from '../context.ts';
 
 type Action = NodeCommand['action'];
 
-const ACTIONS: Readonly<Record<Action, (cluster: Cluster, id: number) => unknown>> = {
-  kill: (cluster, id) => cluster.process(id).kill(),
-  stop: (cluster, id) => cluster.stopNode(id),
-  start: (cluster, id) => cluster.startNode(id),
-  pause: (cluster, id) => cluster.process(id).pause(),
-  resume: (cluster, id) => cluster.process(id).resume(),
-  cut: (cluster, id) => cluster.partition([[id], cluster.nodes.flatMap((node) => (node.id === id ? [] : [node.id]))]),
-  heal: (cluster) => cluster.heal(),
-};
-const ACTION_NAMES = Object.keys(ACTIONS) as Action[];
-/** The actions after which the page of a node cannot answer. */
-const ENDS_ANSWERS: ReadonlySet<Action> = new Set(['kill', 'stop', 'pause']);
+const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 'cut', 'heal'];
+/** The verbs after which a node cannot answer. */
+const ENDS_ANSWERS = ['kill', 'stop', 'restart', 'pause'] as const;
 
 /** The cluster whose launcher has started this node; undefined when there is none. */
 export function findCluster({ clusterDirectory, clock, random }: PageContext): Cluster | undefined {
@@ -60,35 +52,45 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
   return { ...view, nodes, activeController: hasStopped ? -1 : view.activeController };
 }
 
+/**
+ * The nodes of the cluster, for a request to one of them; undefined when no launcher has started this node. A verb that ends or
+ * freezes this node itself is left to another process, after the answer: a process cannot note that it was frozen or killed.
+ */
+export function nodesFromInside(context: PageContext, request: RouteRequest): NodeControl | undefined {
+  const cluster = findCluster(context);
+  if (cluster === undefined) return undefined;
+  const nodes = new ClusterNodes(cluster, false);
+  for (const verb of ENDS_ANSWERS) {
+    const onOther = nodes[verb].bind(nodes);
+    nodes[verb] = async (id) => {
+      if (id !== context.broker?.node.nodeId) return onOther(id);
+      if (verb === 'pause') checkCanPause();
+      const { program, args } = ottlaCommand();
+      const line = [...args, 'cluster', verb, String(id), '--data-dir', cluster.layout.directory];
+      request.onClose(() => startDetached(program, line));
+    };
+  }
+  return nodes;
+}
+
 /** Kills, stops, starts, pauses, resumes, cuts off or reconnects a node. */
 export async function commandNode(context: PageContext, request: RouteRequest): Promise<void> {
-  const cluster = findCluster(context);
-  if (cluster === undefined) {
+  const control = nodesFromInside(context, request);
+  if (control === undefined) {
     throw new HttpError(422, 'this node was not started by ottla cluster, so the page cannot control it');
   }
   const id = Number(request.params['node']);
   const { action } = await request.json();
-  const known = ACTION_NAMES.find((candidate) => candidate === action);
+  const known = ACTIONS.find((candidate) => candidate === action);
   if (known === undefined) {
-    throw new HttpError(400, `action must be one of ${ACTION_NAMES.join(', ')}, received ${JSON.stringify(action)}`);
+    throw new HttpError(400, `action must be one of ${ACTIONS.join(', ')}, received ${JSON.stringify(action)}`);
   }
   try {
-    cluster.node(id);
-    if (known === 'pause') checkCanPause();
-    if (id !== context.broker?.node.nodeId || !ENDS_ANSWERS.has(known)) {
-      await ACTIONS[known](cluster, id);
-      return;
-    }
+    findCluster(context)?.node(id);
+    if (known === 'cut')
+      await control.partition([[id], control.nodes.flatMap((node) => (node.id === id ? [] : node.id))]);
+    else await control[known](id);
   } catch (error) {
-    if (error instanceof ClusterError) throw new HttpError(422, error.message);
-    throw error;
+    throw error instanceof ClusterError ? new HttpError(422, error.message) : error;
   }
-  request.onClose(() => commandOwnNode(cluster, id, known));
-}
-
-/** Lets another process run the command, after this node has answered: a process cannot note that it was frozen or killed. */
-function commandOwnNode({ layout }: Cluster, id: number, action: Action): void {
-  const { program, args } = ottlaCommand();
-  const line = [...args, 'cluster', action, String(id), '--data-dir', layout.directory];
-  startDetached(program, line);
 }

@@ -6,12 +6,18 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { messageOf } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
 import { listenOn } from '../../base/system/listen.ts';
-import { type Access, clientVariables } from '../../security/setup/client-settings.ts';
-import { type ClearOptions, checkClear, type FaultOptions } from '../options.ts';
+import { type ClearOptions, checkClear } from '../../control/clear.ts';
+import { STEERED, steeringBy } from '../../control/remote.ts';
+import { Session } from '../../control/session.ts';
+import type { SteeredBroker, Steering } from '../../control/target.ts';
+import type { Finding } from '../../doctor/types.ts';
+import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
+import type { FaultOptions } from '../options.ts';
 import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
-import { NetworkHelpers, type SuiteHelpers } from '../suite-helpers.ts';
+import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 
 /** The broker options of a test run. */
 export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal' | 'keepAlive'> {
@@ -33,7 +39,8 @@ export interface FileBroker extends SuiteHelpers {
 }
 
 type Request =
-  | { readonly what: 'start' | 'refusals'; readonly worker: string }
+  | { readonly what: 'start' | 'findings'; readonly worker: string }
+  | { readonly what: 'order'; readonly worker: string; readonly order: string; readonly input: unknown }
   | { readonly what: 'clear'; readonly worker: string; readonly options: ClearOptions }
   | { readonly what: 'fail'; readonly worker: string; readonly fault: [string, string, FaultOptions] };
 interface BrokerFacts {
@@ -43,9 +50,10 @@ interface BrokerFacts {
   /** Undefined without TLS. */
   readonly caFile?: string | undefined;
   readonly dataDir: string;
-  readonly refusals: string[];
+  /** The result of an order, or the findings. */
+  readonly output?: unknown;
 }
-type Answer = BrokerFacts | { readonly error: string };
+type Answer = BrokerFacts | { readonly error: string; readonly errorName: string | undefined };
 
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
@@ -88,10 +96,10 @@ class RunHost {
       // The answer has no password, because every user of the machine can reach this port.
       const caFile = broker?.clientOptions().caFile;
       const { bootstrapServers = '', dataDir = '' } = broker ?? {};
-      const refusals = (await broker?.refusals()) ?? [];
-      return { bootstrapServers, url: hasUrl ? broker?.url : undefined, caFile, dataDir, refusals };
+      const output = broker && (await outputOf(Reflect.get(broker, STEERED), request));
+      return { bootstrapServers, url: hasUrl ? broker?.url : undefined, caFile, dataDir, output };
     } catch (error) {
-      return { error: messageOf(error) };
+      return { error: messageOf(error), errorName: (error as Partial<KafkaError>).errorName };
     }
   }
 
@@ -112,6 +120,12 @@ class RunHost {
     this.#brokers.clear();
     await Promise.all(brokers.map((broker) => (broker.status === 'fulfilled' ? broker.value.close() : undefined)));
   }
+}
+
+async function outputOf({ steering, findings }: SteeredBroker, request: Request): Promise<unknown> {
+  if (request.what === 'order')
+    return Reflect.apply(steering[request.order as keyof Steering], steering, [request.input]);
+  return request.what === 'findings' ? findings() : undefined;
 }
 
 let endRun: () => Promise<void> = async () => {};
@@ -153,8 +167,8 @@ async function requestBroker(request: Request): Promise<BrokerFacts> {
       createInterface(socket).once('line', (line) => resolve(JSON.parse(line)));
       socket.write(`${JSON.stringify(request)}\n`);
     });
-    if ('error' in answer) throw new Error(answer.error);
-    return answer;
+    if (!('error' in answer)) return answer;
+    throw answer.errorName === undefined ? new Error(answer.error) : new KafkaError(answer.errorName, answer.error);
   } finally {
     socket.destroy();
   }
@@ -185,16 +199,24 @@ function accessOfRun(): Access {
   return { users, tls, caFile: process.env[CA_FILE] || undefined };
 }
 
-const { endCalls: _, ...helpers } = new NetworkHelpers({
-  what: 'broker',
-  bootstrapServers: () => variableOfRun(SERVERS),
-  access: accessOfRun,
-  refusals: async () => (await requestBroker({ what: 'refusals', worker: worker() })).refusals,
+const steered: SteeredBroker = {
+  id: 0,
+  steering: steeringBy(
+    async (order, input) => (await requestBroker({ what: 'order', worker: worker(), order, input })).output,
+  ),
+  findings: async () => (await requestBroker({ what: 'findings', worker: worker() })).output as Finding[],
+};
+const session = new Session({
+  kind: 'broker',
+  forClients: () => ({ bootstrapServers: variableOfRun(SERVERS), access: accessOfRun() }),
+  clientProperties: () =>
+    Object.entries({ 'bootstrap.servers': variableOfRun(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
+  brokers: () => [steered],
 });
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {
-  ...helpers,
+  ...suiteHelpers(session),
   get bootstrapServers(): string {
     return variableOfRun(SERVERS);
   },

@@ -139,6 +139,7 @@ class ClusterProgram {
       .option('--no-page', 'serve no page, no schema registry and no metrics')
       .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
       .option('--no-like-kafka', 'end --like-kafka')
+      .option('--allow-control', 'let tests clear the data, add faults and force actions, although the data is kept')
       .option('--detach', 'leave the cluster running in the background')
       .action((node: string | undefined, options: CommonOptions) =>
         this.#runVerb(options, (context, verbs) => {

@@ -29,6 +29,7 @@ interface StartOptions extends SecurityOptions {
   readonly page?: boolean;
   readonly likeKafka?: boolean;
   readonly detach?: boolean;
+  readonly allowControl?: boolean;
 }
 
 export async function start(context: VerbContext, options: StartOptions): Promise<number> {
@@ -40,7 +41,7 @@ export async function start(context: VerbContext, options: StartOptions): Promis
   }, NODES_TO_STOP);
   const isCancelled = (): boolean => interrupted;
   const { cluster, runningBefore } = await withLauncherLock(directory, io.clock, isCancelled, () =>
-    findOrCreate(context, plan, isCancelled),
+    findOrCreate(context, plan, options.allowControl === true, isCancelled),
   ).finally(unhook);
   const wasRunning = runningBefore === cluster.nodes.length;
   io.stdout.write(context.output === 'json' ? startedJson(cluster) : startedText(cluster, wasRunning));
@@ -58,12 +59,14 @@ export async function start(context: VerbContext, options: StartOptions): Promis
 async function findOrCreate(
   { io, directory, environment }: VerbContext,
   plan: ClusterPlan,
+  allowsControl: boolean,
   isCancelled: () => boolean,
 ): Promise<{ cluster: Cluster; runningBefore: number }> {
   const found = Cluster.find(directory, environment);
   for (const change of (await found?.change(plan)) ?? []) io.stderr.write(`ottla cluster: ${change}\n`);
   const cluster = found ?? (await Cluster.create(directory, plan, environment));
   const runningBefore = cluster.runningIds().length;
+  cluster.allowsControl = allowsControl;
   try {
     for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
   } catch (error) {

@@ -20,6 +20,7 @@ const EXAMPLES: readonly Example[] = [
 export interface ExecOptions extends SecurityOptions {
   readonly brokers: number;
   readonly likeKafka?: boolean;
+  readonly untilStdinEnds?: boolean;
   readonly topic: readonly string[];
   readonly override: Readonly<Record<string, string>>;
 }
@@ -28,11 +29,12 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
   program
     .usage('[options] -- <command> [arguments]')
-    .argument('<command...>', 'the command to run')
+    .argument('[command...]', 'the command to run')
     .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
     .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
     .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
+    .option('--until-stdin-ends', 'run no command: print the variables as a line of JSON, and end when stdin ends')
     .passThroughOptions();
   addSecurityOptions(program);
   const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');
@@ -40,6 +42,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     'after',
     `\nThe command finds the broker in these variables:\n  ${ADDRESS_VARIABLES.join('\n  ')}
 \nand the schema registry in these:\n  ${REGISTRY_VARIABLES.join('\n  ')}
+\nOTTLA_URL is the address of the calls for tests, below /ottla/v1.
 \nWith --user or --tls it gets in as the first user with these:
   OTTLA_COMMAND_CONFIG  a file of properties for Java clients and the tools
   KCAT_CONFIG           a file of properties for kcat and librdkafka
@@ -47,6 +50,10 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
   );
   return runAction(program, argv, async (command: string[], options: ExecOptions) => {
+    if (command.length === 0 && options.untilStdinEnds !== true)
+      program.error("error: missing required argument 'command'");
+    if (command.length > 0 && options.untilStdinEnds === true)
+      program.error('error: --until-stdin-ends takes no command');
     const { execute } = await import('./execute.ts');
     return execute(command, options, io);
   });

@@ -5,7 +5,7 @@ import { usersOf } from '../../shared/options/security-options.ts';
 import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
 import type { ExecOptions } from './command.ts';
-import { startPrivateCluster } from './private-cluster.ts';
+import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
 
 const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
@@ -33,6 +33,21 @@ async function runCommand(
   }
 }
 
+/** Tells the program that started this process the variables, and waits until that program closes stdin or ends. */
+async function serveUntilStdinEnds(variables: PrivateCluster['variables'], io: ToolIo): Promise<number> {
+  const { OTTLA_BOOTSTRAP_SERVERS: bootstrapServers, OTTLA_URL: url } = variables;
+  io.stdout.write(`${JSON.stringify({ event: 'ready', bootstrapServers, url, variables, pid: process.pid })}\n`);
+  let unhook = (): void => {};
+  await new Promise<unknown>((resolve) => {
+    unhook = io.onInterrupt(resolve);
+    // A file as stdin only ends, and a broken pipe only closes.
+    io.stdin.once('end', resolve).once('close', resolve).resume();
+  });
+  unhook();
+  io.stdin.destroy();
+  return 0;
+}
+
 /** Runs a command with fresh brokers and returns the command's exit code. The brokers and their data are removed afterwards. */
 export async function execute(command: readonly string[], options: ExecOptions, io: ToolIo): Promise<number> {
   let interrupted: Interrupt | undefined;
@@ -46,6 +61,7 @@ export async function execute(command: readonly string[], options: ExecOptions, 
     const cluster = await startPrivateCluster({ ...options, topics, security }, io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
+      if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster.variables, io);
       return await runCommand(command, { ...io.env, ...cluster.variables }, io);
     } finally {
       await cluster.close();

@@ -1,14 +1,20 @@
+import { join } from 'node:path';
+import { silentLogger } from '../../../base/logger.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
+import { ClusterNodes } from '../../../cluster/node-control.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
-import { createMissingTopics, makeClusterFolder } from '../../../cluster/running-cluster.ts';
+import { brokerUrl, createMissingTopics, makeClusterFolder } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
+import { clusterTarget } from '../../../control/cluster-target.ts';
 import type { SecurityChoice } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { TopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
+import { type ControlPort, openControlPort } from './control-port.ts';
 import { addressVariables } from './variables.ts';
 
 export interface PrivateClusterOptions {
@@ -47,9 +53,20 @@ export async function startPrivateCluster(
       { brokers, port: 0, overrides: override, isLikeKafka: likeKafka, security },
       environment,
     );
+    cluster.allowsControl = true;
+    const nodes = new ClusterNodes(cluster, true);
+    let control: ControlPort;
     try {
       await cluster.start(isCancelled);
       await createMissingTopics(cluster, topics);
+      control = await openControlPort({
+        clock,
+        logger: { ...silentLogger, error: (message, cause) => stderr.write(`ottla exec: ${message}: ${cause}\n`) },
+        target: clusterTarget(cluster, nodes),
+        security,
+        keyStore: security.tls ? nodeFileSystem.readFile(join(folder, SECURITY_FILE_NAMES.keyStore)) : undefined,
+        brokerUrl: () => brokerUrl(nodes, security.tls),
+      });
     } catch (error) {
       await cluster.purge();
       throw error;
@@ -60,9 +77,15 @@ export async function startPrivateCluster(
     const variables = {
       ...addressVariables(cluster.bootstrapServers, access.tls),
       ...clientVariables(access, folder),
+      OTTLA_URL: control.url,
       [EXEC_CLUSTER_VARIABLE]: cluster.spec.clusterId,
     };
-    return { variables, close: async () => void (await cluster.purge()) };
+    const close = async (): Promise<void> => {
+      control.close();
+      nodes.endGuards();
+      await cluster.purge();
+    };
+    return { variables, close };
   } catch (error) {
     if (nodeFileSystem.exists(folder)) nodeFileSystem.removeDirectory(folder);
     throw error;

@@ -13,6 +13,7 @@ export interface ServeOptions extends SecurityOptions {
   readonly host?: string;
   readonly dataDir?: string;
   readonly ephemeral?: boolean;
+  readonly allowControl?: boolean;
   /** True to stop the broker when the process that started it ends. */
   readonly exitWithParent?: boolean;
   /** True to report clients, topics, rebalances and refused requests. */

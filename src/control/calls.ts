@@ -1,0 +1,23 @@
+/** All calls by their names in the library. The HTTP routes and openapi.json are made from this table. */
+import { type Call, invoke } from './call.ts';
+import { NODE_CALLS } from './nodes.ts';
+import { RECORD_CALLS } from './records/calls.ts';
+import type { Session } from './session.ts';
+import { STATE_CALLS } from './state-calls.ts';
+import { TOPIC_CALLS } from './topics.ts';
+
+export const CALLS = {
+  ...TOPIC_CALLS,
+  ...RECORD_CALLS,
+  ...STATE_CALLS,
+  ...NODE_CALLS,
+};
+
+export type CallName = keyof typeof CALLS;
+export type ResultOf<Name extends CallName> = Awaited<ReturnType<(typeof CALLS)[Name]['run']>>;
+
+/** Checks the input of a call, and runs it. Throws KafkaError. */
+export function runCall<Name extends CallName>(session: Session, name: Name, input: unknown): Promise<ResultOf<Name>> {
+  const call: Call = CALLS[name];
+  return invoke(name, call, session, input) as Promise<ResultOf<Name>>;
+}

@@ -1,0 +1,46 @@
+import { KafkaClient } from '../client/index.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { readConsent } from '../cluster/control-consent.ts';
+import type { ClusterNode, NodeControl } from '../cluster/node-control.ts';
+import { userAccess } from '../cluster/security/access.ts';
+import type { NodeRoute } from '../network/node-network.ts';
+import { clientProperties } from '../security/setup/client-settings.ts';
+import { remoteBroker } from './remote.ts';
+import type { Target } from './target.ts';
+
+/** A cluster as the process sees it that owns its nodes. It logs in as the first user. */
+export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
+  const running = (): ClusterNode[] =>
+    nodes.nodes.filter(({ port, state }) => port !== undefined && state === 'running');
+  const properties = (): [string, string][] => [
+    [
+      'bootstrap.servers',
+      running()
+        .map(({ host, port }) => `${host}:${port}`)
+        .join() || cluster.bootstrapServers,
+    ],
+    ...Object.entries(clientProperties(userAccess(cluster), 'PLAIN')),
+  ];
+  let route: Promise<NodeRoute> | undefined;
+  const findRoute = async (): Promise<NodeRoute> => {
+    const { routeOf } = await import('../http/client.ts');
+    const client = await KafkaClient.create('admin', new Map(properties()));
+    return routeOf(client).finally(() => client.close());
+  };
+  return {
+    kind: 'cluster',
+    nodes,
+    forClients: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
+    clientProperties: properties,
+    brokers() {
+      const { key } = readConsent(cluster.layout) ?? {};
+      return running().map(({ id, host, port = 0 }) => {
+        const reach = async () => {
+          route ??= findRoute();
+          return { address: { host, port }, route: await route, clock: cluster.clock };
+        };
+        return remoteBroker(id, reach, key);
+      });
+    },
+  };
+}

@@ -1,0 +1,55 @@
+/** Schemas for the fields of calls. Each has its meaning for openapi.json, and messages that continue "FIELD must be". */
+import * as v from 'valibot';
+import { DEFAULT_TIMEOUT_MS } from './waiting.ts';
+
+/** Kafka's protocol has no longer strings. */
+const MAX_NAME_LENGTH = 32_767;
+const MAX_INT32 = 0x7fffffff;
+
+/** A name that is not empty. */
+export function name(meaning: string): v.GenericSchema<string> {
+  const message = `a text of 1 to ${MAX_NAME_LENGTH} characters`;
+  return v.pipe(
+    v.string('a text'),
+    v.minLength(1, message),
+    v.maxLength(MAX_NAME_LENGTH, message),
+    v.description(meaning),
+  );
+}
+
+export function wholeNumber(meaning: string, min = 0, max = MAX_INT32): v.GenericSchema<number> {
+  const kind = `a whole number, ${min} or more`;
+  const range = v.maxValue<number, number, string>(max, `a whole number from ${min} to ${max}`);
+  return v.pipe(v.number(kind), v.integer(kind), v.minValue(min, kind), range, v.description(meaning));
+}
+
+export function flag(meaning: string): v.GenericSchema<boolean> {
+  return v.pipe(v.boolean('true or false'), v.description(meaning));
+}
+
+export function oneOf<const Word extends string>(meaning: string, words: readonly Word[]): v.GenericSchema<Word> {
+  return v.pipe(v.picklist(words, `one of ${words.join(', ')}`), v.description(meaning));
+}
+
+export function listOf<Input, Output>(
+  meaning: string,
+  item: v.GenericSchema<Input, Output>,
+): v.GenericSchema<Input[], Output[]> {
+  return v.pipe(v.array(item, 'a list'), v.description(meaning));
+}
+
+/** An object with exactly these fields. */
+export function objectOf<F extends v.ObjectEntries>(fields: F): v.StrictObjectSchema<F, string> {
+  return v.strictObject(fields, `an object with the fields ${Object.keys(fields).join(', ')}`);
+}
+
+/** An object with any names. valibot's own would take a list for one. */
+export function mapOf<Value>(meaning: string, value: v.GenericSchema<Value>): v.GenericSchema<Record<string, Value>> {
+  const notList = v.custom<Record<string, Value>>((input) => !Array.isArray(input), 'an object');
+  return v.pipe(v.intersect([v.record(v.string(), value, 'an object'), notList]), v.description(meaning));
+}
+
+export const timeoutMs = v.optional(wholeNumber('The time after which the wait fails.'), DEFAULT_TIMEOUT_MS);
+
+/** The result of a call that only has an effect. */
+export const nothing = v.object({});

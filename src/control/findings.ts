@@ -1,0 +1,43 @@
+/** The doctor's findings and the refused clients. A client often hides its problem, and a test only sees that nothing happens. */
+import type { ClientProblemKind } from '../broker/broker-view.ts';
+import type { Finding } from '../doctor/types.ts';
+import type { Session } from './session.ts';
+
+const PATIENCE_MS = 10_000;
+/** The problems of clients that are refusals. The doctor's rules have the same names. */
+const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
+  'tls-client',
+  'missing-login',
+  'needless-login',
+  'wrong-mechanism',
+  'wrong-password',
+  'not-allowed',
+]);
+
+/** The findings of the doctors of all running brokers, each once. A broker that does not answer in time is left out. */
+export async function findings(session: Session, patienceMs = PATIENCE_MS): Promise<Finding[]> {
+  const { target, clock } = session;
+  let giveUp = (): void => {};
+  const none = new Promise<readonly Finding[]>((resolve) => {
+    giveUp = () => resolve([]);
+  });
+  const timer = clock.schedule(patienceMs, giveUp);
+  const ask = () => Promise.all(target.brokers().map((it) => Promise.race([it.findings().catch(() => []), none])));
+  const found = await session.using({ close: giveUp }, ask).finally(() => timer.cancel());
+  return [...new Map(found.flat().map((finding) => [finding.sentence, finding])).values()];
+}
+
+export function isRefusal({ rule }: Finding): boolean {
+  return REFUSALS.has(rule);
+}
+
+/** A sentence for each refused client, the newest last. A broker has those since `clear`, a cluster those among the findings. */
+export async function refusalsAmong({ target }: Session, found: readonly Finding[]): Promise<string[]> {
+  if (target.kind === 'cluster') return found.filter(isRefusal).map(({ sentence }) => sentence);
+  const problems = await Promise.all(target.brokers().map(({ steering }) => steering.clientProblems()));
+  return problems.flat().flatMap(({ kind, sentence }) => (REFUSALS.has(kind) ? sentence : []));
+}
+
+export async function refusals(session: Session): Promise<string[]> {
+  return refusalsAmong(session, session.target.kind === 'cluster' ? await findings(session) : []);
+}

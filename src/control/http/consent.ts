@@ -1,0 +1,17 @@
+import { timingSafeEqual } from 'node:crypto';
+import type { ControlConsent } from '../../cluster/control-consent.ts';
+import { HttpError, type RequestHead } from '../../http/answer.ts';
+import { KEY_HEADER } from '../remote.ts';
+
+/** Compares a secret in a time that does not tell how much of it is right. */
+export function isSameSecret(given: string, secret: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(secret)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}
+
+/** Throws HttpError 403 unless the sender of a request may destroy data and disturb clients. */
+export function checkConsent({ isForAll, key }: ControlConsent, { headers }: RequestHead, what: string): void {
+  if (isForAll || (key !== '' && isSameSecret(String(headers[KEY_HEADER] ?? ''), key))) return;
+  const remedy = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
+  throw new HttpError(403, `${what} destroys data or disturbs clients, and this broker keeps its data; ${remedy}`);
+}

@@ -1,0 +1,33 @@
+import { type Answer, statusOf } from '../../http/answer.ts';
+
+const STATUS_OF: Readonly<Record<string, number>> = {
+  INVALID_REQUEST: 400,
+  INVALID_RECORD: 400,
+  INVALID_CONFIG: 400,
+  INVALID_PARTITIONS: 400,
+  INVALID_REPLICATION_FACTOR: 400,
+  INVALID_TOPIC_EXCEPTION: 400,
+  UNKNOWN_TOPIC_OR_PARTITION: 404,
+  GROUP_ID_NOT_FOUND: 404,
+  UNKNOWN_MEMBER_ID: 404,
+  TRANSACTIONAL_ID_NOT_FOUND: 404,
+  RESOURCE_NOT_FOUND: 404,
+  REQUEST_TIMED_OUT: 408,
+  TOPIC_ALREADY_EXISTS: 409,
+  BROKER_NOT_AVAILABLE: 503,
+};
+const NAME_OF: Readonly<Record<number, string>> = { 403: 'POLICY_VIOLATION', 413: 'MESSAGE_TOO_LARGE' };
+
+/** Answers with the JSON of a result, or with the error that the work throws. Errors come from several bundles, so only their fields count. */
+export async function answerOf(work: () => Promise<unknown>): Promise<Answer> {
+  try {
+    return { json: await work() };
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const known = error.name === 'ClusterError' ? 422 : statusOf(error);
+    if (known === undefined) throw error;
+    const errorName = 'errorName' in error ? String(error.errorName) : (NAME_OF[known] ?? 'INVALID_REQUEST');
+    const status = 'errorName' in error ? (STATUS_OF[errorName] ?? known) : known;
+    return { status, json: { error_code: status, errorName, message: error.message } };
+  }
+}

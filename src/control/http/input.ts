@@ -1,0 +1,58 @@
+/** Collects the fields of a call from the path, the query and the body of a request. */
+import { messageOf } from '../../base/errors.ts';
+import { isObject } from '../../base/json-object.ts';
+import { decodeText, isTextError } from '../../base/text/decode.ts';
+import { depthOfJson } from '../../base/text/json-members.ts';
+import { HttpError, type RouteRequest } from '../../http/answer.ts';
+import type { Call } from '../call.ts';
+import { shown } from '../options.ts';
+
+const MAX_DEPTH = 500;
+
+/** The type of a schema of valibot, without `optional`. */
+function typeOf(schema: { readonly type: string; readonly wrapped?: unknown } | undefined): string | undefined {
+  return schema?.wrapped === undefined ? schema?.type : typeOf(schema.wrapped as typeof schema);
+}
+
+/** An address has only texts. One that does not fit the type of its field stays a text, and is refused as such. */
+function typed(call: Call, name: string, text: string): unknown {
+  const type = Object.hasOwn(call.fields, name) ? typeOf(call.fields[name]) : undefined;
+  if (type === 'number' && /^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);
+  return type === 'boolean' && /^(?:true|false)$/.test(text) ? text === 'true' : text;
+}
+
+function textOf(body: Buffer): string {
+  try {
+    return decodeText(body, { name: 'the body' }).trim();
+  } catch (error) {
+    throw isTextError(error) ? new HttpError(400, error.message) : error;
+  }
+}
+
+function bodyFields(call: Call, text: string): Readonly<Record<string, unknown>> {
+  if (text === '') return {};
+  if (call.method !== 'POST') throw new HttpError(400, `a ${call.method} takes its fields in the query, not in a body`);
+  if (depthOfJson(text) > MAX_DEPTH) throw new HttpError(400, `the body has more than ${MAX_DEPTH} levels`);
+  let fields: unknown;
+  try {
+    fields = JSON.parse(text);
+  } catch (error) {
+    throw new HttpError(400, `the body is not JSON: ${messageOf(error)}`);
+  }
+  if (isObject(fields)) return { ...fields, ...call.exactFields?.(text) };
+  throw new HttpError(400, `the body must be a JSON object, received ${shown(fields)}`);
+}
+
+/** Throws HttpError 400 for a field that is given twice, and for a body that is no JSON object. */
+export async function inputOf(call: Call, request: RouteRequest): Promise<Record<string, unknown>> {
+  const inAddress = [...Object.entries(request.params), ...request.query];
+  const fields = new Map<string, unknown>();
+  for (const [name, value] of [
+    ...inAddress.map(([field, text]) => [field, typed(call, field, text)] as const),
+    ...Object.entries(bodyFields(call, textOf(await request.body()))),
+  ]) {
+    if (fields.has(name)) throw new HttpError(400, `the field ${shown(name)} is given twice`);
+    fields.set(name, value);
+  }
+  return Object.fromEntries(fields);
+}

@@ -1,0 +1,69 @@
+import { toJsonSchema } from '@valibot/to-json-schema';
+import * as v from 'valibot';
+import { packageVersion } from '../../base/package-version.ts';
+import type { Call } from '../call.ts';
+
+const ERROR = v.object({
+  error_code: v.pipe(v.number(), v.description('The status of the answer.')),
+  errorName: v.optional(v.pipe(v.string(), v.description("Kafka's name of the error, as in the library."))),
+  message: v.string(),
+});
+const DISTURBS = 'A broker that keeps its data refuses this call, unless it was started with --allow-control.';
+
+/** Checks that JSON Schema cannot express are left out. */
+function schemaOf(schema: v.GenericSchema): object {
+  const { $schema: _, ...rest } = toJsonSchema(schema, { errorMode: 'ignore', target: 'draft-2020-12' });
+  return rest;
+}
+
+function json(description: string, schema: object): object {
+  return { description, content: { 'application/json': { schema } } };
+}
+
+function operationOf(name: string, { summary, method, path, disturbs, fields, output }: Call): object {
+  const placeOf = (field: string) =>
+    path.split('/').includes(`:${field}`) ? 'path' : method === 'POST' ? 'body' : 'query';
+  const entries = Object.entries(fields);
+  const inBody = entries.filter(([field]) => placeOf(field) === 'body');
+  const body = json('The fields of the call.', schemaOf(v.strictObject(Object.fromEntries(inBody))));
+  return {
+    operationId: name,
+    summary,
+    ...(disturbs && { description: DISTURBS }),
+    parameters: entries
+      .filter(([field]) => placeOf(field) !== 'body')
+      .map(([field, schema]) => ({
+        name: field,
+        in: placeOf(field),
+        required: schema.type !== 'optional',
+        schema: schemaOf(schema),
+      })),
+    ...(inBody.length > 0 && {
+      requestBody: { ...body, required: inBody.some(([, { type }]) => type !== 'optional') },
+    }),
+    responses: {
+      200: json('The result.', schemaOf(output)),
+      default: json('An error.', { $ref: '#/components/schemas/Error' }),
+    },
+  };
+}
+
+/** Describes calls in OpenAPI 3.1. */
+export function openApi(basePath: string, calls: Readonly<Record<string, Call>>): object {
+  const paths: Record<string, object> = {};
+  for (const [name, call] of Object.entries(calls)) {
+    const path = basePath + call.path.replaceAll(/:(\w+)/g, '{$1}');
+    paths[path] = { ...paths[path], [call.method.toLowerCase()]: operationOf(name, call) };
+  }
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'ottla',
+      summary: 'Seed, watch, hurt and hurry a Kafka broker from a test.',
+      version: packageVersion(),
+    },
+    paths,
+    security: [{}, { basic: [] }],
+    components: { schemas: { Error: schemaOf(ERROR) }, securitySchemes: { basic: { type: 'http', scheme: 'basic' } } },
+  };
+}

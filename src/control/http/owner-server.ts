@@ -1,0 +1,86 @@
+/** The calls by HTTP, served by the process that owns a cluster. This address stays when a test kills or freezes any node. */
+import type { Socket } from 'node:net';
+import { createSecureContext, TLSSocket } from 'node:tls';
+import { type Clock, sleep } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
+import { type CheckedRequest, HttpError, isControlPath, type RequestHead } from '../../http/answer.ts';
+import { CHALLENGE } from '../../http/guard.ts';
+import { credentialsOf, FAILURE_DELAY_MS } from '../../http/logins.ts';
+import type { Mount } from '../../http/mount.ts';
+import { Router } from '../../http/router.ts';
+import { HttpServer } from '../../http/server.ts';
+import type { SecurityChoice } from '../../security/setup/choice.ts';
+import type { Target } from '../target.ts';
+import { isSameSecret } from './consent.ts';
+import { controlRoutes } from './routes.ts';
+
+export interface OwnerServerOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly target: Target;
+  readonly security: SecurityChoice;
+  /** The key and the certificates of the brokers in PEM; undefined without TLS. */
+  readonly keyStore: Buffer | undefined;
+  /** The address of a broker that runs. It gets all other requests, such as those for the page. */
+  brokerUrl(): string;
+}
+
+export class OwnerServer {
+  readonly #options: OwnerServerOptions;
+  readonly #server: HttpServer;
+
+  constructor(options: OwnerServerOptions) {
+    const { clock, logger, target, brokerUrl, keyStore } = options;
+    this.#options = options;
+    // The cluster of an owner is ephemeral.
+    const routes = controlRoutes({ targetOf: () => target, consent: () => ({ isForAll: true, key: '' }) });
+    const calls: Mount = { owns: ({ path }) => isControlPath(path), access: 'everybody', handler: new Router(routes) };
+    const answer = ({ path, query }: CheckedRequest) => {
+      const headers = {
+        Location: `${brokerUrl()}${path.startsWith('/') ? path : '/'}${query.size === 0 ? '' : `?${query}`}`,
+      };
+      return { status: 307, content: '', contentType: 'text/plain', headers };
+    };
+    const others: Mount = { owns: () => true, access: 'everybody', handler: { answer } };
+    this.#server = new HttpServer({
+      clock,
+      logger,
+      allowedHosts: new Set(),
+      scheme: keyStore === undefined ? 'http' : 'https',
+      guard: { admit: async (request, mount) => (mount === calls ? this.#admit(request) : undefined) },
+      mountOf: async (request) => (calls.owns(request) ? calls : others),
+    });
+  }
+
+  accept(socket: Socket): void {
+    const { keyStore } = this.#options;
+    const secureContext = keyStore && createSecureContext({ key: keyStore, cert: keyStore });
+    this.#server.accept(secureContext ? new TLSSocket(socket, { isServer: true, secureContext }) : socket, undefined);
+    socket.resume();
+  }
+
+  close(): void {
+    this.#server.close();
+  }
+
+  /** The rules of the page: a user of the cluster, and with ACLs only the first one, who is the super user. */
+  async #admit({ headers }: RequestHead): Promise<undefined> {
+    const { security, clock } = this.#options;
+    if (security.users.length === 0) return undefined;
+    const given = credentialsOf(headers.authorization ?? '');
+    if (given === undefined)
+      throw new HttpError(401, 'This cluster asks for the login of a user of --user.', CHALLENGE);
+    const index = security.users.findIndex(
+      ({ name, password }) => 'user' in given && given.user === name && isSameSecret(given.password, password),
+    );
+    if (index < 0) {
+      await sleep(clock, FAILURE_DELAY_MS);
+      throw new HttpError(401, 'The user name or the password is wrong.', CHALLENGE);
+    }
+    if (index === 0 || !security.acls) return undefined;
+    throw new HttpError(
+      403,
+      'The calls for tests work with all rights, so they are only for the first user of --user.',
+    );
+  }
+}

@@ -1,0 +1,49 @@
+/** The HTTP front: a route for each call. */
+import type { ControlConsent } from '../../cluster/control-consent.ts';
+import { CONTROL_PATH, type Route, type RouteRequest } from '../../http/answer.ts';
+import { credentialsOf } from '../../http/logins.ts';
+import { type Call, invoke } from '../call.ts';
+import { CALLS } from '../calls.ts';
+import { Session } from '../session.ts';
+import type { Target } from '../target.ts';
+import { checkConsent } from './consent.ts';
+import { answerOf } from './errors.ts';
+import { inputOf } from './input.ts';
+import { openApi } from './openapi.ts';
+
+export interface ControlRoutesOptions {
+  targetOf(request: RouteRequest): Target;
+  consent(): ControlConsent;
+}
+
+/** A caller learns no password but the one that it has sent. */
+function withOwnLogin(target: Target, { headers }: RouteRequest): Target {
+  const given = credentialsOf(headers.authorization ?? '');
+  const users = given !== undefined && 'user' in given ? [{ name: given.user, password: given.password }] : [];
+  return {
+    ...target,
+    forClients() {
+      const { bootstrapServers, access } = target.forClients();
+      return { bootstrapServers, access: access.users.length === 0 ? access : { ...access, users } };
+    },
+  };
+}
+
+export function controlRoutes({ targetOf, consent }: ControlRoutesOptions): Route[] {
+  const run = async (name: string, call: Call, request: RouteRequest): Promise<unknown> => {
+    if (call.disturbs) checkConsent(consent(), request, name);
+    const session = new Session(withOwnLogin(targetOf(request), request));
+    // A wait ends with its client.
+    request.onClose(session.end);
+    return invoke(name, call, session, await inputOf(call, request));
+  };
+  const routes = Object.entries<Call>(CALLS).map(
+    ([name, call]): Route => ({
+      method: call.method,
+      path: CONTROL_PATH + call.path,
+      handle: (request) => answerOf(() => run(name, call, request)),
+    }),
+  );
+  const description = { method: 'GET', path: `${CONTROL_PATH}/openapi.json` } as const;
+  return [...routes, { ...description, handle: () => ({ json: openApi(CONTROL_PATH, CALLS) }) }];
+}

@@ -1,0 +1,59 @@
+/** Texts for options and fields that a call does not have. */
+import { KafkaError } from '../base/kafka-error.ts';
+import { closest } from '../base/text/closest.ts';
+
+const MAX_SHOWN_LENGTH = 200;
+
+/** A value that a user gave, for a message. */
+export function shown(value: unknown): string {
+  const isPlain = typeof value !== 'string' && (typeof value !== 'object' || value === null);
+  const text = isPlain
+    ? String(value)
+    : JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? `${part}n` : part));
+  return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
+}
+
+/** Names of options in other programs, in lower case. */
+const OTHER_WORDS: Readonly<Record<string, string>> = {
+  numpartitions: 'partitions',
+  partitioncount: 'partitions',
+  topic: 'name',
+  configentries: 'configs',
+  config: 'configs',
+  configs: 'config',
+  properties: 'config',
+  messages: 'records',
+  numbrokers: 'brokers',
+  timestampms: 'timestamp',
+  timeout: 'timeoutMs',
+  delay: 'delayMs',
+  groupid: 'group',
+  keyencoding: 'keyBytes',
+  valueencoding: 'valueBytes',
+};
+
+/** A text for each name in `options` that is not in `known`. */
+export function unknownOptions(what: string, options: object, known: readonly string[]): string[] {
+  return Object.keys(options)
+    .filter((name) => !known.includes(name))
+    .map((name) => {
+      const word = String(OTHER_WORDS[name.toLowerCase()]);
+      const [similar] = known.includes(word) ? [word] : closest(name, known);
+      const hint = similar === undefined ? `it takes ${known.join(', ') || 'none'}` : `did you mean ${similar}?`;
+      return `${what} takes no option ${shown(name)}; ${hint}`;
+    });
+}
+
+/** An error text for the first unknown name in `options`; undefined when all names are in `known`. */
+export function unknownOption(what: string, options: object, known: readonly string[]): string | undefined {
+  return unknownOptions(what, options, known)[0];
+}
+
+/** Throws KafkaError INVALID_REQUEST for options of a call that it does not have. */
+export function checkOptions(call: string, options: object, known: readonly string[]): void {
+  const isObject = typeof options === 'object' && options !== null;
+  const wrong = isObject
+    ? unknownOption(call, options, known)
+    : `${call} takes its options as { ${known.join(', ')} }, received ${JSON.stringify(options)}`;
+  if (wrong !== undefined) throw new KafkaError('INVALID_REQUEST', wrong);
+}

@@ -1,0 +1,62 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { Producer } from '../../client/producer/producer.ts';
+import { API_TIMEOUT_MS, type Session } from '../session.ts';
+import type { Target } from '../target.ts';
+import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
+import type { RecordToProduce } from './records.ts';
+import { encodeRecords } from './schemas.ts';
+
+/** The broker decides how large a record may be; this is the largest request that it reads. */
+const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
+
+/** The timestamp of the last record that got one here, by the address of its brokers. */
+const lastTimestamps = new Map<string, number>();
+
+/** Gives each record without a timestamp a different one, which shows the order of records from different partitions. */
+function withTimestamps({ target, clock }: Session, records: readonly RecordToProduce[]): RecordToProduce[] {
+  const { bootstrapServers } = target.forClients();
+  let lastMs = Math.max(lastTimestamps.get(bootstrapServers) ?? 0, clock.nowMs() - 1);
+  const timed = records.map((record) =>
+    record.timestampMs === undefined ? { ...record, timestampMs: ++lastMs } : record,
+  );
+  lastTimestamps.set(bootstrapServers, lastMs);
+  return timed;
+}
+
+/** In a cluster a write may be repeated after its time limit. But only a controller gives out producer ids. */
+function needsIdempotence({ kind, nodes }: Target): boolean {
+  if (nodes === undefined) return kind !== 'broker';
+  const controllers = nodes.nodes.filter(({ roles }) => roles.includes('controller'));
+  return 2 * controllers.filter(({ state }) => state === 'running').length > controllers.length;
+}
+
+/** Writes records, and resolves when they are in the topic. Nothing is written when one does not fit its schema or has no partition. */
+export async function produce(session: Session, topic: string, records: readonly RecordToProduce[]): Promise<void> {
+  const all = await encodeRecords(session, topic, withTimestamps(session, records));
+  let failure: KafkaError | undefined;
+  const properties = new Map([
+    ...session.clientProperties,
+    ['linger.ms', '0'],
+    ['max.request.size', String(MAX_REQUEST_BYTES)],
+    ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
+    ['enable.idempotence', String(needsIdempotence(session.target))],
+    ['max.block.ms', String(DEFAULT_TIMEOUT_MS)],
+    ['delivery.timeout.ms', String(API_TIMEOUT_MS)],
+  ]);
+  const producer = await Producer.create(properties, {
+    environment: session.clientEnvironment,
+    onBatch: ({ error }) => {
+      failure ??= error;
+    },
+  });
+  const send = async (): Promise<void> => {
+    const partitions = await producer.connectTopic(topic);
+    const astray = all.find(({ partition = 0 }) => partition >= partitions);
+    if (astray !== undefined)
+      throw new KafkaError('INVALID_RECORD', `${topic} has ${partitions} partitions, received ${astray.partition}`);
+    for (const record of all) if (!producer.send(topic, record)) await producer.drained();
+    await producer.flush();
+    if (failure !== undefined) throw failure;
+  };
+  await session.using({ close: () => void producer.close(0) }, send).finally(() => producer.close());
+}

@@ -1,0 +1,51 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Session } from '../session.ts';
+import { waitUntil } from '../waiting.ts';
+import type { ReadRecord } from './records.ts';
+import { TopicReader } from './topic-reader.ts';
+
+const SHOWN_RECORDS = 5;
+
+/** The committed records of a topic. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION. */
+export function readRecords(session: Session, topic: string): Promise<ReadRecord[]> {
+  return TopicReader.using(session, topic, (reader) => reader.readAll());
+}
+
+/** Waits until a topic has at least `count` committed records, and returns all of them. The topic may be created later. */
+export function waitForRecords(
+  session: Session,
+  topic: string,
+  count: number,
+  timeoutMs: number,
+): Promise<ReadRecord[]> {
+  let found = `no broker answered about ${topic}`;
+  let hint = '';
+  return TopicReader.using(session, topic, (reader) =>
+    waitUntil(session, {
+      client: reader,
+      timeoutMs,
+      about: { topic },
+      missing: () => `${found} after ${timeoutMs} ms, expected ${count}${hint}`,
+      async attempt() {
+        const records = await reader.readAll().catch(noneWithoutTopic);
+        if (records !== undefined && records.length >= count) return records;
+        found = describe(topic, records);
+        hint = reader.isHeldBack ? '; an open transaction holds back further records' : '';
+        await reader.waitForMore();
+        return undefined;
+      },
+    }),
+  );
+}
+
+function noneWithoutTopic(error: unknown): undefined {
+  if (error instanceof KafkaError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined;
+  throw error;
+}
+
+function describe(topic: string, records: readonly ReadRecord[] | undefined): string {
+  if (records === undefined) return `there is no topic ${topic}`;
+  const shown = records.slice(-SHOWN_RECORDS).map(({ value }) => JSON.stringify(value));
+  const last = shown.length === 0 ? '' : `, the last ones ${shown.join(', ')},`;
+  return `${topic} has ${records.length} records${last}`;
+}

@@ -1,0 +1,65 @@
+/** Carries orders to brokers. Those for other processes travel by HTTP; `http/steering-route.ts` is the other end. */
+import { messageOf } from '../base/errors.ts';
+import { parseObject } from '../base/json-object.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import type { BrokerSteering } from '../broker/steering.ts';
+import type { Diagnosis } from '../doctor/types.ts';
+import type { HttpTarget } from '../http/client.ts';
+import type { SteeredBroker, Steering } from './target.ts';
+
+export const STEERING_PATH = '/_/steer/';
+/** The header with which the process that owns a cluster proves itself. */
+export const KEY_HEADER = 'x-ottla-key';
+/** The hidden member of the library's `Broker` that holds its {@link SteeredBroker}, for the setups of test runners. */
+export const STEERED = Symbol.for('ottla.steered');
+const ORDER_TIMEOUT_MS = 60_000;
+const DOCTOR_TIMEOUT_MS = 10_000;
+
+/** Makes a {@link Steering} from a function that carries an order and its input, both as JSON. */
+export function steeringBy(send: (order: string, input: unknown) => Promise<unknown>): Steering {
+  // `await` looks for a member `then`.
+  const get = (_: object, order: string) => (order === 'then' ? undefined : (input: unknown) => send(order, input));
+  return new Proxy({}, { get }) as Steering;
+}
+
+/** The orders of a broker in this process. Its errors may be of another bundle's class, so they are made again. */
+export function localSteering(steering: BrokerSteering): Steering {
+  return steeringBy(async (order, input) => {
+    try {
+      return await Reflect.apply(steering[order as keyof BrokerSteering], steering, [input]);
+    } catch (error) {
+      throw error instanceof Error && 'errorName' in error
+        ? new KafkaError(String(error.errorName), error.message)
+        : error;
+    }
+  });
+}
+
+/** The error in an answer of `/ottla/v1` or of an order. */
+export function errorIn(body: string): KafkaError {
+  const { errorName = 'UNKNOWN_SERVER_ERROR', message, error } = parseObject(body) ?? {};
+  return new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
+}
+
+/** @param key the key of the cluster's owner, who may steer it although its data is kept */
+export function remoteBroker(id: number, reach: () => Promise<HttpTarget>, key = ''): SteeredBroker {
+  const send = async (order: string, input: unknown): Promise<unknown> => {
+    const { sendRequest } = await import('../http/client.ts');
+    const body = Buffer.from(JSON.stringify({ input }));
+    const call = { method: 'POST', path: STEERING_PATH + order, headers: { [KEY_HEADER]: key }, body };
+    const response = await sendRequest(await reach(), { ...call, timeoutMs: ORDER_TIMEOUT_MS }).catch((error) => {
+      throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not answer by HTTP: ${messageOf(error)}`);
+    });
+    if (response.status !== 200) throw errorIn(response.body);
+    return parseObject(response.body)?.['output'];
+  };
+  return {
+    id,
+    steering: steeringBy(send),
+    async findings() {
+      const { getJson } = await import('../http/client.ts');
+      const { json } = await getJson(await reach(), '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
+      return (json as Diagnosis | undefined)?.findings ?? [];
+    },
+  };
+}

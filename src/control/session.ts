@@ -1,0 +1,80 @@
+import { type Clock, systemClock } from '../base/clock.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
+import type { Target } from './target.ts';
+
+/** The client id of all calls. Faults spare it. */
+export const CONTROL_CLIENT_ID = 'ottla-test-suite';
+export const API_TIMEOUT_MS = 10_000;
+/** A frozen broker does not answer; then another one is asked. */
+const REQUEST_TIMEOUT_MS = 2500;
+
+/** A client that a call uses. */
+export interface Closable {
+  close(): void;
+}
+
+/** Gives calls their Kafka clients, and ends them all at once: when the broker closes, or when the caller has gone. */
+export class Session {
+  readonly target: Target;
+  readonly clock: Clock;
+  readonly clientEnvironment: Partial<ClientEnvironment>;
+  /** The clients of the calls that are not finished. */
+  readonly #clients = new Set<Closable>();
+  #isEnded = false;
+
+  constructor(target: Target) {
+    this.target = target;
+    this.clientEnvironment = target.clientEnvironment ?? {};
+    this.clock = this.clientEnvironment.clock ?? systemClock;
+  }
+
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  /** Makes all running and later calls fail. */
+  readonly end = (): void => {
+    this.#isEnded = true;
+    for (const client of this.#clients) client.close();
+  };
+
+  /** Throws KafkaError BROKER_NOT_AVAILABLE after {@link end}. */
+  checkOpen(): void {
+    if (this.#isEnded) throw new KafkaError('BROKER_NOT_AVAILABLE', `the ${this.target.kind} is closed`);
+  }
+
+  get clientProperties(): Map<string, string> {
+    this.checkOpen();
+    return new Map([
+      ...this.target.clientProperties(),
+      ['client.id', CONTROL_CLIENT_ID],
+      ['request.timeout.ms', String(REQUEST_TIMEOUT_MS)],
+      ['default.api.timeout.ms', String(API_TIMEOUT_MS)],
+    ]);
+  }
+
+  /** Runs work that uses a client. {@link end} closes the client, and the work then fails. */
+  async using<T>(client: Closable, work: () => Promise<T>): Promise<T> {
+    this.#clients.add(client);
+    try {
+      this.checkOpen();
+      return await work();
+    } catch (error) {
+      this.checkOpen();
+      throw error;
+    } finally {
+      this.#clients.delete(client);
+    }
+  }
+
+  /** Runs work with a new admin client. */
+  async withClient<T>(work: (client: KafkaClient) => Promise<T>): Promise<T> {
+    const client = await KafkaClient.create('admin', this.clientProperties, this.clientEnvironment);
+    try {
+      return await this.using(client, () => work(client));
+    } finally {
+      client.close();
+    }
+  }
+}

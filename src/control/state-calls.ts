@@ -1,0 +1,107 @@
+/** The calls about a broker as a whole, and the wait for a group. Their code is apart, because the library runs it without schemas. */
+import * as v from 'valibot';
+import { packageVersion } from '../base/package-version.ts';
+import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { defineCall } from './call.ts';
+import { clear } from './clear.ts';
+import { clientOptionsOf } from './client-options.ts';
+import { flag, name, nothing, oneOf, timeoutMs, wholeNumber } from './fields.ts';
+import { findings, refusals } from './findings.ts';
+import { waitForGroup } from './groups.ts';
+
+const finding = v.object({
+  rule: name('The name of the rule.'),
+  severity: oneOf('A note says that all is well.', ['problem', 'warning', 'note']),
+  about: v.partial(
+    v.object({ topic: v.string(), partition: v.number(), group: v.string(), client: v.string(), node: v.number() }),
+  ),
+  sentence: v.string(),
+  evidence: v.array(v.string()),
+  command: v.pipe(v.nullable(v.string()), v.description('A command that mends it.')),
+});
+
+const settings = (meaning: string) => v.pipe(v.record(v.string(), v.string()), v.description(meaning));
+
+export const STATE_CALLS = {
+  describe: defineCall({
+    summary: 'Returns the address of the brokers and the id of their cluster.',
+    method: 'GET',
+    path: '',
+    disturbs: false,
+    fields: {},
+    output: v.object({ version: v.string(), clusterId: v.nullable(v.string()), bootstrapServers: v.string() }),
+    async run(session) {
+      const { clusterId } = await session.withClient(describeCluster);
+      return { version: packageVersion(), clusterId, bootstrapServers: session.target.forClients().bootstrapServers };
+    },
+  }),
+
+  clientOptions: defineCall({
+    summary: 'Returns the settings with which Kafka clients get in as the user of this request.',
+    method: 'GET',
+    path: '/client-options',
+    disturbs: false,
+    fields: {},
+    output: v.object({
+      kafkajs: v.pipe(v.unknown(), v.description('The argument of new Kafka(…).')),
+      librdkafka: settings('For confluent-kafka, node-rdkafka and kcat.'),
+      properties: settings("For Java clients and Kafka's tools."),
+      ca: v.optional(name('The authority to trust, in PEM.')),
+      caFile: v.optional(name('The file with that authority.')),
+    }),
+    run: async ({ target }) => clientOptionsOf(target),
+  }),
+
+  waitForGroup: defineCall({
+    summary: 'Waits until a consumer, share or streams group has its members, or has read its records.',
+    method: 'GET',
+    path: '/groups/:group',
+    disturbs: false,
+    fields: {
+      group: name('The id of the group.'),
+      members: v.optional(wholeNumber('The exact number of members. The default is one or more; any number with lag.')),
+      lag: v.optional(
+        wholeNumber('The most records that the group may not have committed.', 0, Number.MAX_SAFE_INTEGER),
+      ),
+      timeoutMs,
+    },
+    output: v.object({ state: name("The state by Kafka's name."), members: wholeNumber('The number of members.') }),
+    async run(session, { group, members, lag, timeoutMs }) {
+      const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
+      const status = await waitForGroup(session, group, expected, timeoutMs);
+      return { state: status.state, members: status.members };
+    },
+  }),
+
+  clear: defineCall({
+    summary: 'Removes all records, faults and groups without members, and aborts open transactions. Topics stay.',
+    method: 'POST',
+    path: '/clear',
+    disturbs: true,
+    fields: { schemas: v.optional(flag('Also removes the schemas of the registry.'), false) },
+    output: nothing,
+    run: (session, options) => clear(session, options).then(() => ({})),
+  }),
+
+  refusals: defineCall({
+    summary: 'Returns a sentence for each client that was refused for its login, its TLS or a permission.',
+    method: 'GET',
+    path: '/refusals',
+    disturbs: false,
+    fields: {},
+    output: v.object({ refusals: v.array(v.string()) }),
+    run: async (session) => ({ refusals: await refusals(session) }),
+  }),
+
+  doctor: defineCall({
+    summary: 'Returns the findings of the doctor, who says in words why something is stuck.',
+    method: 'GET',
+    path: '/doctor',
+    disturbs: false,
+    fields: {},
+    output: v.object({ findings: v.array(finding) }),
+    run: async (session) => ({
+      findings: (await findings(session)).map((it) => ({ ...it, evidence: [...it.evidence] })),
+    }),
+  }),
+};

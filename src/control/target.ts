@@ -1,0 +1,34 @@
+/** The broker or cluster that the calls work on. Each front makes its own. This file has only types. */
+import type { BrokerSteering } from '../broker/steering.ts';
+import type { ClientEnvironment } from '../client/index.ts';
+import type { NodeControl } from '../cluster/node-control.ts';
+import type { Finding } from '../doctor/types.ts';
+import type { Access } from '../security/setup/client-settings.ts';
+
+/** The orders of {@link BrokerSteering}, for a broker that may run in another process. */
+export type Steering = {
+  readonly [Order in keyof BrokerSteering]: (
+    ...input: Parameters<BrokerSteering[Order]>
+  ) => Promise<Awaited<ReturnType<BrokerSteering[Order]>>>;
+};
+
+/** A broker of ottla that runs. */
+export interface SteeredBroker {
+  readonly id: number;
+  readonly steering: Steering;
+  /** The findings of its doctor, who knows the clients of this broker. */
+  findings(): Promise<readonly Finding[]>;
+}
+
+export interface Target {
+  readonly kind: 'broker' | 'cluster';
+  /** The address and the logins for the user's own clients. It names all brokers, also those that are down now. */
+  forClients(): { readonly bootstrapServers: string; readonly access: Access };
+  /** The settings of the calls' Kafka clients, with `bootstrap.servers`. They are read for each call, because brokers come and go. */
+  clientProperties(): Iterable<readonly [string, string]>;
+  readonly clientEnvironment?: Partial<ClientEnvironment>;
+  /** The brokers that can answer now. */
+  brokers(): readonly SteeredBroker[];
+  /** The processes of a local cluster; undefined for anything else. */
+  readonly nodes?: NodeControl | undefined;
+}

@@ -1,0 +1,76 @@
+import * as v from 'valibot';
+import { KafkaError } from '../base/kafka-error.ts';
+import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
+import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
+import { createTopics } from '../client/admin/topics/topic-changes.ts';
+import type { KafkaClient } from '../client/index.ts';
+import { allSucceeded } from '../client/results.ts';
+import { defineCall, type InputOf } from './call.ts';
+import { flag, mapOf, name, wholeNumber } from './fields.ts';
+
+const MAX_REPLICAS = 0x7fff;
+/** JSON cannot hold a larger whole number exactly. */
+const isExact = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+
+const configValue = v.pipe(
+  v.union([v.string(), v.number(), v.boolean()], 'a text, a number, true or false'),
+  v.check((value) => typeof value !== 'number' || isExact(value), 'in quotes when it is above 2^53'),
+);
+
+export const TOPIC_FIELDS = {
+  name: name('The name of the topic.'),
+  partitions: v.optional(wholeNumber("The number of partitions; -1 or none for the broker's default.", -1)),
+  replicationFactor: v.optional(
+    wholeNumber("The number of replicas; -1 or none for the broker's default.", -1, MAX_REPLICAS),
+  ),
+  configs: v.optional(mapOf("Topic configs by Kafka's names.", configValue)),
+};
+
+type Topic = InputOf<typeof TOPIC_FIELDS>;
+
+/**
+ * Creates a topic, and waits until every broker knows it. Returns false when it exists as it is described. Throws KafkaError
+ * TOPIC_ALREADY_EXISTS when it exists in another shape.
+ */
+async function createTopic(client: KafkaClient, topic: Topic): Promise<boolean> {
+  const { partitions: numPartitions, replicationFactor } = topic;
+  const configs = new Map(Object.entries(topic.configs ?? {}).map(([config, value]) => [config, String(value)]));
+  const result = (await createTopics(client, [{ name: topic.name, numPartitions, replicationFactor, configs }])).get(
+    topic.name,
+  );
+  const isRefused = result instanceof KafkaError;
+  if (isRefused && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
+  await waitUntilTopicsKnown(client, [topic.name]);
+  if (!isRefused) return true;
+  const [difference] = await differences(client, topic, configs);
+  if (difference === undefined) return false;
+  throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic ${topic.name} exists with ${difference}`);
+}
+
+async function differences(client: KafkaClient, topic: Topic, configs: ReadonlyMap<string, string>): Promise<string[]> {
+  const { partitions = [] } = allSucceeded(await describeTopics(client, [topic.name])).get(topic.name) ?? {};
+  const [described] = await describeConfigs(client, [{ type: ConfigResourceType.TOPIC, name: topic.name }]);
+  if (described?.error) throw described.error;
+  const present = (config: string) => described?.entries.find((entry) => entry.name === config)?.value;
+  const compared = [
+    ['partitions', partitions.length, topic.partitions ?? -1],
+    ['replicationFactor', partitions[0]?.replicas.length, topic.replicationFactor ?? -1],
+    ...Array.from(configs, ([config, value]) => [config, present(config), value] as const),
+  ] as const;
+  return compared.flatMap(([what, found, wanted]) =>
+    wanted === -1 || found === wanted ? [] : `${what} ${found ?? 'not set'}, asked for ${wanted}`,
+  );
+}
+
+export const TOPIC_CALLS = {
+  createTopic: defineCall({
+    summary: 'Creates a topic, and answers when every broker knows it. A topic that exists in this shape is no error.',
+    method: 'POST',
+    path: '/topics',
+    disturbs: false,
+    fields: TOPIC_FIELDS,
+    output: v.object({ created: flag('False when the topic existed.') }),
+    run: (session, topic) => session.withClient(async (client) => ({ created: await createTopic(client, topic) })),
+  }),
+};

@@ -1,0 +1,77 @@
+/** Waits with a time limit. A wait that fails says what was missing, which clients were refused, and what the doctor finds. */
+import { KafkaError } from '../base/kafka-error.ts';
+import type { Finding } from '../doctor/types.ts';
+import { findings, isRefusal, refusalsAmong } from './findings.ts';
+import type { Closable, Session } from './session.ts';
+
+/** The time limit of a wait. */
+export interface WaitOptions {
+  /** The default is 4000. Test runners give a test more time, so the message can say what was missing. */
+  readonly timeoutMs?: number;
+}
+
+export const DEFAULT_TIMEOUT_MS = 4000;
+/** A wait that has passed its time limit ends after this time, even when the brokers do not answer. */
+const GRACE_MS = 250;
+/** vitest and jest end a test after 5 s. A shorter wait must have failed by then, with all that it can tell. */
+const TEST_LIMIT_MS = 4700;
+const MIN_DOCTOR_MS = 400;
+const MAX_DOCTOR_MS = 3000;
+const SHOWN_REFUSALS = 10;
+const SHOWN_FINDINGS = 6;
+
+/** Throws KafkaError INVALID_REQUEST for a value that no wait would ever reach. Digits, as from a variable, count as a number. */
+export function timeoutOf({ timeoutMs = DEFAULT_TIMEOUT_MS }: { readonly timeoutMs?: number | undefined }): number {
+  if (!Number.isNaN(Number(timeoutMs))) return Number(timeoutMs);
+  throw new KafkaError('INVALID_REQUEST', `timeoutMs must be a number of milliseconds, received ${timeoutMs}`);
+}
+
+export interface Wait<T> {
+  /** The client of the attempts. It is closed when an attempt outlasts the time limit. */
+  readonly client: Closable;
+  readonly timeoutMs: number;
+  /** The subject of the wait. The doctor's findings about it come first. */
+  readonly about: Pick<Finding['about'], 'topic' | 'group'>;
+  /** Looks once. Without a result, it pauses until another look makes sense, and returns undefined. */
+  attempt(): Promise<T | undefined>;
+  /** Says what was missing at the last attempt. */
+  missing(): string;
+}
+
+/** Repeats the attempt until it has a result. Throws KafkaError REQUEST_TIMED_OUT. */
+export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> {
+  const { clock } = session;
+  const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
+  const timer = clock.schedule(wait.timeoutMs + GRACE_MS, () => wait.client.close());
+  const isLate = (): boolean => clock.monotonicMs() > deadlineMs;
+  try {
+    for (;;) {
+      const result = await wait.attempt();
+      if (result !== undefined) return result;
+      if (isLate()) break;
+    }
+  } catch (error) {
+    if (!isLate() || session.isEnded) throw error;
+  } finally {
+    timer.cancel();
+  }
+  throw new KafkaError('REQUEST_TIMED_OUT', wait.missing() + (await explanation(session, wait)));
+}
+
+async function explanation(session: Session, { timeoutMs, about }: Wait<unknown>): Promise<string> {
+  const leftMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
+  const found = await findings(session, Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, leftMs)));
+  const refusals = await refusalsAmong(session, found).catch(() => []);
+  const isAbout = ({ about: { topic, group } }: Finding): boolean =>
+    (topic !== undefined && topic === about.topic) || (group !== undefined && group === about.group);
+  const others = found.filter((finding) => !isAbout(finding) && finding.severity !== 'note');
+  const sentences = [...found.filter(isAbout), ...others].flatMap((it) => (isRefusal(it) ? [] : it.sentence));
+  return (
+    listed(`; the ${session.target.kind} has refused clients:`, refusals.slice(-SHOWN_REFUSALS)) +
+    listed('\nThe doctor finds:', sentences.slice(0, SHOWN_FINDINGS))
+  );
+}
+
+function listed(heading: string, sentences: readonly string[]): string {
+  return sentences.length === 0 ? '' : [heading, ...sentences].join('\n  ');
+}

@@ -1,0 +1,89 @@
+/** The calls for tests at a broker's port, and the orders that other processes give to this broker. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
+import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
+import { controlRoutes } from '../../control/http/routes.ts';
+import { steeringRoute } from '../../control/http/steering-route.ts';
+import { localSteering, remoteBroker, STEERING_PATH } from '../../control/remote.ts';
+import type { SteeredBroker, Target } from '../../control/target.ts';
+import { isLoopback } from '../../http/addresses.ts';
+import { isControlPath, type RouteRequest } from '../../http/answer.ts';
+import type { AccessRule, Mount } from '../../http/mount.ts';
+import { Router } from '../../http/router.ts';
+import { findCluster, nodesFromInside } from '../../page/cluster/node-commands.ts';
+import type { OwnBroker, PageContext } from '../../page/context.ts';
+
+const ACCESS: AccessRule = {
+  name: 'calls for tests',
+  // A test on this machine steers a broker that listens on all addresses, too.
+  isRestricted: (_, { remoteAddress }) => !isLoopback(remoteAddress),
+  denialOf: (_, user) => ({
+    text: `${user.name} may not use the calls for tests. They work with the rights of the broker itself, so they are only for the users in super.users.`,
+    request: 'a call for tests',
+    missing: [],
+  }),
+};
+
+/** `ottla ui` has none of these routes: it must not lend its login to calls that empty another Kafka. */
+export function control(context: PageContext): Mount {
+  const { broker, own } = context;
+  const routesOf = (view: BrokerView, { steering, allowsControl }: OwnBroker) => {
+    const consent = (): ControlConsent => {
+      const cluster = findCluster(context);
+      const { isForAll = false, key = '' } = (cluster && readConsent(cluster.layout)) ?? {};
+      return { isForAll: isForAll || allowsControl, key };
+    };
+    const targetOf = (request: RouteRequest): Target => targetFromInside(context, view, request);
+    return [...controlRoutes({ targetOf, consent }), steeringRoute(steering, consent)];
+  };
+  return {
+    owns: ({ path }) => isControlPath(path) || path.startsWith(STEERING_PATH),
+    access: ACCESS,
+    handler: new Router(broker && own ? routesOf(broker, own) : []),
+  };
+}
+
+/** The first listener of all brokers. The route puts the caller's own login in place of the empty one. */
+function forClients(context: PageContext, broker: BrokerView): ReturnType<Target['forClients']> {
+  const { securityProtocol } = broker.firstListener;
+  const caFile = join(context.clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.ca);
+  const tls = securityProtocol.endsWith('SSL');
+  return {
+    bootstrapServers: findCluster(context)?.bootstrapServers ?? broker.bootstrapServers,
+    access: {
+      users: securityProtocol.startsWith('SASL') ? [{ name: '', password: '' }] : [],
+      tls,
+      caFile: tls && existsSync(caFile) ? caFile : undefined,
+    },
+  };
+}
+
+/** The cluster as one of its brokers sees it. */
+function targetFromInside(context: PageContext, broker: BrokerView, request: RouteRequest): Target {
+  const { metadata, node } = broker;
+  const nodes = nodesFromInside(context, request);
+  const brokerOf = (id: number): SteeredBroker[] => {
+    const { own } = context;
+    if (id === node.nodeId && own) return [{ id, steering: localSteering(own.steering), findings: own.findings }];
+    const other = context.httpOf(id);
+    return other === undefined ? [] : [remoteBroker(id, async () => other)];
+  };
+  return {
+    kind: metadata.brokers.size > 1 ? 'cluster' : 'broker',
+    nodes,
+    forClients: () => forClients(context, broker),
+    clientProperties: () => context.clientProperties,
+    clientEnvironment: context.clientEnvironment,
+    brokers() {
+      // The metadata learn later that a node has stopped.
+      const states = new Map(nodes?.nodes.map(({ id, state }) => [id, state]));
+      const runs = (id: number, isFenced: boolean): boolean =>
+        states.has(id) ? states.get(id) === 'running' : !isFenced;
+      return [...metadata.brokers.values()].flatMap(({ id, fenced }) =>
+        id === node.nodeId || runs(id, fenced) ? brokerOf(id) : [],
+      );
+    },
+  };
+}

@@ -1,0 +1,27 @@
+import { createServer } from 'node:net';
+import { listenOn } from '../../../base/system/listen.ts';
+import type { OwnerServer, OwnerServerOptions } from '../../../control/http/owner-server.ts';
+
+/** The port of OTTLA_URL. */
+export interface ControlPort {
+  readonly url: string;
+  close(): void;
+}
+
+/** Listens on a free port of this machine. The server is loaded with its first client, because many commands never ask. */
+export async function openControlPort(options: OwnerServerOptions): Promise<ControlPort> {
+  let loaded: Promise<OwnerServer> | undefined;
+  const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+    socket.on('error', () => {});
+    loaded ??= import('../../../control/http/owner-server.ts').then((part) => new part.OwnerServer(options));
+    loaded.then((owner) => owner.accept(socket)).catch(() => socket.destroy());
+  });
+  const port = await listenOn(server, '127.0.0.1', 0);
+  return {
+    url: `${options.keyStore === undefined ? 'http' : 'https'}://127.0.0.1:${port}`,
+    close() {
+      server.close();
+      loaded?.then((owner) => owner.close()).catch(() => {});
+    },
+  };
+}
