@@ -1,4 +1,4 @@
-/** Carries orders to brokers. Those for other processes travel by HTTP; `http/steering-route.ts` is the other end. */
+/** Carries orders to brokers. Those for other processes travel by HTTP; `http/routes.ts` is the other end. */
 import { messageOf } from '../base/errors.ts';
 import { parseObject } from '../base/json-object.ts';
 import { KafkaError } from '../base/kafka-error.ts';

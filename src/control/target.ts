@@ -29,6 +29,8 @@ export interface Target {
   readonly clientEnvironment?: Partial<ClientEnvironment>;
   /** The brokers that can answer now. */
   brokers(): readonly SteeredBroker[];
+  /** Replaces the doctors of the {@link brokers}, for a Kafka whose brokers cannot be asked one by one. */
+  examine?(): Promise<readonly Finding[]>;
   /** The processes of a local cluster; undefined for anything else. */
   readonly nodes?: NodeControl | undefined;
 }

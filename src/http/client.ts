@@ -24,6 +24,7 @@ export interface HttpCall {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
   readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
 }
 
 export interface HttpResponse {
@@ -47,7 +48,7 @@ export async function routeOf({ config: { securityProtocol, values } }: KafkaCli
 /** Sends a request to a broker's HTTP side. Rejects when no complete answer arrives in time. */
 export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
   const { address, route, clock } = target;
-  const { method = 'GET', path, body, timeoutMs } = call;
+  const { method = 'GET', path, body, timeoutMs, signal } = call;
   const { host, port } = address;
   const connector = route.withTls?.(tcpConnector) ?? tcpConnector;
   const headers = {
@@ -56,7 +57,7 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
     ...(route.login === undefined ? {} : { Authorization: await authorizationOf(route.login, target, timeoutMs) }),
   };
   return new Promise((resolve, reject) => {
-    const sent = request({ host, port, method, path, headers, createConnection: () => connector(host, port) });
+    const sent = request({ host, port, method, path, headers, signal, createConnection: () => connector(host, port) });
     const timer = clock.schedule(timeoutMs, () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
     sent.on('response', (response) => {
       const chunks: Buffer[] = [];

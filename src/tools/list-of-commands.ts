@@ -24,6 +24,13 @@ export const COMMAND_GROUPS: readonly {
     },
   },
   {
+    title: 'Steer a broker from a test',
+    commands: {
+      wait: 'wait for records in a topic, or for a group',
+      clear: 'remove all records, faults and idle groups',
+    },
+  },
+  {
     title: 'Topics and records',
     commands: {
       produce: 'send lines as records, or records from JSON',

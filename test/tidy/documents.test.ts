@@ -41,6 +41,8 @@ test.each([
   ['ui', 'page.md', '## Any other Kafka'],
   ['ready', 'scripts.md', '## ottla ready'],
   ['exec', 'scripts.md', '## ottla exec'],
+  ['wait', 'control.md', '### ottla wait'],
+  ['clear', 'control.md', '### ottla clear'],
   ['cluster start', 'cluster.md', '### Options of start'],
 ])('the options of ottla %s are those in %s', async (command, document, heading) => {
   const [name = '', ...verbs] = command.split(' ');
@@ -50,7 +52,9 @@ test.each([
   const names = tableOf(document, '| option | meaning | default |', heading).flatMap(
     ([cell = '']) => cell.match(/(?<=`)--[\w-]+/g) ?? [],
   );
-  expect(names.sort()).toEqual(stdout.match(/(?<=^ {2})--[\w-]+/gm)?.sort());
+  // The commands for tests share these, and control.md lists them once.
+  const shared = stdout.includes('those of OTTLA_URL') ? ['--bootstrap-server', '--command-config', '--output'] : [];
+  expect([...names, ...shared].sort()).toEqual(stdout.match(/(?<=^ {2})--[\w-]+/gm)?.sort());
 });
 
 /** A package manager, its verb and options, and then the bare name. A tarball, a path or a URL does not match. */

@@ -1,4 +1,4 @@
-/** Goal: docs/library.md has every export of the library with its members, parameters and options, and nothing else. */
+/** Goal: docs/library.md and docs/calls.md have every export of the library with its members, parameters and options, and nothing else. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -55,7 +55,7 @@ function membersOf(symbol: TypeScript.Symbol): TypeScript.Symbol[] {
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter(isOwn);
 }
 
-const PAGE = readFileSync(join(root, 'docs/library.md'), 'utf8');
+const PAGE = ['library.md', 'calls.md'].map((name) => readFileSync(join(root, 'docs', name), 'utf8')).join('\n');
 const SECTIONS = new Map(PAGE.split(/^#+ /m).map((section) => [section.slice(0, section.indexOf('\n')), section]));
 const codeIn = (text = ''): string[] => Array.from(text.matchAll(/`([^`]+)`/g), ([, code = '']) => code);
 

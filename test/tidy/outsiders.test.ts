@@ -24,10 +24,11 @@ function brokerFilesOf(folder: string): string[] {
 test.each([
   ['doctor', ['broker-view.ts']],
   ['metrics', ['broker-view.ts']],
-  ['page', ['broker-view.ts']],
-  ['testing', ['broker-view.ts']],
+  ['control', ['broker-view.ts', 'steering.ts']],
+  ['page', ['broker-view.ts', 'steering.ts']],
+  ['testing', []],
   ['http', ['broker-view.ts', 'http-gateway.ts']],
-  ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts']],
+  ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts', 'steering.ts']],
   ['tools/ottla', []],
 ])('of the broker, %s imports only %j', (folder, allowed) => {
   expect(brokerFilesOf(folder)).toEqual(allowed);

@@ -238,6 +238,8 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   consume: ['t --max 1', 't --max 1 --output json'],
   doctor: ['', '--output json'],
   topics: [''],
+  wait: ['--group=$IDLE --members 0', '--group=$CLASSIC --members 9 --timeout 1ms', '--topic t --output json'],
+  clear: 'it prints no names',
   topic: 'another name of topics',
   'kafka-topic': 'another name of kafka-topics',
   completion: 'it offers only plain names; see its own tests',

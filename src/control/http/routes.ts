@@ -1,9 +1,11 @@
-/** The HTTP front: a route for each call. */
+/** The HTTP front: a route for each call, and one for the orders of other processes. */
+import type { BrokerSteering } from '../../broker/steering.ts';
 import type { ControlConsent } from '../../cluster/control-consent.ts';
-import { CONTROL_PATH, type Route, type RouteRequest } from '../../http/answer.ts';
+import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { credentialsOf } from '../../http/logins.ts';
 import { type Call, invoke } from '../call.ts';
 import { CALLS } from '../calls.ts';
+import { STEERING_PATH } from '../remote.ts';
 import { Session } from '../session.ts';
 import type { Target } from '../target.ts';
 import { checkConsent } from './consent.ts';
@@ -46,4 +48,22 @@ export function controlRoutes({ targetOf, consent }: ControlRoutesOptions): Rout
   );
   const description = { method: 'GET', path: `${CONTROL_PATH}/openapi.json` } as const;
   return [...routes, { ...description, handle: () => ({ json: openApi(CONTROL_PATH, CALLS) }) }];
+}
+
+/** The orders that neither destroy nor disturb. */
+const HARMLESS: ReadonlySet<string> = new Set<keyof BrokerSteering>(['clientProblems']);
+
+/** The route at which a broker takes the orders of other processes; `remote.ts` sends them. */
+export function steeringRoute(steering: BrokerSteering, consent: () => ControlConsent): Route {
+  const obey = async (request: RouteRequest, order: string): Promise<unknown> => {
+    if (!Object.hasOwn(steering, order)) throw new HttpError(404, `this broker knows no order ${order.slice(0, 100)}`);
+    if (!HARMLESS.has(order)) checkConsent(consent(), request, order);
+    const { input } = await request.json();
+    return { output: await Reflect.apply(steering[order as keyof BrokerSteering], steering, [input]) };
+  };
+  return {
+    method: 'POST',
+    path: `${STEERING_PATH}:order`,
+    handle: (request) => answerOf(() => obey(request, request.params['order'] ?? '')),
+  };
 }

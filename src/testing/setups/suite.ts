@@ -185,7 +185,7 @@ export async function prepareFile(): Promise<void> {
   for (const [name, value] of Object.entries(clientVariables(accessOfRun(), dataDir))) {
     if (value !== undefined) process.env[name] = value;
   }
-  if (url !== undefined) for (const name of [SUITE_URL, URL_VARIABLE]) process.env[name] = url;
+  if (url !== undefined) for (const name of [SUITE_URL, URL_VARIABLE, 'OTTLA_URL']) process.env[name] = url;
 }
 
 function variableOfRun(name: string): string {

@@ -161,6 +161,7 @@ class ComposeProgram {
       .option('--force-recreate', 'restart running ones too')
       .option('--remove-orphans', 'stop and remove services that are no longer in the file')
       .option('--no-users', 'start although the data had logins, and the file has none or fewer')
+      .option('--allow-control', 'let tests clear the data, add faults and force actions')
       .option('--no-acls', 'start although the data had ACLs, and the file has no authorizer')
       .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
       .option('--no-like-kafka', 'end --like-kafka')

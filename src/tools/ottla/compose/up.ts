@@ -42,6 +42,7 @@ export interface UpOptions {
   readonly start?: boolean;
   readonly forceRecreate?: boolean;
   readonly removeOrphans?: boolean;
+  readonly allowControl?: boolean;
   /** False after `--no-users` and `--no-acls`. */
   readonly users?: boolean;
   readonly acls?: boolean;
@@ -237,6 +238,7 @@ async function startOne(
   const found = context.project.write({ ...planned, spec });
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
+  found.cluster.allowsControl = options.allowControl === true;
   found.cluster.consents = (['users', 'acls'] as const).flatMap((name) =>
     options[name] === false ? `--no-${name}` : [],
   );

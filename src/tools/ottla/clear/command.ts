@@ -1,0 +1,29 @@
+import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { type Example, ottlaProgram, runAction } from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const COMMAND = 'ottla clear';
+const EXAMPLES: readonly Example[] = [
+  { does: 'empty the broker between two tests', line: 'ottla clear' },
+  { does: 'also forget the schemas', line: 'ottla clear --schemas' },
+];
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  const description = 'Removes all records, faults and groups without members. Topics and clients stay.';
+  const program = ottlaProgram(COMMAND, description, EXAMPLES, io);
+  program.option('--schemas', 'also remove the schemas of the registry');
+  withControlOptions(program).addHelpText(
+    'after',
+    '\nA broker that keeps its data refuses this, unless it was started with --allow-control.\n',
+  );
+  return runAction(program, argv, async (options: ControlOptions) => {
+    const { sendCall } = await import('../../shared/control/send-call.ts');
+    const result = await sendCall(COMMAND, 'clear', fieldsOf(options), options, io);
+    if (options.output === 'json') printJson(io, result);
+    else io.stdout.write('cleared\n');
+    return 0;
+  });
+}
+
+export const tool: Tool = { name: 'clear', answersInJson: true, run };

@@ -1,0 +1,51 @@
+import { Option } from 'commander';
+import { type ControlOptions, withControlOptions } from '../../shared/control/options.ts';
+import { duration } from '../../shared/options/duration.ts';
+import { type Example, notEmpty, ottlaProgram, runAction, wholeNumber } from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const EXAMPLES: readonly Example[] = [
+  { does: 'wait for three records', line: 'ottla wait --topic orders --count 3' },
+  { does: 'and print them', line: 'ottla wait --topic orders --count 3 --output json' },
+  { does: 'wait until a consumer has its partitions', line: 'ottla wait --group billing' },
+  { does: 'wait until it has read and committed everything', line: 'ottla wait --group billing --lag 0 --timeout 2m' },
+];
+const DEFAULT_TIMEOUT_MS = 30_000;
+
+export interface WaitCommandOptions extends ControlOptions {
+  readonly topic?: string;
+  readonly count?: number;
+  readonly group?: string;
+  readonly members?: number;
+  readonly lag?: number;
+  /** The time limit in ms. */
+  readonly timeout: number;
+}
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  const program = ottlaProgram('ottla wait', 'Waits for records in a topic, or for a group.', EXAMPLES, io);
+  const number = wholeNumber(0, 0x7fffffff);
+  program
+    .addOption(new Option('--topic <name>', 'the topic; it may be created later').argParser(notEmpty).conflicts('group'))
+    .addOption(new Option('--count <n>', 'the least number of committed records (default: 1)').argParser(number).conflicts('group'))
+    .option('--group <id>', 'the consumer, share or streams group', notEmpty)
+    .addOption(
+      new Option('--members <n>', 'the exact number of its members (default: one or more; any with --lag)')
+        .argParser(number)
+        .conflicts('topic'),
+    )
+    .addOption(new Option('--lag <n>', 'the most records that it may not have committed').argParser(number).conflicts('topic'))
+    .addOption(new Option('--timeout <duration>', 'fail after this time').argParser(duration).default(DEFAULT_TIMEOUT_MS, '30s'));
+  withControlOptions(program).addHelpText(
+    'after',
+    '\nExit code 0: it has happened. 1: it has not, and stderr says what was missing and what the doctor finds.\n',
+  );
+  return runAction(program, argv, async (options: WaitCommandOptions) => {
+    if (options.topic === undefined && options.group === undefined) program.error('error: name a --topic or a --group');
+    const { wait } = await import('./wait.ts');
+    await wait(options, io);
+    return 0;
+  });
+}
+
+export const tool: Tool = { name: 'wait', answersInJson: true, run };

@@ -1,0 +1,59 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { remoteBroker } from '../../../control/remote.ts';
+import { Session } from '../../../control/session.ts';
+import type { Finding } from '../../../doctor/types.ts';
+import { OPEN_ACCESS } from '../../../security/setup/client-settings.ts';
+import { chooseAddress } from '../connection/default-address.ts';
+import { checkReachable } from '../connection/ottla-session.ts';
+import { localBrokers } from '../local-nodes/local-pages.ts';
+import { readCommandConfig } from '../options/command-config.ts';
+import type { ToolIo } from '../tool.ts';
+import type { ControlOptions } from './options.ts';
+import { controlUrl, failure, sendCall } from './send-call.ts';
+
+/** ottla's brokers on this machine know their clients. Any other Kafka is examined from outside. */
+async function examine(client: KafkaClient, bootstrapServers: string, io: ToolIo): Promise<readonly Finding[]> {
+  const pages = await localBrokers(client, io);
+  const inside = (await Promise.all(pages.map((page, i) => remoteBroker(i, async () => page).findings()))).flat();
+  if (inside.length > 0) return inside;
+  const { Doctor } = await import('../../../doctor/diagnose.ts');
+  return (await new Doctor(client, { terminal: { command: 'ottla', bootstrapServers } }).examine()).findings;
+}
+
+/**
+ * Runs calls in this process, with Kafka's protocol alone. So they work with any Kafka, and with the rights of the user's own
+ * login. Throws ToolExit.
+ */
+export async function withLocalSession<T>(
+  command: string,
+  options: ControlOptions,
+  io: ToolIo,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const url = controlUrl(command, options, io);
+  const bootstrapServers =
+    url === undefined
+      ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
+      : (await sendCall(command, 'describe', {}, options, io)).bootstrapServers;
+  await checkReachable(command, bootstrapServers, io);
+  const properties = new Map([...readCommandConfig(options.commandConfig, io), ['bootstrap.servers', bootstrapServers]]);
+  const session: Session = new Session({
+    kind: 'cluster',
+    forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),
+    clientProperties: () => properties,
+    clientEnvironment: { clock: io.clock, random: io.random },
+    brokers: () => [],
+    examine: async () =>
+      url === undefined
+        ? session.withClient((client) => examine(client, bootstrapServers, io))
+        : ((await sendCall(command, 'doctor', {}, options, io)).findings as Finding[]),
+  });
+  try {
+    return await work(session);
+  } catch (error) {
+    throw error instanceof KafkaError ? failure(command, error.message) : error;
+  } finally {
+    session.end();
+  }
+}

@@ -1,0 +1,98 @@
+/** Sends a call to `/ottla/v1`. The broker runs it, and so decides whether it allows the call. */
+import { messageOf } from '../../../base/errors.ts';
+import { parseObject } from '../../../base/json-object.ts';
+import { safeText } from '../../../base/text/escape.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { KafkaClient } from '../../../client/index.ts';
+import type { Call } from '../../../control/call.ts';
+import { CALLS, type CallName, type ResultOf } from '../../../control/calls.ts';
+import { errorIn } from '../../../control/remote.ts';
+import { CONTROL_PATH } from '../../../http/answer.ts';
+import { type HttpCall, type HttpTarget, routeOf, sendRequest } from '../../../http/client.ts';
+import { chooseAddress } from '../connection/default-address.ts';
+import { checkReachable } from '../connection/ottla-session.ts';
+import { readCommandConfig } from '../options/command-config.ts';
+import { ToolExit, type ToolIo } from '../tool.ts';
+import type { ControlOptions } from './options.ts';
+
+/** The time for a call, beside the time that it waits on purpose. */
+const TIMEOUT_MS = 120_000;
+const PROBE_MS = 5000;
+
+export function failure(command: string, text: string): ToolExit {
+  return new ToolExit(1, { stderr: `${command}: ${safeText(text)}\n` });
+}
+
+/** OTTLA_URL, unless the command line names other brokers. */
+export function controlUrl(command: string, options: ControlOptions, io: ToolIo): URL | undefined {
+  const text = io.env['OTTLA_URL'];
+  if (!text || options.bootstrapServer !== undefined || options.commandConfig !== undefined) return undefined;
+  if (/^https?:\/\//.test(text) && URL.canParse(text)) return new URL(text);
+  throw failure(command, `OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${JSON.stringify(text)}`);
+}
+
+/** The first broker that answers. A frozen one accepts connections, too. */
+async function targetOf(command: string, options: ControlOptions, io: ToolIo): Promise<HttpTarget> {
+  const url = controlUrl(command, options, io);
+  const isHttps = url?.protocol === 'https:';
+  const addresses =
+    url === undefined
+      ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
+      : `${url.hostname}:${url.port || (isHttps ? 443 : 80)}`;
+  await checkReachable(command, addresses, io);
+  const properties = new Map([
+    ['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'],
+    ...readCommandConfig(options.commandConfig, io),
+    ['bootstrap.servers', addresses],
+  ]);
+  const client = await KafkaClient.create('admin', properties);
+  const route = await routeOf(client).finally(() => client.close());
+  const targets = addresses
+    .split(',')
+    .flatMap((text) => parseHostPort(text.trim()) ?? [])
+    .map((address) => ({ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }));
+  const answered = new AbortController();
+  const probe = async (target: HttpTarget): Promise<HttpTarget> => {
+    if (targets.length > 1) await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: answered.signal });
+    return target;
+  };
+  return Promise.any(targets.map(probe))
+    .catch((error: AggregateError) => Promise.reject(error.errors[0]))
+    .finally(() => answered.abort());
+}
+
+/** Puts the fields of a call into the path, and the others into the body or the query. */
+function requestOf({ method, path }: Call, input: Readonly<Record<string, unknown>>): HttpCall {
+  const fields = new Map(Object.entries(input).filter(([, value]) => value !== undefined));
+  const filled = path.replaceAll(/:(\w+)/g, (_, name: string) => {
+    const value = fields.get(name);
+    fields.delete(name);
+    return encodeURIComponent(String(value));
+  });
+  const timeoutMs = Math.min(TIMEOUT_MS + Number(input['timeoutMs'] ?? 0), 0x7fffffff);
+  const request = { method, path: CONTROL_PATH + filled, timeoutMs };
+  if (method === 'POST') return { ...request, body: Buffer.from(JSON.stringify(Object.fromEntries(fields))) };
+  const query = new URLSearchParams(Array.from(fields, ([name, value]): [string, string] => [name, String(value)]));
+  return query.size === 0 ? request : { ...request, path: `${request.path}?${query}` };
+}
+
+/** Throws ToolExit with the broker's own sentence when the call fails. */
+export async function sendCall<Name extends CallName>(
+  command: string,
+  name: Name,
+  input: Readonly<Record<string, unknown>>,
+  options: ControlOptions,
+  io: ToolIo,
+): Promise<ResultOf<Name>> {
+  const send = async () => sendRequest(await targetOf(command, options, io), requestOf(CALLS[name], input));
+  const { status, body } = await send().catch((error: unknown) => {
+    if (error instanceof ToolExit) throw error;
+    const causes = 'This call needs a broker of ottla that was not started with --no-page, and its TLS settings in --command-config.';
+    throw failure(command, `no answer by HTTP: ${messageOf(error)}. ${causes}`);
+  });
+  const result = parseObject(body);
+  if (status === 200 && result !== undefined) return result as ResultOf<Name>;
+  const isUnknown = status === 404 && result?.['errorName'] === undefined;
+  const login = status === 401 ? ' Name a file with the login in --command-config.' : '';
+  throw failure(command, isUnknown ? `this broker does not know the call ${name}; it may be an older ottla` : errorIn(body).message + login);
+}
