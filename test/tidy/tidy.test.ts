@@ -225,8 +225,8 @@ describe('bans', () => {
   const READERS_OF_OWN_FILES = new RegExp(
     `^(?:${[
       'base/(?:system/|package-version)',
-      'log/|raft/|records/zstd|page/assets|node/security/folder-protection|security/certificates/|testing/security',
-      'cluster/(?:processes/launcher-lock|faults/cuts|layout|processes/node-process)',
+      'log/|raft/|records/zstd|page/assets|node/security/folder-protection|security/certificates/|control/client-options',
+      'cluster/(?:control-consent|processes/launcher-lock|faults/cuts|layout|processes/node-process)',
       'tools/(?:kafka/dump-log/|load-bundle|ottla/(?:serve/fault-file|compose/project)|shared/local-nodes/running-nodes)',
     ].join('|')})`,
   );

@@ -26,16 +26,26 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram('ottla wait', 'Waits for records in a topic, or for a group.', EXAMPLES, io);
   const number = wholeNumber(0, 0x7fffffff);
   program
-    .addOption(new Option('--topic <name>', 'the topic; it may be created later').argParser(notEmpty).conflicts('group'))
-    .addOption(new Option('--count <n>', 'the least number of committed records (default: 1)').argParser(number).conflicts('group'))
+    .addOption(
+      new Option('--topic <name>', 'the topic; it may be created later').argParser(notEmpty).conflicts('group'),
+    )
+    .addOption(
+      new Option('--count <n>', 'the least number of committed records (default: 1)')
+        .argParser(number)
+        .conflicts('group'),
+    )
     .option('--group <id>', 'the consumer, share or streams group', notEmpty)
     .addOption(
       new Option('--members <n>', 'the exact number of its members (default: one or more; any with --lag)')
         .argParser(number)
         .conflicts('topic'),
     )
-    .addOption(new Option('--lag <n>', 'the most records that it may not have committed').argParser(number).conflicts('topic'))
-    .addOption(new Option('--timeout <duration>', 'fail after this time').argParser(duration).default(DEFAULT_TIMEOUT_MS, '30s'));
+    .addOption(
+      new Option('--lag <n>', 'the most records that it may not have committed').argParser(number).conflicts('topic'),
+    )
+    .addOption(
+      new Option('--timeout <duration>', 'fail after this time').argParser(duration).default(DEFAULT_TIMEOUT_MS, '30s'),
+    );
   withControlOptions(program).addHelpText(
     'after',
     '\nExit code 0: it has happened. 1: it has not, and stderr says what was missing and what the doctor finds.\n',

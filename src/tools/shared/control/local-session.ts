@@ -37,7 +37,10 @@ export async function withLocalSession<T>(
       ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
       : (await sendCall(command, 'describe', {}, options, io)).bootstrapServers;
   await checkReachable(command, bootstrapServers, io);
-  const properties = new Map([...readCommandConfig(options.commandConfig, io), ['bootstrap.servers', bootstrapServers]]);
+  const properties = new Map([
+    ...readCommandConfig(options.commandConfig, io),
+    ['bootstrap.servers', bootstrapServers],
+  ]);
   const session: Session = new Session({
     kind: 'cluster',
     forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),

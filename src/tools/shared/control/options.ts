@@ -10,7 +10,11 @@ export interface ControlOptions {
 
 export function withControlOptions(command: Command): Command {
   return command
-    .option('--bootstrap-server <host:port,...>', 'the brokers (default: those of OTTLA_URL, or those that run here)', notEmpty)
+    .option(
+      '--bootstrap-server <host:port,...>',
+      'the brokers (default: those of OTTLA_URL, or those that run here)',
+      notEmpty,
+    )
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
     .option('--output <format>', 'text or json (default: text)', outputFormat);
 }

@@ -53,7 +53,8 @@ async function targetOf(command: string, options: ControlOptions, io: ToolIo): P
     .map((address) => ({ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }));
   const answered = new AbortController();
   const probe = async (target: HttpTarget): Promise<HttpTarget> => {
-    if (targets.length > 1) await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: answered.signal });
+    if (targets.length > 1)
+      await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: answered.signal });
     return target;
   };
   return Promise.any(targets.map(probe))
@@ -87,12 +88,16 @@ export async function sendCall<Name extends CallName>(
   const send = async () => sendRequest(await targetOf(command, options, io), requestOf(CALLS[name], input));
   const { status, body } = await send().catch((error: unknown) => {
     if (error instanceof ToolExit) throw error;
-    const causes = 'This call needs a broker of ottla that was not started with --no-page, and its TLS settings in --command-config.';
+    const causes =
+      'This call needs a broker of ottla that was not started with --no-page, and its TLS settings in --command-config.';
     throw failure(command, `no answer by HTTP: ${messageOf(error)}. ${causes}`);
   });
   const result = parseObject(body);
   if (status === 200 && result !== undefined) return result as ResultOf<Name>;
   const isUnknown = status === 404 && result?.['errorName'] === undefined;
   const login = status === 401 ? ' Name a file with the login in --command-config.' : '';
-  throw failure(command, isUnknown ? `this broker does not know the call ${name}; it may be an older ottla` : errorIn(body).message + login);
+  throw failure(
+    command,
+    isUnknown ? `this broker does not know the call ${name}; it may be an older ottla` : errorIn(body).message + login,
+  );
 }
