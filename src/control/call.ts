@@ -1,6 +1,7 @@
 /** A call as the fronts see it: its fields, its route and its code. `calls.ts` lists all of them. */
 import * as v from 'valibot';
 import { KafkaError } from '../base/kafka-error.ts';
+import { objectOf } from './fields.ts';
 import { shown, unknownOption } from './options.ts';
 import type { Session } from './session.ts';
 
@@ -35,10 +36,11 @@ export function defineCall<F extends Fields, Output>(call: Call<F, Output>): Cal
  * schema continues the words "FIELD must be"; `fields.ts` has such schemas.
  */
 export function checkFields<F extends Fields>(what: string, fields: F, input: unknown): InputOf<F> {
-  const { issues, output } = v.safeParse(v.strictObject(fields, 'an object'), input);
+  const { issues, output } = v.safeParse(objectOf(fields), input);
   if (issues === undefined) return output;
   // A misspelled field is also a missing one, and its spelling is the better hint.
-  const issue: v.GenericIssue = issues.find(({ expected }) => expected === 'never') ?? issues[0];
+  const issue: v.GenericIssue =
+    issues.find(({ type, expected }) => type === 'strict_object' && expected === 'never') ?? issues[0];
   throw new KafkaError('INVALID_REQUEST', issueText(what, fields, issue));
 }
 

@@ -38,15 +38,22 @@ export function listOf<Input, Output>(
   return v.pipe(v.array(item, 'a list'), v.description(meaning));
 }
 
-/** An object with exactly these fields. */
-export function objectOf<F extends v.ObjectEntries>(fields: F): v.StrictObjectSchema<F, string> {
-  return v.strictObject(fields, `an object with the fields ${Object.keys(fields).join(', ')}`);
+/** valibot takes a list for an object. */
+function refusingLists<Schema extends v.GenericSchema & { readonly message: string }>(schema: Schema): Schema {
+  const refusal = v.never(schema.message);
+  const run: v.GenericSchema['~run'] = (dataset, config) =>
+    (Array.isArray(dataset.value) ? refusal : schema)['~run'](dataset, config);
+  return { ...schema, '~run': run };
 }
 
-/** An object with any names. valibot's own would take a list for one. */
+/** An object with exactly these fields. */
+export function objectOf<F extends v.ObjectEntries>(fields: F): v.StrictObjectSchema<F, string> {
+  return refusingLists(v.strictObject(fields, `an object with the fields ${Object.keys(fields).join(', ')}`));
+}
+
+/** An object with any names. */
 export function mapOf<Value>(meaning: string, value: v.GenericSchema<Value>): v.GenericSchema<Record<string, Value>> {
-  const notList = v.custom<Record<string, Value>>((input) => !Array.isArray(input), 'an object');
-  return v.pipe(v.intersect([v.record(v.string(), value, 'an object'), notList]), v.description(meaning));
+  return v.pipe(refusingLists(v.record(v.string(), value, 'an object')), v.description(meaning));
 }
 
 export const timeoutMs = v.optional(wholeNumber('The time after which the wait fails.'), DEFAULT_TIMEOUT_MS);

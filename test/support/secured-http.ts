@@ -104,13 +104,18 @@ export interface HttpOptions {
   readonly user?: string | undefined;
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: object;
+  /** A body that is sent as it is. */
+  readonly body?: string | Buffer;
   readonly certificate?: CertifiedKey;
   /** The authority to trust; default: {@link AUTHORITY}. */
   readonly ca?: string | undefined;
 }
 
 /** Resolves when the head of the response has arrived. */
-export function open(url: string, { method = 'GET', user, headers = {}, json, certificate, ca }: HttpOptions = {}) {
+export function open(
+  url: string,
+  { method = 'GET', user, headers = {}, json, body, certificate, ca }: HttpOptions = {},
+) {
   const auth = user === undefined ? null : user.includes(':') ? user : `${user}:${user}-secret`;
   const tls = {
     ca: ca ?? AUTHORITY.certificate,
@@ -122,7 +127,7 @@ export function open(url: string, { method = 'GET', user, headers = {}, json, ce
   return new Promise<IncomingMessage>((resolve, reject) => {
     send(url, { method, auth, headers, agent: false, ...tls }, resolve)
       .on('error', reject)
-      .end(json && JSON.stringify(json));
+      .end(body ?? (json && JSON.stringify(json)));
   });
 }
 
