@@ -17,6 +17,7 @@ import {
 } from '../support/processes.ts';
 import { untilAnswered } from '../support/side-by-side.ts';
 import { administrationAnswers } from './answers/administration.ts';
+import { firstAnswers, kindnessAnswers } from './answers/kindnesses.ts';
 import { quotaAnswers } from './answers/quotas.ts';
 import { recordAnswers } from './answers/records.ts';
 import { shareDeliveryAnswers } from './answers/share-delivery.ts';
@@ -43,7 +44,7 @@ describe.skipIf(isMissing(apacheKafka))('responses equal those of Apache Kafka 4
   const folder = temporaryFolder();
 
   beforeAll(async () => {
-    ours = await startBroker({ keepAlive: true, config: CONFIG });
+    ours = await startBroker({ likeKafka: true, config: CONFIG });
     pair.ours = ours.bootstrapServers;
     if (pair.theirs !== '') return;
     const port = await freePort();
@@ -59,6 +60,9 @@ describe.skipIf(isMissing(apacheKafka))('responses equal those of Apache Kafka 4
     removeFolder(folder);
   }, 60_000);
 
+  // These cases need brokers that nobody has used.
+  if (pair.theirs === '') describe('first requests', () => firstAnswers(pair));
+  describe('kindnesses', () => kindnessAnswers(pair));
   describe('administration', () => administrationAnswers(pair));
   describe('records and topics', () => recordAnswers(pair));
   describe('delivery to share groups', () => shareDeliveryAnswers(pair));

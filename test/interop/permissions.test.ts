@@ -30,7 +30,7 @@ describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka
 
   beforeAll(async () => {
     const [ourPort, theirPort] = [await freePort(), await freePort()];
-    ottla = await startBroker({ keepAlive: true, clusterId: CLUSTER_ID, config: propertiesOf(ourPort) });
+    ottla = await startBroker({ likeKafka: true, clusterId: CLUSTER_ID, config: propertiesOf(ourPort) });
     const properties = propertiesOf(theirPort);
     kafka = await KafkaNode.start({ folder, clusterId: CLUSTER_ID, properties, format: ['--standalone'] });
     Object.assign(sides, { ours: new Side(ourPort), theirs: new Side(theirPort) });

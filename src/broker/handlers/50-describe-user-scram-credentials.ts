@@ -8,18 +8,19 @@ import {
   describeUserScramCredentialsResponse,
 } from '../../protocol/messages/50-describe-user-scram-credentials.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { onCluster } from '../requests/needs.ts';
+import { checked } from '../requests/needs.ts';
 
 export const describeUserScramCredentials = defineHandler({
   request: describeUserScramCredentialsRequest,
   response: describeUserScramCredentialsResponse,
   listeners: ['broker', 'controller'],
-  needs: [onCluster('DESCRIBE')],
+  needs: [checked('DESCRIBE', 'CLUSTER')],
   handle(services, request, context, reply) {
     // Kafka's controllers advertise this API, but ControllerApis has no case for it.
     if (context.listener.type === 'controller' && !services.kindnesses.has('users-on-controllers')) {
       throw new KafkaError('UNKNOWN_SERVER_ERROR');
     }
+    context.access.require('DESCRIBE', 'CLUSTER');
     const known = new Map<string, { mechanism: number; iterations: number }[]>();
     for (const { name, mechanism, iterations } of services.image.security.scramCredentials()) {
       getOrInsert(known, name, () => []).push({ mechanism, iterations });

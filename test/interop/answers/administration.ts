@@ -56,6 +56,7 @@ async function createTopic(bootstrap: string, name: string, configs: Body[] = []
 async function onControllers({ theirs }: BrokerPair, compare: (pair: BrokerPair) => Promise<void>): Promise<void> {
   const ours = `localhost:${await freePort()}`;
   const broker = await startBroker({
+    likeKafka: true,
     config: { listeners: `PLAINTEXT://localhost:0,CONTROLLER://${ours}`, 'controller.listener.names': 'CONTROLLER' },
   });
   try {
@@ -84,7 +85,12 @@ const LOGGER_CASES: readonly Case[] = [
   change(LOGGER, '1', 'root', 'debug'),
   change(LOGGER, '1', 'root', 'OFF'),
   change(LOGGER, '1', 'root', 'INFO', APPEND),
+  change(LOGGER, '1', 'root', 'LOUD'),
   change(LOGGER, '1', 'none', 'INFO'),
+  change(LOGGER, '1', 'org.apache.kafka.raft', 'INFO'),
+  ...['kafka.server.KafkaApis', 'kafka.log.LogCleaner', 'org.apache.kafka.controller.QuorumController'].map((name) =>
+    change(LOGGER, '1', name, 'INFO'),
+  ),
   change(LOGGER, '2', 'root', 'INFO'),
   change(LOGGER, '', 'root', 'INFO'),
   ...['1', '2', ''].map((resourceName): Case => {

@@ -79,8 +79,7 @@ async function prepare(bootstrap: string, name: string): Promise<string> {
 
 export function shareGroupAnswers(pair: BrokerPair): void {
   test('share state is initialised, written, read, fenced and deleted', () => compare(pair, stateRequests));
-  // ottla asks a member without partitions back earlier.
-  test('members join, change their topics and leave', () => compare(pair, memberRequests, ['heartbeatIntervalMs']));
+  test('members join, change their topics and leave', () => compare(pair, memberRequests));
   test('offsets are set, described and deleted', () => compare(pair, offsetRequests));
   test('groups of different kinds refuse each other', () => compare(pair, otherKinds));
 }

@@ -105,9 +105,8 @@ export const CLUSTER_CASES: readonly ApiCase[] = [
   },
   {
     apiKey: 50,
-    // A controller of Kafka 4.4 advertises this API but does not serve it, and a broker's refusal of `users: null` never arrives.
-    bodies: ({ listener }) =>
-      listener === 'broker' ? [{ users: [{ name: 'stranger' }, { name: ALICE }] }, { users: [] }] : [],
+    // In Kafka 4.4, a broker's refusal of `users: null` never arrives.
+    bodies: () => [{ users: [{ name: 'stranger' }, { name: ALICE }] }, { users: [] }],
     unordered: ['results'],
   },
   {

@@ -79,7 +79,8 @@ const automaticTopics: Script = async (side, note) => {
     ['may-CREATE', 'auto-topic'],
   ] as const) {
     note(`${user} asks`, await side.ask(user, metadataOf(refused, true)), { unordered: ['topics'] });
-    await side.askUntil(user, metadataOf([name], true));
+    note(`${user} asks for a new topic`, await side.ask(user, metadataOf([name], true)));
+    await side.askUntil(user, metadataOf([name]));
   }
   note('the refused topics', await side.ask(ADMIN, metadataOf(refused)), { unordered: ['topics'] });
 };
