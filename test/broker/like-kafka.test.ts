@@ -9,7 +9,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KINDNESSES } from '../../src/configs/kindnesses.ts';
 import type { Diagnosis } from '../../src/doctor/types.ts';
-import { type Broker, startBroker } from '../../src/index.ts';
+import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { errorNameOf } from '../../src/protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../src/protocol/messages/25-add-offsets-to-txn.ts';
@@ -23,6 +23,7 @@ import { answer, type Case, untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const [BROKER, LOGGER] = [4, 8];
+const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 const timeoutMs = 30_000;
 
 /** The errors in a response, or NONE. */
@@ -181,20 +182,20 @@ describe('likeKafka', () => {
     expect(performance.now() - startMs).toBeGreaterThan(450);
   });
 
-  test('a controller describes no users', async () => {
-    for (const [likeKafka, error] of [
-      [true, 'UNKNOWN_SERVER_ERROR'],
-      [false, 'NONE'],
-    ] as const) {
+  test.each([
+    [{ likeKafka: true }, 'UNKNOWN_SERVER_ERROR'],
+    [{}, 'NONE'],
+    [{ config: { 'authorizer.class.name': AUTHORIZER } }, 'CLUSTER_AUTHORIZATION_FAILED'],
+  ] as [StartBrokerOptions, string][])(
+    'with %j, a controller that is asked for users answers %s',
+    async (own, error) => {
       const bootstrapServers = `localhost:${await freePort()}`;
       const listeners = `PLAINTEXT://localhost:0,CONTROLLER://${bootstrapServers}`;
-      await using _ = await startBroker({
-        likeKafka,
-        config: { listeners, 'controller.listener.names': 'CONTROLLER' },
-      });
+      const config = { ...own.config, listeners, 'controller.listener.names': 'CONTROLLER' };
+      await using _ = await startBroker({ ...own, config });
       expect(await errorOf({ bootstrapServers }, [50, 0, { users: [] }])).toBe(error);
-    }
-  });
+    },
+  );
 
   test("a package is no logger, and the name of Kafka's class sets the level of its part", async () => {
     const setLevel = (name: string): Case => [

@@ -66,10 +66,6 @@ describe.skipIf(isMissing(apacheKafka))('permissions equal those of Apache Kafka
     test('their requests have changed nothing', async () => expect(await stateOf(sides.ours)).toEqual(firstState));
   });
 
-  test('a controller of ottla, which serves DescribeUserScramCredentials, asks for the permission', async () => {
-    expect(await sides.ours.ask('nobody', [50, 0, { users: [] }], 'controller')).toMatchObject({ errorCode: 31 });
-  });
-
   describe('users with some permissions', () => {
     // Only the anonymous user sends SaslHandshake: after a login, it would begin the next one.
     const cases = NAMED_CASES.filter(([name]) => name !== 'SaslHandshake');
