@@ -1,11 +1,12 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { describeFeatures } from '../client/admin/cluster/features.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
-import { reachableBrokers } from './faults/unavailable-nodes.ts';
+import { reachableBrokers, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, type NodeSpec } from './layout.ts';
 
 const START_TIMEOUT_MS = 60_000;
@@ -51,6 +52,41 @@ export async function waitForTopics(cluster: Cluster, client: KafkaClient, names
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     throw new ClusterError(`the topics are not ready: ${error.message}`, { cause: error });
+  }
+}
+
+/**
+ * Waits until every broker that can be reached has applied all changes that the controller has confirmed, such as ACLs and
+ * configs. Throws ClusterError after a minute.
+ */
+export async function waitForMetadata(cluster: Cluster): Promise<void> {
+  const { clock } = cluster;
+  const deadlineMs = clock.monotonicMs() + START_TIMEOUT_MS;
+  const unavailable = unavailableNodes(cluster);
+  const runningIds = cluster.runningIds().filter((id) => !unavailable.has(id));
+  if (runningIds.length < 2) return;
+  // The active controller is among these nodes, and has applied a change when it confirms it.
+  const newest = Math.max(...(await Promise.all(runningIds.map((id) => metadataOffset(cluster, cluster.node(id))))));
+  for (const node of reachableBrokers(cluster)) {
+    while ((await metadataOffset(cluster, node)) < newest) {
+      throwIfEnded(cluster, node.id);
+      if (clock.monotonicMs() > deadlineMs)
+        throw new ClusterError(`node ${node.id} does not have the newest metadata after ${START_TIMEOUT_MS} ms`);
+      await sleep(clock, POLL_MS);
+    }
+  }
+}
+
+/** The offset of the last metadata record that a node has applied, which is its epoch of features; -1 when it does not answer. */
+async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number> {
+  const client = await clientOf(cluster, node);
+  try {
+    return (await describeFeatures(client)).finalizedFeaturesEpoch ?? -1;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return -1;
+  } finally {
+    client.close();
   }
 }
 

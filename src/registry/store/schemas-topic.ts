@@ -1,6 +1,7 @@
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
+import { waitUntilTopicsKnown } from '../../client/admin/topics/known-topics.ts';
 import { createTopics } from '../../client/admin/topics/topic-changes.ts';
 import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
@@ -30,6 +31,7 @@ const MAX_PLAIN_BYTES = 500_000;
 const MAX_TURN_BYTES = 1_000_000;
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 500;
+const KNOWN_TIMEOUT_MS = 2000;
 const POLL_MS = 1000;
 const LATEST = -1;
 const EARLIEST = -2;
@@ -245,6 +247,8 @@ export class SchemasTopic {
     const configs = new Map([['cleanup.policy', 'compact']]);
     const result = (await createTopics(client, [{ name: TOPIC, numPartitions: 1, configs }])).get(TOPIC);
     if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
+    // A node whose broker does not know the topic says that there are no schemas. A broker that is late must not stop the write.
+    await waitUntilTopicsKnown(client, [TOPIC], { timeoutMs: KNOWN_TIMEOUT_MS }).catch(() => {});
     await this.refreshLeader();
   }
 

@@ -14,6 +14,7 @@ import { type ComposeFile, normalProjectName } from '../../../cluster/compose/pr
 import { selectServices } from '../../../cluster/compose/project/selection.ts';
 import { ClusterError, type ClusterSpec } from '../../../cluster/layout.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
+import { waitForMetadata } from '../../../cluster/readiness.ts';
 import { unknownPropertyIn } from '../../../configs/unknown-property.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
@@ -159,6 +160,8 @@ async function startAll(
   if (isCancelled()) return started;
   const grants = options.start === false ? [] : await createGrants(plan, context.file, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());
+  if (plan.grants.length + plan.configs.length > 0)
+    for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
   const registries = options.start === false ? [] : registriesOf(allNodes(started.map(({ found }) => found)));
   const levels = await setCompatibilityLevels(registries, file);
   if (services.length > 0 || started.some(({ isNew }) => isNew)) {

@@ -143,5 +143,7 @@ async function createTopic(
   numPartitions: number | undefined,
 ): Promise<void> {
   const result = (await createTopics(client, [{ name, numPartitions }])).get(name);
-  if (result instanceof Error) throw refusal(command, `topic ${name} cannot be created: ${result.message}`);
+  // The broker that was asked may not have heard of a topic that another client has just created.
+  if (result instanceof Error && result.errorName !== 'TOPIC_ALREADY_EXISTS')
+    throw refusal(command, `topic ${name} cannot be created: ${result.message}`);
 }
