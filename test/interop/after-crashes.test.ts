@@ -19,8 +19,9 @@ import {
 } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 
-const DEATHS = 25;
+const DEATHS = IS_WHOLE ? 25 : 12;
 
 describe.skipIf(isMissing(apacheKafka, 'java'))('after many crashes', () => {
   const folder = temporaryFolder();

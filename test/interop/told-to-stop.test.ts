@@ -22,12 +22,12 @@ import {
   temporaryFolder,
 } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const ENDINGS = [...SIGNALS, 'its own limit'] as const;
 type Ending = (typeof ENDINGS)[number];
 const EXIT_CODE_OF = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 };
-const IS_WHOLE = process.env['OTTLA_WHOLE'] === '1';
 
 /** Tools must end within two seconds. A busy machine gets more, but less than the 30 s after which a request fails anyway. */
 const END_MS = CHECKS_FIGURES ? 3000 : 20_000;

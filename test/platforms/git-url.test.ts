@@ -3,6 +3,7 @@ import { cpSync, existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { BackgroundProcess, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 import { cleanMainJob, copySources, INSTALL_MS, NPM_OPTIONS, projectOfTest, runAsUser, succeed } from './installs.ts';
 
 vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
@@ -63,19 +64,21 @@ test('npm install -g gives a real folder with all its dependencies', async () =>
   await cleanMainJob(project, { command: [join(prefix, 'bin/ottla')], args: ['--package', installed] });
 });
 
-test('npx', async () => {
-  const project = projectOfTest();
-  const npx = ['npx', '--yes', '--loglevel=error', ...NPM_OPTIONS];
-  // npx keeps the package in npm's cache, in a folder for this URL alone.
-  const launcher = await succeed([...npx, '--package', url, '--call', 'realpath "$(command -v ottla)"'], {
-    cwd: project,
+// Each installation from git takes most of a minute. npx builds as `npm install -g` does, and unpacks as `npm install` does.
+if (IS_WHOLE)
+  test('npx', async () => {
+    const project = projectOfTest();
+    const npx = ['npx', '--yes', '--loglevel=error', ...NPM_OPTIONS];
+    // npx keeps the package in npm's cache, in a folder for this URL alone.
+    const launcher = await succeed([...npx, '--package', url, '--call', 'realpath "$(command -v ottla)"'], {
+      cwd: project,
+    });
+    const installed = join(launcher.trim(), '../..');
+    expect(installed).toMatch(/_npx\/\w+\/node_modules\/ottla$/);
+    try {
+      const args = ['--package', installed, '--tool-command', JSON.stringify([launcher.trim()])];
+      await cleanMainJob(project, { command: [...npx, url], args });
+    } finally {
+      removeFolder(join(installed, '../..'));
+    }
   });
-  const installed = join(launcher.trim(), '../..');
-  expect(installed).toMatch(/_npx\/\w+\/node_modules\/ottla$/);
-  try {
-    const args = ['--package', installed, '--tool-command', JSON.stringify([launcher.trim()])];
-    await cleanMainJob(project, { command: [...npx, url], args });
-  } finally {
-    removeFolder(join(installed, '../..'));
-  }
-});

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort, isMissing, repository } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 import { tarball } from './installs.ts';
 import { WINE_PROGRAMS, type WindowsOptions, type WindowsProcess, Wine } from './wine-harness.ts';
 
@@ -53,10 +54,11 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
   }, SLOW_MS);
   afterAll(() => wine.close());
 
-  test('a clone builds, with its types, and runs', { timeout: SLOW_MS }, async () => {
+  test('a clone builds and runs', { timeout: SLOW_MS }, async () => {
     const cwd = await wine.clone();
-    await outputOf(wine.node(['scripts/build.mjs', '--types'], { cwd }));
-    expect(readFileSync(join(cwd, 'dist/index.d.ts'), 'utf8')).toContain('startBroker');
+    // TypeScript needs half a minute under Wine.
+    await outputOf(wine.node(['scripts/build.mjs', ...(IS_WHOLE ? ['--types'] : [])], { cwd }));
+    if (IS_WHOLE) expect(readFileSync(join(cwd, 'dist/index.d.ts'), 'utf8')).toContain('startBroker');
     const create = ['node', 'bin/ottla', 'topics', '--create', '--topic', 'built'];
     expect(await outputOf(wine.node(['bin/ottla', 'exec', '--', ...create], { cwd }))).toContain(
       'Created topic built.',
@@ -256,7 +258,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       import { startBroker } from 'ottla';
       const broker = await startBroker({ topics: ['t'], logger: { info() {}, warn: console.error, error: console.error } });
       await broker.produce('t', [{ value: 'v' }]);
-      console.log((await broker.waitForRecords('t', 1))[0].value);
+      console.log((await broker.waitForRecords('t', 1, { timeoutMs: 60000 }))[0].value);
       await broker.close();`;
     const { code, stdout, stderr } = await wine.node([wine.windowsPath(write('plain.mjs', program))], {
       env: wine.withoutNativePackages,

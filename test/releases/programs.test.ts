@@ -1,11 +1,12 @@
 /**
  * Goal: a program that was written for a release still runs with today's package, and nothing of the release's public surface is gone.
- * Each program also runs with its own release, which proves that it is a program of that release.
+ * With OTTLA_WHOLE=1 each program also runs with its own release, which proves that it is a program of that release.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 import { type Build, buildRelease, RELEASES, releaseFolder } from './builds.ts';
 import { runCommands, runLibraryProgram, surfaceOf } from './programs.ts';
 import { Surface } from './surface.ts';
@@ -24,18 +25,12 @@ const folder = temporaryFolder();
 let today: Build;
 let todaysSurface: Promise<Surface> | undefined;
 beforeAll(async () => {
-  [today] = await Promise.all([installToday(folder), ...RELEASES.map(buildRelease)]);
+  today = await installToday(folder);
 }, 1_200_000);
 afterAll(() => removeFolder(folder));
 
 describe.each(RELEASES)('%s', (commit) => {
   const recorded = (): Surface => Surface.parse(readFileSync(join(releaseFolder(commit), 'surface.txt'), 'utf8'));
-
-  test.concurrent('runs its command lines, and each of them is recorded', SLOW, async () => {
-    const seen = await runCommands(commit, await buildRelease(commit));
-    const { names } = recorded();
-    expect(seen.names.filter((name) => !names.includes(name))).toEqual([]);
-  });
 
   test.concurrent("its surface is part of today's, but for the known contradictions", SLOW, async () => {
     todaysSurface ??= surfaceOf(today);
@@ -46,11 +41,19 @@ describe.each(RELEASES)('%s', (commit) => {
     expect(known.filter((name) => !missing.some((part) => isOf(part, name)))).toEqual([]);
   });
 
-  test.concurrent('runs its library program', SLOW, async () => {
-    expect(await runLibraryProgram(commit, await buildRelease(commit))).toBe('done\n');
-  });
-
   test.concurrent("its library program runs with today's package", SLOW, async () => {
     expect(await runLibraryProgram(commit, today)).toBe('done\n');
+  });
+
+  if (!IS_WHOLE) return;
+
+  test.concurrent('runs its command lines, and each of them is recorded', SLOW, async () => {
+    const seen = await runCommands(commit, await buildRelease(commit));
+    const { names } = recorded();
+    expect(seen.names.filter((name) => !names.includes(name))).toEqual([]);
+  });
+
+  test.concurrent('runs its library program', SLOW, async () => {
+    expect(await runLibraryProgram(commit, await buildRelease(commit))).toBe('done\n');
   });
 });
