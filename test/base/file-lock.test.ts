@@ -126,7 +126,7 @@ describe('without file locks of the system', () => {
       const pid = Number(await new Promise((resolve) => parent.stdout.once('data', resolve)));
       const identity = identifyProcess(pid);
       const isZombie = () => execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).includes('Z');
-      await expect.poll(isZombie, { timeout: 20_000 }).toBe(true);
+      await expect.poll(isZombie).toBe(true);
       const path = newPath();
       lock(path, noLocks);
       const text = JSON.parse(readFileSync(path, 'utf8')) as object;

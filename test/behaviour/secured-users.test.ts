@@ -21,7 +21,7 @@ afterEach(() => removeFolder(parent));
 
 const OTTLA = join(repository, 'bin/ottla');
 const USERS = ['--user', 'admin:a', '--user', 'billing:old'];
-const PATIENCE = { timeout: 20_000 };
+const PATIENCE = { timeout: 60_000 };
 const RESET = 'billing had another password or none, and now has that of --user';
 
 const adminProperties = () => Object.fromEntries(readPropertiesFile('client.properties', folder));

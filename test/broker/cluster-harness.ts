@@ -28,6 +28,13 @@ const QUICK = {
   'broker.session.timeout.ms': '1000',
 };
 
+/** Waits until each of the nodes has applied all metadata that any of them has now. */
+export async function settle(nodes: Iterable<BrokerServer>): Promise<void> {
+  const views = [...nodes].map(({ view }) => view);
+  const newest = Math.max(...views.map((view) => view.metadataOffset()));
+  await until('all nodes have the newest metadata', () => views.every((view) => view.metadataOffset() >= newest));
+}
+
 /** Runs several nodes in this process, with real sockets, and closes them after each test. */
 export function clusters() {
   const clock = new OwnTimeClock();
@@ -75,11 +82,11 @@ export function clusters() {
         }),
       );
     };
-    /** Starts a node; resolves when it is ready. */
+    /** Starts a node; resolves when it is ready, and its own metadata say so. */
     const start = async (id: number): Promise<BrokerServer> => {
       const node = nodes.find((one) => one.id === id);
       if (node === undefined) throw new RangeError(`no node ${id} is planned`);
-      return BrokerServer.start({
+      const server = await BrokerServer.start({
         properties: propertiesOf(node),
         clusterId: CLUSTER_ID,
         ...(node.roles.includes('controller') && !isStatic ? { initialControllers } : {}),
@@ -87,14 +94,19 @@ export function clusters() {
         ...(node.onFatal === undefined ? {} : { onFatal: node.onFatal }),
         onOpened: (server) => opened.add(server),
       });
+      if (node.roles.includes('broker'))
+        await until('the broker sees itself unfenced', () => server.view.metadata.brokers.get(id)?.fenced === false);
+      return server;
     };
     return { start, ports, folder };
   };
 
-  /** Starts all nodes at once and returns them by id. */
+  /** Starts all nodes at once. Returns them by id, when they know each other. */
   const startAll = async (nodes: readonly TestNode[]): Promise<Map<number, BrokerServer>> => {
     const { start } = await plan(nodes);
-    return new Map(await Promise.all(nodes.map(async ({ id }) => [id, await start(id)] as const)));
+    const servers = new Map(await Promise.all(nodes.map(async ({ id }) => [id, await start(id)] as const)));
+    await settle(servers.values());
+    return servers;
   };
 
   /** Connects to a listener of a node, by default its first one. */

@@ -11,7 +11,7 @@ import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/me
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { produceBatch, readAll } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
-import { clusters, THREE_COMBINED } from './cluster-harness.ts';
+import { clusters, settle, THREE_COMBINED } from './cluster-harness.ts';
 import { brokers } from './harness.ts';
 
 const { start, connect } = brokers();
@@ -56,6 +56,7 @@ describe('a log whose partition.metadata is damaged', () => {
     const topics = [{ name: 't', assignments: [{ partitionIndex: 0, brokerIds: [1, 2, 3] }] }];
     const created = { topics: topics.map((topic) => ({ ...topic, numPartitions: -1, replicationFactor: -1 })) };
     await connection.send(createTopicsRequest, createTopicsResponse, 7, { ...created, timeoutMs: 30_000 });
+    await settle(nodes);
     await produceBatch(connection, 't', 0, ['a', 'b']);
     await nodes[2]?.close();
     const own = join(folder, '3');

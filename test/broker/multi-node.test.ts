@@ -24,7 +24,7 @@ import { describeClusterRequest, describeClusterResponse } from '../../src/proto
 import { brokerHeartbeatRequest, brokerHeartbeatResponse } from '../../src/protocol/messages/63-broker-heartbeat.ts';
 import type { KafkaConnection } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
-import { clusters, THREE_COMBINED } from './cluster-harness.ts';
+import { clusters, settle, THREE_COMBINED } from './cluster-harness.ts';
 
 const { plan, startAll, connect, closeAll } = clusters();
 
@@ -95,6 +95,7 @@ describe('three nodes with both roles', () => {
     const properties = { 'controller.quorum.fetch.timeout.ms': '1000', 'broker.session.timeout.ms': '9000' };
     const { start, folder } = await plan(THREE_COMBINED.map((node) => ({ ...node, properties })));
     const nodes = await Promise.all(THREE_COMBINED.map(({ id }) => start(id)));
+    await settle(nodes);
     const connections = await Promise.all(nodes.map((node) => connect(node)));
     const [connection] = connections;
     if (connection === undefined) throw new RangeError('no node was started');
@@ -282,11 +283,12 @@ describe('nodes with one role', () => {
   test('a stopped broker is fenced at once, and can restart before its session timeout', async () => {
     const sessions = { 'broker.session.timeout.ms': '60000' };
     const { start } = await plan(NODES.map((node) => ({ ...node, properties: sessions })));
-    await start(1);
+    const controller = await start(1);
     const [first, second] = await Promise.all([start(10), start(11)]);
     const connection = await connect(second);
     await until('both brokers are seen', async () => (await unfencedBrokers(connection)).join() === '10,11');
     await first.close();
+    await settle([controller, second]);
     expect(await unfencedBrokers(connection)).toEqual([11]);
     await start(10);
     await until('it is back', async () => (await unfencedBrokers(connection)).join() === '10,11');

@@ -14,7 +14,7 @@ import { type FailingDisk, failingDisk } from '../support/failing-disk.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
-import { clusters, type TestNode, THREE_COMBINED } from './cluster-harness.ts';
+import { clusters, settle, type TestNode, THREE_COMBINED } from './cluster-harness.ts';
 
 const { plan, connect } = clusters();
 const folders: string[] = [];
@@ -153,12 +153,14 @@ test('other brokers lead the partitions of a failed data dir, and producers with
   const { node, first, second, disk } = withTwoDirs(one);
   const { start } = await plan([node, ...others]);
   const brokers = await Promise.all([1, 2, 3].map((id) => start(id)));
+  await settle(brokers);
   const connections = await Promise.all(brokers.map((broker: BrokerServer) => connect(broker)));
   const [connection] = connections as [KafkaConnection];
   await createTopic(connection, 't', [
     [1, 2, 3],
     [1, 2, 3],
   ]);
+  await settle(brokers);
   await until('all replicas are there', () => inDir(first, 2).length === 1 && inDir(second, 2).length === 1);
   const [failing = -1] = inDir(second, 2);
   for (const partition of [0, 1]) await produceBatch(connection, 't', partition, ['a']);
@@ -169,6 +171,7 @@ test('other brokers lead the partitions of a failed data dir, and producers with
     const { leaderId = -1, isrNodes = [] } = (await partitionsOf(connection, 't'))[failing] ?? {};
     return leaderId > 1 && !isrNodes.includes(1) ? leaderId : undefined;
   });
+  await settle(brokers);
   const toLeader = connections[leader - 1] as KafkaConnection;
   await produceBatch(toLeader, 't', failing, ['b']);
   expect(await readAll(toLeader, 't', failing)).toEqual(['a', 'b']);

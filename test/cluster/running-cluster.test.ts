@@ -10,8 +10,9 @@ import { describeTopics } from '../../src/client/admin/topics/describe-topics.ts
 import { KafkaClient } from '../../src/client/index.ts';
 import { ClusterError, type RunningCluster, startCluster } from '../../src/index.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { untilSettled } from '../support/settled.ts';
 import { IS_WINDOWS } from '../support/system.ts';
-import { until } from '../support/wait.ts';
+import { PATIENT, until } from '../support/wait.ts';
 
 /** Leader and replicas of a topic's first partition, as reported by the brokers. */
 async function partitionOf(cluster: RunningCluster, topic: string) {
@@ -36,7 +37,6 @@ describe('a cluster of two brokers and a controller', () => {
     cluster = await startCluster({
       brokers: 2,
       controllers: 1,
-      config: { 'broker.session.timeout.ms': 1000, 'broker.heartbeat.interval.ms': 200 },
       topics: [
         'orders',
         { name: 'audit', partitions: 1, replicationFactor: 1, configs: { 'cleanup.policy': 'compact' } },
@@ -44,6 +44,15 @@ describe('a cluster of two brokers and a controller', () => {
     });
   });
   afterAll(() => cluster.close());
+
+  // A broker that is behind could still show the replicas that were in sync before a fault.
+  async function untilInSync(): Promise<void> {
+    await until('both are in sync', async () => {
+      await untilSettled(cluster.bootstrapServers);
+      return (await partitionOf(cluster, 'orders')).isr?.length === 2;
+    });
+    await untilSettled(cluster.bootstrapServers);
+  }
 
   test('lists its nodes, and has the requested topics', async () => {
     expect(cluster.nodes.map(({ id, roles, state }) => ({ id, roles, state }))).toEqual([
@@ -63,7 +72,7 @@ describe('a cluster of two brokers and a controller', () => {
     expect(cluster.nodes.find(({ id }) => id === leader)).toMatchObject({ state: 'stopped', pid: undefined });
     await until('the other one leads', async () => (await partitionOf(cluster, 'orders')).leader === 3 - leader);
     await cluster.start(leader);
-    await until('both are in sync', async () => (await partitionOf(cluster, 'orders')).isr?.length === 2);
+    await untilInSync();
   });
 
   test('a restarted broker is a new process and is back in sync', async () => {
@@ -71,7 +80,7 @@ describe('a cluster of two brokers and a controller', () => {
     await cluster.restart(1);
     expect(cluster.nodes[0]).toMatchObject({ state: 'running' });
     expect(cluster.nodes[0]?.pid).not.toBe(before);
-    await until('both are in sync', async () => (await partitionOf(cluster, 'orders')).isr?.length === 2);
+    await untilInSync();
   });
 
   test.skipIf(IS_WINDOWS)('a paused node is reported as paused', async () => {
@@ -96,7 +105,7 @@ describe('a cluster of two brokers and a controller', () => {
 
   test('a network cut lasts until it is healed', async () => {
     // A paused broker leaves the ISR, and comes back after a moment.
-    await until('both are in sync', async () => (await partitionOf(cluster, 'orders')).isr?.length === 2);
+    await untilInSync();
     await cluster.partition([[1], [2, 3]]);
     await until('node 1 is out', async () => (await partitionOf(cluster, 'orders')).isr?.join() === '2');
     await cluster.heal();
@@ -134,7 +143,7 @@ test('a second start in the same folder is refused, and the first cluster keeps 
   await using cluster = first.value;
   expect(second).toMatchObject({ reason: new ClusterError(`the cluster in ${folder} is running already`) });
   await cluster.produce('orders', ['a']);
-  expect(await cluster.waitForRecords('orders', 1)).toMatchObject([{ value: 'a' }]);
+  expect(await cluster.waitForRecords('orders', 1, PATIENT)).toMatchObject([{ value: 'a' }]);
 });
 
 test('a record that is written while a dead follower is still in sync is stored once', async () => {

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
-import { clusters, THREE_COMBINED } from '../broker/cluster-harness.ts';
+import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
 import { findingOf, practice } from './harness.ts';
 
 const { startAll } = clusters();
@@ -19,10 +19,12 @@ test('a broker that stopped: copies, producers with acks=all, partitions and the
     { name: 'single', replicaAssignments: new Map([[0, [3]]]) },
     { name: 'impossible', replicaAssignments: new Map([[0, [1]]]), configs: new Map([['min.insync.replicas', '2']]) },
   ]);
+  await settle(nodes.values());
   const examine = async () => (await doctor.examine()).findings;
   expect((await examine()).map(({ rule, about }) => [rule, about.topic])).toEqual([['too-few-in-sync', 'impossible']]);
 
   await nodes.get(3)?.close();
+  await settle([1, 2].flatMap((id) => nodes.get(id) ?? []));
   const offline = await findingOf('partition-without-leader', examine);
   expect(offline).toMatchObject({ severity: 'problem', about: { topic: 'single', partition: 0 } });
   expect(offline.sentence).toBe(

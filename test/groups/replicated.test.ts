@@ -5,7 +5,7 @@ import { ErrorCode, errorNameOf } from '../../src/protocol/error-codes.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
-import { clusters, THREE_COMBINED } from '../broker/cluster-harness.ts';
+import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
 import type { KafkaConnection } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 
@@ -42,6 +42,7 @@ test('commits that a client sends without waiting for responses are all confirme
     coordinatorId = found.coordinators[0]?.nodeId ?? -1;
     return coordinatorId >= 0;
   });
+  await settle(nodes.values());
   const coordinator = nodes.get(coordinatorId);
   if (coordinator === undefined) throw new RangeError(`there is no node ${coordinatorId}`);
   const connection = await connect(coordinator);

@@ -13,7 +13,7 @@ import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../src/page/api.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
-import { until } from '../support/wait.ts';
+import { PATIENT, until } from '../support/wait.ts';
 
 let broker: Broker;
 let client: KafkaClient;
@@ -78,10 +78,8 @@ test.each([
     };
   };
   // The list is refreshed at intervals, and a view counts offsets when the broker is slow.
-  await expect
-    .poll(views, { timeout: 20_000 })
-    .toEqual({ doctor: lag, testCalls: lag, topics: lag, list: lag, detail: [lag, lag] });
-  await broker.waitForGroup(groupId, { lag });
+  await expect.poll(views).toEqual({ doctor: lag, testCalls: lag, topics: lag, list: lag, detail: [lag, lag] });
+  await broker.waitForGroup(groupId, { lag, ...PATIENT });
 });
 
 test('ottla topics counts the records of a topic without markers and aborted records', async () => {

@@ -1,13 +1,26 @@
 /** Goal: Apache Kafka's tools, and so its Java clients, work with ottla unchanged. A JVM takes over a second to start. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { apacheKafka, BackgroundProcess, isMissing, run, type ServedBroker, serve } from '../support/processes.ts';
+import {
+  apacheKafka,
+  BackgroundProcess,
+  isMissing,
+  ottla,
+  run,
+  type ServedBroker,
+  serve,
+} from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 
 describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
   let broker: ServedBroker;
   beforeAll(async () => {
-    broker = await serve();
+    broker = await serve([
+      '--override',
+      'group.consumer.min.session.timeout.ms=10000',
+      '--override',
+      'group.consumer.min.heartbeat.interval.ms=500',
+    ]);
     await run(apacheKafka, ['install'], { timeoutMs: 110_000 });
   });
   afterAll(async () => {
@@ -89,7 +102,8 @@ describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
   test('consumers with group.protocol=consumer share a topic, and a killed one is removed when its session ends', async () => {
     await kafka('kafka-topics', ['--create', '--topic', 'next', '--partitions', '4']);
     const group = ['--entity-type', 'groups', '--entity-name', 'next'];
-    await kafka('kafka-configs', ['--alter', ...group, '--add-config', 'consumer.session.timeout.ms=45000']);
+    const times = 'consumer.session.timeout.ms=10000,consumer.heartbeat.interval.ms=500';
+    expect((await kafka('kafka-configs', ['--alter', ...group, '--add-config', times])).code).toBe(0);
     await kafka('kafka-console-producer', ['--topic', 'next'], 'one\ntwo\nthree\n');
     const servers = ['--bootstrap-server', broker.bootstrap, '--topic', 'next'];
     const property = ['--command-property', 'group.protocol=consumer'];
@@ -105,10 +119,11 @@ describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
       (await kafka('kafka-consumer-groups', ['--describe', '--group', 'next', '--members', '--verbose'])).stdout;
     expect(await members()).toMatch(/console-consumer 2 +3 +next:0,1 +3 +next:0,1/);
     await killed.stop('SIGKILL');
-    const deadline = performance.now() + 90_000;
-    while (!/console-consumer 4 +4 +next:0,1,2,3/.test(await members())) {
-      if (performance.now() > deadline) throw new Error(`the killed member is still there: ${await members()}`);
-    }
+    // A JVM for each question would take a whole core.
+    const list = ['--bootstrap-server', broker.bootstrap, '--describe', '--group', 'next', '--members', '--verbose'];
+    const hasAll = /console-consumer 4 +4 +next:0,1,2,3/;
+    await until('the first has all', async () => hasAll.test((await ottla('kafka-consumer-groups', list)).stdout));
+    expect(await members()).toMatch(hasAll);
     await reader.stop('SIGTERM');
   }, 170_000);
 

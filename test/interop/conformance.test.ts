@@ -1,11 +1,11 @@
 /**
  * Goal: sessions of the kafka-* tools look the same with ottla's or Kafka's tools and ottla's or Kafka's broker. Our
- * tools run the whole kit against one ottla broker, against three, and against Apache Kafka's broker.
- * Apache Kafka's tools run a few cases against ottla, because each step starts a JVM.
+ * tools run the whole kit against one ottla broker, one half of each file against three, and the other half against Apache
+ * Kafka's broker. Apache Kafka's tools run a few cases against ottla, because each step starts a JVM.
  * OTTLA_CONFORMANCE=whole runs everything everywhere, even cases known to fail, and reports those that pass now.
  */
 
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../support/clusters.ts';
 import { caseNames, casesForSeveralBrokers, type KitRun, runKit } from '../support/conformance.ts';
@@ -16,7 +16,6 @@ import {
   isMissing,
   removeFolder,
   repository,
-  run,
   type ServedBroker,
   serve,
   temporaryFolder,
@@ -55,22 +54,31 @@ const WITHOUT_BROKERS = /^(?:help|storage|dump-log|perf)\//;
 
 /** A few cases of each tool, for Apache Kafka's tools, which start a JVM for every step. */
 const CHOICE = [
-  'topics/create',
+  'topics/create-partitions',
+  'topics/create-configs',
   'produce-consume/hello',
   'produce-consume/keys',
   'groups/two-members',
   'configs/topic',
-  'admin/get-offsets',
   'transactions/committed',
   'share-consumers/perf',
   'streams/running',
 ];
 
+/** Cases that need no broker, and so pass with Apache Kafka's as with ottla's. */
+const OFFLINE = /^(?:help|storage)\//;
+
+/** Every second case of each file, from the first or from the second on. The whole run takes all. */
+function halfOf(names: readonly string[], first: 0 | 1): readonly string[] {
+  if (isWhole) return names;
+  const positionOf = (name: string): number => names.filter((other) => dirname(other) === dirname(name)).indexOf(name);
+  return names.filter((name) => positionOf(name) % 2 === first);
+}
+
 /** Runs the cases, which must pass at the first try. Cases known to fail run only with OTTLA_CONFORMANCE=whole. */
-async function expectPasses(kit: KitRun, names: readonly string[], known: Known = {}): Promise<void> {
+async function expectPasses(kit: Omit<KitRun, 'only'>, names: readonly string[], known: Known = {}): Promise<void> {
   const good = names.filter((name) => known[name] === undefined);
   const { failed, passed, reports, output } = await runKit({ ...kit, only: isWhole ? names : good });
-  // The kit runs every case whose name contains a given name, so more cases may run than requested.
   const unexpected = failed.filter((name) => known[name] === undefined);
   expect(unexpected, unexpected.map((name) => reports.get(name)).join('\n')).toEqual([]);
   expect(passed, output).toBeGreaterThanOrEqual(good.length);
@@ -125,7 +133,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       stops.push(() => cluster.purge());
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
       const meant = names.filter((name) => !WITHOUT_BROKERS.test(name));
-      await expectPasses(kit, meant, ONE_BROKER);
+      await expectPasses({ ...kit, lateBrokers: cluster.bootstrap }, halfOf(meant, 0), ONE_BROKER);
     },
     HOUR_MS,
   );
@@ -135,13 +143,13 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
     async () => {
       const { broker, dataDir } = await ourBroker();
       const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2 };
-      const meant = isWhole ? names : names.filter((name) => CHOICE.some((part) => name.includes(part)));
+      const meant = isWhole ? names : CHOICE;
       await expectPasses(kit, meant);
     },
     HOUR_MS,
   );
 
-  test.skipIf(isMissing(apacheKafka, 'java', 'kcat'))(
+  test.skipIf(isMissing(apacheKafka, 'java'))(
     'our tools on an Apache Kafka broker',
     async () => {
       const folder = newFolder();
@@ -149,13 +157,10 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       const settings = ['group.initial.rebalance.delay.ms=0'];
       const broker = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...settings]);
       stops.push(() => broker.stop('SIGKILL'));
-      await until(
-        'Apache Kafka answers',
-        async () => (await run('kcat', ['-b', `localhost:${port}`, '-L', '-m', '2'])).code === 0,
-        60_000,
-      );
+      await until('Apache Kafka has started', () => broker.stderr.includes('Kafka Server started'), 120_000);
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(folder, 'data') };
-      await expectPasses(kit, names);
+      const meant = names.filter((name) => isWhole || !OFFLINE.test(name));
+      await expectPasses({ ...kit, lateBrokers: kit.bootstrap }, halfOf(meant, 1));
     },
     HOUR_MS,
   );

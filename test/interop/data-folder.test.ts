@@ -20,6 +20,7 @@ import {
   serve,
   temporaryFolder,
 } from '../support/processes.ts';
+import { untilSettled } from '../support/settled.ts';
 import { expectSameNotes } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 import { shareGroupState } from './states/share-groups.ts';
@@ -56,14 +57,15 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     processes.push(process);
     const bootstrap = `localhost:${port}`;
     await until(
-      'Apache Kafka answers',
+      'Apache Kafka has started',
       async () => {
         if (process.exit !== undefined)
           throw new Error(`Apache Kafka ended: ${process.stdout.slice(-3000)} ${process.stderr.slice(-3000)}`);
-        return (await run('kcat', ['-b', bootstrap, '-L', '-m', '2'])).code === 0;
+        return process.stderr.includes('Kafka Server started');
       },
       150_000,
     );
+    await untilSettled(bootstrap);
     return { bootstrap, process };
   }
 
@@ -100,6 +102,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       expect(
         (await tool('kafka-topics', ['--create', '--topic', `kept-${codec}`, '--partitions', '2', ...config])).stderr,
       ).toBe('');
+      await untilSettled(bootstrap);
       const input = Array.from({ length: 5000 }, (_, i) => `${i}:${codec} ${'y'.repeat(i % 500)}`).join('\n');
       expect(
         (
@@ -158,22 +161,19 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
       .join('\n');
   }
 
+  /** Each run of the tool starts a JVM, so it gets many files at once. */
   async function dumpEveryFile(dataDir: string): Promise<void> {
-    for (const name of readdirSync(dataDir)) {
-      if (!/-\d+$/.test(name)) continue;
-      const files = readdirSync(join(dataDir, name)).filter((file) =>
-        /\.(log|index|timeindex|snapshot|checkpoint)$/.test(file),
+    const paths = readdirSync(dataDir, { recursive: true, encoding: 'utf8' });
+    for (const [decoder, folders] of [
+      ['--deep-iteration', /^(?:kept-.*-\d+\/|__consumer_offsets-0\/.*\.log$)/],
+      ['--cluster-metadata-decoder', /^__cluster_metadata-0\//],
+    ] as const) {
+      const files = paths.filter(
+        (path) => folders.test(path) && /\.(log|index|timeindex|snapshot|checkpoint)$/.test(path),
       );
-      const wanted =
-        name.startsWith('kept-') || name === '__cluster_metadata-0'
-          ? files
-          : files.filter((file) => file.endsWith('.log') && name === '__consumer_offsets-0');
-      if (wanted.length === 0) continue;
-      const decoder = name === '__cluster_metadata-0' ? ['--cluster-metadata-decoder'] : ['--deep-iteration'];
-      const paths = wanted.map((file) => join(dataDir, name, file)).join(',');
-      const { stdout, stderr } = await run(apacheKafka, ['kafka-dump-log', ...decoder, '--files', paths], {
-        timeoutMs: 110_000,
-      });
+      const args = ['kafka-dump-log', decoder, '--files', files.map((path) => join(dataDir, path)).join(',')];
+      const { stdout, stderr } = await run(apacheKafka, args, { timeoutMs: 110_000 });
+      expect(stdout.match(/^Dumping /gm), stderr).toHaveLength(files.length);
       const complaints = `${stdout}\n${stderr}`
         .split('\n')
         .filter(
@@ -181,7 +181,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
             /isvalid: false|Exception|Mismatch|mismatch|corrupt|not found|Non-monotonic|Found timestamp/i.test(line) &&
             !line.startsWith('|'),
         );
-      expect(complaints, name).toEqual([]);
+      expect(complaints, decoder).toEqual([]);
     }
   }
 

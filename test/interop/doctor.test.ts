@@ -54,7 +54,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
     const [program = '', ...words] = command?.split(' ') ?? [];
     expect(await ottla(program, words)).toMatchObject({ code: 0 });
     await expect
-      .poll(async () => (await doctor.examineGroup('audit')).map((finding) => finding.rule), { timeout: 20_000 })
+      .poll(async () => (await doctor.examineGroup('audit')).map((finding) => finding.rule))
       .not.toContain(rule);
   });
 });

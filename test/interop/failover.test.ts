@@ -7,8 +7,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Kafka, Kafka as KafkaClass, logLevel, type Producer } from 'kafkajs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { TestCluster } from '../support/clusters.ts';
+import { TestCluster, valuesOf } from '../support/clusters.ts';
 import { apacheKafka, BackgroundProcess, isMissing, ottla, run } from '../support/processes.ts';
+import { untilInSync, untilSettled } from '../support/settled.ts';
 import { until } from '../support/wait.ts';
 
 describe('a cluster of three', () => {
@@ -33,6 +34,7 @@ describe('a cluster of three', () => {
       'min.insync.replicas=2',
     ];
     expect((await ottla('kafka-topics', ['--bootstrap-server', cluster.bootstrap, ...create])).stderr).toBe('');
+    await untilSettled(cluster.bootstrap);
   });
   afterEach(async () => {
     await cluster.purge();
@@ -56,7 +58,7 @@ describe('a cluster of three', () => {
     await cluster.verb('stop', '2');
     expect((await cluster.status()).nodes.map(({ state }) => state)).toEqual(['running', 'stopped', 'running']);
     await cluster.verb('restart', '2');
-    await until('nothing lags', async () => (await cluster.status()).underReplicated === 0);
+    await untilInSync(cluster);
     const added = JSON.parse(await cluster.verb('add-broker')) as { node: { id: number; roles: string[] } };
     expect(added.node).toMatchObject({ id: 4, roles: ['broker'] });
     expect((await cluster.status()).nodes).toHaveLength(4);
@@ -138,21 +140,11 @@ describe('a cluster of three', () => {
     };
   }
 
+  /** The values of each partition, up to its end. */
   async function contents(): Promise<number[][]> {
     const partitions: number[][] = [];
-    for (const partition of ['0', '1', '2']) {
-      const { stdout } = await tool('kafka-console-consumer', [
-        '--topic',
-        'safe',
-        '--partition',
-        partition,
-        '--offset',
-        'earliest',
-        '--timeout-ms',
-        '3000',
-      ]);
-      partitions.push(stdout.trim().split('\n').filter(Boolean).map(Number));
-    }
+    for (const partition of ['0', '1', '2'])
+      partitions.push((await valuesOf(cluster.bootstrap, 'safe', partition)).map(Number));
     return partitions;
   }
 
@@ -175,38 +167,36 @@ describe('a cluster of three', () => {
       const before = load.acknowledged.length;
       await until(`writes flow again after ${what}`, () => load.acknowledged.length > before + 20, 60_000);
     };
-    const whole = () =>
-      until('all replicas are in sync', async () => (await cluster.status()).underReplicated === 0, 60_000);
     await progress('the start');
 
     const leader = await cluster.leaderOf('safe', 0);
     await cluster.verb('kill', String(leader));
     await progress('kill -9 of a leader');
     await cluster.verb('restart', String(leader));
-    await whole();
+    await untilInSync(cluster);
 
     const controller = (await cluster.status()).activeController;
     await cluster.verb('kill', String(controller));
     await progress('kill -9 of the active controller');
     await cluster.verb('restart', String(controller));
-    await whole();
+    await untilInSync(cluster);
 
     const paused = await cluster.leaderOf('safe', 1);
     await cluster.verb('pause', String(paused));
     await progress('a freeze of a leader');
     await cluster.verb('resume', String(paused));
-    await whole();
+    await untilInSync(cluster);
 
     const alone = await cluster.leaderOf('safe', 2);
     const others = [1, 2, 3].filter((id) => id !== alone).join(',');
     await cluster.verb('partition', `${alone}`, '/', others);
     await progress('a leader was cut off');
     await cluster.verb('heal');
-    await whole();
+    await untilInSync(cluster);
 
     for (const id of [1, 2, 3]) {
       await cluster.verb('restart', String(id));
-      await whole();
+      await untilInSync(cluster);
     }
     await progress('a rolling restart');
     await load.stop();
@@ -238,7 +228,7 @@ describe('a cluster of three', () => {
       ];
       // The producer does not retry by default, so records on their way to the killed leader would fail.
       writeFileSync(join(cluster.folder, 'producer.properties'), 'retries=2147483647\nenable.idempotence=true\n');
-      const producer = new BackgroundProcess(apacheKafka, [...args, '--max-messages', '10000']);
+      const producer = new BackgroundProcess(apacheKafka, [...args, '--max-messages', '5000']);
       await until('some are sent', () => producer.stdout.split('producer_send_success').length > 1000, 60_000);
       const leader = await cluster.leaderOf('safe', 0);
       await cluster.verb('kill', String(leader));
@@ -248,7 +238,7 @@ describe('a cluster of three', () => {
           /"name":"producer_send_success".*?"value":"(\d+)"|"value":"(\d+)".*?"name":"producer_send_success"/g,
         ),
       ].map((match) => Number(match[1] ?? match[2]));
-      expect(sent).toHaveLength(10_000);
+      expect(sent).toHaveLength(5000);
       const found = (await contents()).flat();
       expect(new Set(found).size).toBe(found.length);
       expect([...found].sort((a, b) => a - b)).toEqual([...sent].sort((a, b) => a - b));

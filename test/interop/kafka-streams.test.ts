@@ -17,12 +17,14 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { untilInSync, untilSettled } from '../support/settled.ts';
 import { until } from '../support/wait.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 
 const program = join(repository, 'test/interop/kafka-streams');
 const jars = join(repository, 'node_modules/.cache/ottla-kafka-streams-4.4.0');
 const PROTOCOLS = ['classic', 'streams'];
-const ROUNDS = process.env['OTTLA_WHOLE'] === '1' ? 5 : 1;
+const ROUNDS = IS_WHOLE ? 5 : 1;
 const WAIT_MS = 120_000;
 const CONFIG = [
   'broker.session.timeout.ms=3000',
@@ -79,6 +81,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     for (const topic of ['lines', ...PROTOCOLS]) {
       await tool('kafka-topics', `--create --topic ${topic} --partitions 3 --replication-factor 3`);
     }
+    await untilSettled(cluster.bootstrap);
     const options = [
       '-XX:TieredStopAtLevel=1',
       '-XX:+UseSerialGC',
@@ -104,7 +107,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
       await untilCounted(100);
       await cluster.verb('restart', nodeId);
       if (kill === 1) await command('replace');
-      await until('all replicas are in sync', async () => (await cluster.status()).underReplicated === 0, WAIT_MS);
+      await untilInSync(cluster, WAIT_MS);
     }
     await command('finish');
     await untilCounted(0);

@@ -32,7 +32,13 @@ describe('kafkajs', () => {
 
   /** Joins a group; the returned member has its current partitions and all values that it read. */
   async function join(groupId: string, topic: string) {
-    const consumer = kafka.consumer({ groupId, sessionTimeout: 6000, heartbeatInterval: 500, rebalanceTimeout: 6000 });
+    const consumer = kafka.consumer({
+      groupId,
+      sessionTimeout: 6000,
+      heartbeatInterval: 500,
+      rebalanceTimeout: 60_000,
+      maxWaitTimeInMs: 100,
+    });
     const member = { consumer, partitions: [] as number[], values: [] as string[] };
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
       member.partitions = payload.memberAssignment[topic] ?? [];
@@ -75,7 +81,7 @@ describe('kafkajs', () => {
     const script = `
       const { Kafka, logLevel } = require('kafkajs');
       const consumer = new Kafka({ brokers: ['${broker.bootstrap}'], logLevel: logLevel.NOTHING })
-        .consumer({ groupId: 'sharing', sessionTimeout: 6000, heartbeatInterval: 500 });
+        .consumer({ groupId: 'sharing', sessionTimeout: 6000, heartbeatInterval: 500, maxWaitTimeInMs: 100 });
       consumer.on('consumer.group_join', (event) => console.log('joined ' + JSON.stringify(event.payload.memberAssignment)));
       (async () => { await consumer.connect(); await consumer.subscribe({ topic: 'shared' }); await consumer.run({ eachMessage: async () => {} }); })();`;
     const crashing = new BackgroundProcess(process.execPath, ['-e', script], { cwd: repository });
@@ -87,7 +93,7 @@ describe('kafkajs', () => {
     const messages = Array.from({ length: 100 }, (_, i) => ({ value: `m${i}`, partition: i % 4 }));
     await producer.send({ topic: 'shared', messages });
     await until('every record arrived', () => new Set(first.values).size === 100);
-  }, 60_000);
+  });
 
   test('a second consumer of the group continues where the first committed', async () => {
     await createTopic('resumed', 1);

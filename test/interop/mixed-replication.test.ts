@@ -18,7 +18,8 @@ import {
   temporaryFolder,
 } from '../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
-import { untilAnswered, untilTopicsKnown } from '../support/side-by-side.ts';
+import { untilSettled } from '../support/settled.ts';
+import { untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const INTERNAL_TOPICS = ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'];
@@ -73,6 +74,8 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
 
   const topics = (...args: string[]) => ottla('kafka-topics', ['--bootstrap-server', bootstrap, ...args]);
 
+  const settle = () => untilSettled(`${bootstrap},${ownAddress}`);
+
   async function produce(topic: string, from: number, to: number, acks: string): Promise<void> {
     const input = Array.from({ length: to - from }, (_value, i) => `${from + i}\n`).join('');
     const { code, stderr } = await run('kcat', ['-P', '-b', bootstrap, '-t', topic, '-p', '0', '-X', `acks=${acks}`], {
@@ -107,6 +110,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
         ...['--create', '--topic', topic, '--replica-assignment', replicas, '--config', 'min.insync.replicas=2'],
       );
       expect(stderr).toBe('');
+      await settle();
       await produce(topic, 0, 20_000, 'all');
       await untilSame(topic);
       expect(logOf(topic, 'ours').length).toBeGreaterThan(100_000);
@@ -122,7 +126,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
       const topic = { name, numPartitions: -1, replicationFactor: -1, assignments };
       await untilAnswered(bootstrap, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
     }
-    for (const broker of [bootstrap, ownAddress]) await untilTopicsKnown(broker, 'both');
+    await settle();
     // The names `0` and `1` belong to the partitions with these numbers.
     const leaders = [...[bootstrap, ownAddress].entries()];
     const committed: string[] = [];
@@ -173,6 +177,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     const election = ['--election-type', 'preferred', '--all-topic-partitions'];
     expect((await ottla('kafka-leader-election', ['--bootstrap-server', bootstrap, ...election])).code).toBe(0);
     await untilState('led-by-us', /Leader: 2\b/);
+    await settle();
     await produce('led-by-us', 20_100, 20_200, 'all');
     await untilSame('led-by-us');
     for (const producer of openTransactions) {
@@ -192,6 +197,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
 
   test('a reassignment moves a partition to ottla and back, and respects its throttle', async () => {
     await topics('--create', '--topic', 'moved', '--replica-assignment', '1');
+    await settle();
     const sizeBytes = 12_000_000;
     const line = `${'r'.repeat(999)}\n`;
     await run('kcat', ['-P', '-b', bootstrap, '-t', 'moved', '-p', '0'], { input: line.repeat(sizeBytes / 1000) });
@@ -212,7 +218,9 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
       await untilState('moved', new RegExp(`Leader: ${to}\\tReplicas: ${to}\\tIsr: ${to}\\s`));
       // The throttle lets the bytes of the first second pass at once.
       expect(performance.now() - startMs, `from ${from} to ${to}`).toBeGreaterThan(3000);
+      await settle();
       expect((await reassign('--verify')).stdout).toMatch(/Reassignment of partition moved-0 is completed/);
+      await settle();
       await until('the old replica is gone', () => logOf('moved', from === 1 ? 'kafka' : 'ours').length === 0);
     }
     const { stdout } = await run('kcat', ['-C', '-b', bootstrap, '-t', 'moved', '-o', 'beginning', '-e', '-q']);
@@ -223,6 +231,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     await untilState('led-by-us', /Leader: 2\b/);
     const done = await ours?.stop();
     expect(done?.code).toBe(0);
+    await untilSettled(bootstrap);
     expect((await topics('--describe', '--topic', 'led-by-us')).stdout).toMatch(/Leader: 1\b/);
-  }, 60_000);
+  });
 });

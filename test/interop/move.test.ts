@@ -9,10 +9,11 @@ import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../src/base/system/processes/process-identity.ts';
-import { TestCluster } from '../support/clusters.ts';
+import { TestCluster, valuesOf } from '../support/clusters.ts';
 import { GroupMember, type Read } from '../support/group-member.ts';
 import { KafkaNode } from '../support/kafka-node.ts';
 import { apacheKafka, freePort, isMissing, ottla, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { untilSettled } from '../support/settled.ts';
 import { until } from '../support/wait.ts';
 
 const TOPIC = 'orders';
@@ -138,7 +139,9 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
   }
 
   /** Moves every partition of every topic, including `__consumer_offsets`, to Kafka's brokers. */
-  async function movePartitions(bootstrap: string): Promise<void> {
+  async function movePartitions(bootstrap: string, kafkaServers: string): Promise<void> {
+    const settle = () => untilSettled(`${bootstrap},${kafkaServers}`);
+    await settle();
     const folder = temporaryFolder();
     cleanUps.push(() => removeFolder(folder));
     const names = (await tool('kafka-topics', bootstrap, '--list')).trim().split('\n');
@@ -153,6 +156,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
     await tool('kafka-reassign-partitions', bootstrap, ...reassign, '--execute');
     const verify = () => tool('kafka-reassign-partitions', bootstrap, ...reassign, '--verify');
     await until('all partitions are moved', async () => !/still in progress/.test(await verify()), 90_000);
+    await settle();
     const described = await tool('kafka-topics', bootstrap, '--describe');
     const leaders = [...described.matchAll(/Leader: (\S+)\tReplicas: (\S+)\tIsr: (\S+)/g)];
     expect(leaders.length).toBeGreaterThan(PARTITIONS.length);
@@ -198,24 +202,20 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
     return offsets.map(Number);
   }
 
-  async function contents(bootstrap: string, partition: number): Promise<string[]> {
-    const from = ['--topic', TOPIC, '--partition', String(partition), '--offset', 'earliest', '--timeout-ms', '5000'];
-    return (await tool('kafka-console-consumer', bootstrap, ...from)).trim().split('\n');
-  }
-
   test('under load, every acknowledged record is kept once and in order, and the group continues', async () => {
     const cluster = await startOttla();
     const ports = [await freePort(), await freePort()];
     const kafkaServers = ports.map((port) => `localhost:${port}`).join();
     const count = String(PARTITIONS.length);
     await tool('kafka-topics', cluster.bootstrap, '--create', '--topic', TOPIC, '--partitions', count);
+    await untilSettled(cluster.bootstrap);
     const load = keepProducing(`${cluster.bootstrap},${kafkaServers}`);
     const first = joinGroup(`${cluster.bootstrap},${kafkaServers}`);
     await first.untilRead(PARTITIONS);
 
     const kafka = await startKafka(cluster, ports);
     await load.progress('nodes of Kafka joined');
-    await movePartitions(cluster.bootstrap);
+    await movePartitions(cluster.bootstrap, kafkaServers);
     await load.progress('all partitions moved');
     await moveQuorum(cluster.bootstrap, kafka);
     await load.progress('the quorum moved');
@@ -240,7 +240,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
     const wanted = Array.from({ length: total }, (_, i) => i);
     for (const partition of PARTITIONS) {
       expect(load.acknowledged[partition], `acknowledged in ${partition}`).toEqual(wanted);
-      expect(await contents(kafkaServers, partition), `in ${partition}`).toEqual(wanted.map(String));
+      expect(await valuesOf(kafkaServers, TOPIC, String(partition)), `in ${partition}`).toEqual(wanted.map(String));
       expectInOrder(first.reads(partition), 0);
       expect(first.reads(partition).at(-1)?.offset).toBe((offsets[partition] ?? 0) - 1);
       expect(second.reads(partition)[0]?.offset).toBe(offsets[partition]);

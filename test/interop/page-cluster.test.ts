@@ -3,6 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
 import { TestCluster } from '../support/clusters.ts';
+import { untilSettled } from '../support/settled.ts';
 
 const PATIENCE_MS = 60_000;
 
@@ -35,6 +36,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     test('a leader is killed, started again, cut off and healed; the slider shows the former leader', async () => {
       const body = JSON.stringify({ name: 'orders', partitionCount: 1, replicationFactor: 3 });
       expect((await fetch(`${urlOf(1)}/_/topics`, { method: 'POST', body })).status).toBe(200);
+      await untilSettled(cluster.bootstrap);
       const victim = await cluster.leaderOf('orders', 0);
       const page = await openPage(browser, `${urlOf(victim === 1 ? 2 : 1)}/cluster`);
       page.setDefaultTimeout(PATIENCE_MS);

@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
+import { PATIENT } from '../support/wait.ts';
 
 const isRequired = process.env['OTTLA_INTEROP'] === 'required';
 
@@ -101,7 +102,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.keyboard.press('Control+Enter');
     await dialog.waitFor({ state: 'detached' });
     await page.getByRole('article').getByText('6', { exact: true }).waitFor();
-    const [, sent] = await broker.waitForRecords('orders', 2);
+    const [, sent] = await broker.waitForRecords('orders', 2, PATIENT);
     expect(sent).toMatchObject({ partition: 1, key: 'k', value: '{"total": 6}', headers: { trace: 'abc' } });
   });
 
@@ -122,7 +123,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await value.fill('{"total":6}');
     await page.keyboard.press('Control+Enter');
     await dialog.waitFor({ state: 'detached' });
-    const [, sent] = await broker.waitForRecords('orders', 2);
+    const [, sent] = await broker.waitForRecords('orders', 2, PATIENT);
     expect(sent?.valueBytes).toEqual(Buffer.from([0, 0, 0, 0, 1, 12]));
   });
 
@@ -248,7 +249,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.getByLabel('Protobuf message of the value').fill('Cancelled');
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.getByRole('article').getByText('Protobuf Cancelled').waitFor();
-    const [, sent] = await broker.waitForRecords('events', 2);
+    const [, sent] = await broker.waitForRecords('events', 2, PATIENT);
     expect(sent?.valueBytes?.toString('hex', 5)).toBe('020212026f37');
   });
 

@@ -4,6 +4,8 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { waitUntilTopicsKnown } from '../../src/client/admin/topics/known-topics.ts';
+import { KafkaClient } from '../../src/client/index.ts';
 import { KafkaNode } from '../support/kafka-node.ts';
 import {
   apacheKafka,
@@ -15,7 +17,6 @@ import {
   repository,
   temporaryFolder,
 } from '../support/processes.ts';
-import { until } from '../support/wait.ts';
 import {
   AUTHORIZER,
   addScram,
@@ -77,15 +78,19 @@ async function startTheirs(id: number, format: readonly string[] = []): Promise<
   );
 }
 
-/** Runs one of our tools as a user. Returns all that it prints. */
-async function as(user: string, brokerId: number, command: string, input = ''): Promise<string> {
-  const [tool = '', ...args] = command.split(' ');
-  const config = writeProperties(file(`${user}.properties`), {
+function loginOf(user: string): Record<string, string> {
+  return {
     'security.protocol': 'SASL_SSL',
     'sasl.mechanism': SCRAM,
     'sasl.jaas.config': jaasConfig(SCRAM, user),
     ...storeProperties(file('ca.pem')),
-  });
+  };
+}
+
+/** Runs one of our tools as a user. Returns all that it prints. */
+async function as(user: string, brokerId: number, command: string, input = ''): Promise<string> {
+  const [tool = '', ...args] = command.split(' ');
+  const config = writeProperties(file(`${user}.properties`), loginOf(user));
   const connection = ['--bootstrap-server', addresses[brokerId] ?? '', '--command-config', config];
   const { stdout, stderr } = await ottla(tool, [...connection, ...args], { input });
   return stdout + stderr;
@@ -98,6 +103,14 @@ const read = (user: string, brokerId: number, topic: string): Promise<string> =>
     `kafka-console-consumer --topic ${topic} --partition 0 --offset earliest --max-messages 1 --timeout-ms 20000`,
   );
 
+async function untilTopicKnown(brokerId: number, topic: string): Promise<void> {
+  const client = await KafkaClient.create(
+    'admin',
+    new Map(Object.entries({ ...loginOf('node'), 'bootstrap.servers': addresses[brokerId] ?? '' })),
+  );
+  await waitUntilTopicsKnown(client, [topic], { brokerIds: [brokerId] }).finally(() => client.close());
+}
+
 /** Each of two brokers leads a topic that the other follows; alice may use both, and bob none. */
 async function expectTeamwork(one: number, other: number): Promise<void> {
   for (const [leader, follower] of [
@@ -109,6 +122,7 @@ async function expectTeamwork(one: number, other: number): Promise<void> {
     // The controller checks the principal that the broker has put into its Envelope.
     expect(await as('bob', leader, create)).toContain('TopicAuthorizationException');
     expect(await as('alice', leader, create)).toContain('Created topic');
+    for (const id of [leader, follower]) await untilTopicKnown(id, topic);
     expect(await as('alice', leader, `kafka-console-producer --topic ${topic}`, 'replicated\n')).not.toContain(
       'Exception',
     );
@@ -138,10 +152,12 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('a secured cluster of ottla and 
       2,
       'kafka-acls --add --allow-principal User:alice --operation All --topic shop- --resource-pattern-type prefixed',
     );
-    await until('both brokers have the ACL', async () => {
-      const lists = [await as('node', 1, 'kafka-acls --list'), await as('node', 2, 'kafka-acls --list')];
-      return lists.every((list) => list.includes('User:alice'));
-    });
+    // A broker that knows this topic has applied the earlier changes, too.
+    expect(await as('node', 2, 'kafka-topics --create --topic mark --replica-assignment 1:2')).toContain(
+      'Created topic',
+    );
+    for (const id of [1, 2]) await untilTopicKnown(id, 'mark');
+    expect(await as('node', 2, 'kafka-acls --list')).toContain('User:alice');
     await expectTeamwork(1, 2);
   }, 240_000);
 

@@ -33,7 +33,7 @@ test('a broker of its own', async () => {
   ${timers}.useFakeTimers();
   const own = await startBroker({ topics: ['orders'] });
   await own.produce('orders', [{ key: 'k', value: { id: 1 } }]);
-  expect((await own.waitForRecords('orders', 1)).map((record) => record.json())).toEqual([{ id: 1 }]);
+  expect((await own.waitForRecords('orders', 1, { timeoutMs: 50000 })).map((record) => record.json())).toEqual([{ id: 1 }]);
   ${timers}.useRealTimers();
 });
 test('the ready-made broker is new for each file', async () => {

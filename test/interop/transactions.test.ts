@@ -11,6 +11,7 @@ import { TestCluster } from '../support/clusters.ts';
 import { linesOf, runJava } from '../support/java.ts';
 import { apacheKafka, isMissing, repository, serve } from '../support/processes.ts';
 import { stableOffset } from '../support/raw-transactions.ts';
+import { untilSettled } from '../support/settled.ts';
 import { untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
@@ -83,6 +84,7 @@ describe.each([
       7,
       { topics: [{ name, numPartitions: 3, replicationFactor: -1 }], timeoutMs: 30_000 },
     ]);
+    await untilSettled(running.bootstrap);
     const lines = await story(running.bootstrap, name);
     expect(lines.sort().join()).toBe('committed,committed,committed,last,last,last,refused');
     await until('the last marker is written', async () => (await stableOffset(address, name, name)) !== 'unstable');

@@ -11,7 +11,7 @@ import { coordinatorOf } from '../support/raw-transactions.ts';
 import { busyQueue } from '../support/share-queue.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
 import { StreamThread, type TopologyInput, topologyOf } from '../support/streams.ts';
-import { until } from '../support/wait.ts';
+import { PATIENT, until } from '../support/wait.ts';
 import { EventReader } from './event-reader.ts';
 import { pageServers } from './page-server.ts';
 
@@ -56,7 +56,7 @@ describe('a streams group', () => {
     const commit = { groupId: 'count', memberId: 'a', generationIdOrMemberEpoch: thread.memberEpoch, topics: offsets };
     await untilAnswered(broker.bootstrapServers, [8, 9, commit]);
 
-    await broker.waitForGroup('count', { members: 1, lag: 2 });
+    await broker.waitForGroup('count', { members: 1, lag: 2, ...PATIENT });
     const summary = { type: 'Streams', state: 'Stable', memberCount: 1, lag: 2, topics: ['lines', 'names'] };
     expect(await firstEvent<GroupsEvent>(`${broker.url}/_/groups/live`, 'groups')).toMatchObject({ groups: [summary] });
     expect(await firstEvent<GroupDetail>(`${broker.url}/_/groups/count/live`, 'group')).toMatchObject({

@@ -9,7 +9,6 @@ import { until } from '../support/wait.ts';
 import { EventReader } from './event-reader.ts';
 
 const SOON_MS = 10_000;
-const PATIENCE_MS = 25_000;
 
 let cluster: RunningCluster | undefined;
 afterEach(async () => {
@@ -90,7 +89,7 @@ test('one controller dies, then the majority, then one comes back', { timeout: 1
 
   await started.start(second);
   const isBack = async () => !rulesOf(await diagnosisOf(address)).includes('no-active-controller');
-  await until('the page knows the new state', isBack, PATIENCE_MS);
+  await until('the page knows the new state', isBack);
   expect(rulesOf(await diagnosisOf(address))).toContain('broker-missing');
   // Nobody makes the change after the person was told that it failed.
   expect((await viewOf(address)).partitions.map(({ topic }) => topic)).not.toContain('late');

@@ -205,8 +205,12 @@ describe('in a cluster', () => {
     expect(answers.map(({ body }) => (body as { id: number }).id).sort((a, b) => a - b)).toEqual(
       Array.from({ length: 30 }, (_, i) => i + 1),
     );
-    expect(passed).toHaveLength(20);
     expect(new Set(passed).size).toBe(1);
+    // The first requests may be passed on again, because the leader learns of the new topic late. Later ones go once.
+    passed.length = 0;
+    for (const [id, registry] of all)
+      expect((await ask(registry, registerLine(`again${id}`), { schema: avroRecord('R0') })).status).toBe(200);
+    expect(passed).toHaveLength(2);
 
     const leaderId = Number(passed[0]?.split(' ').at(-1));
     await cluster.kill(leaderId);

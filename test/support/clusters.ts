@@ -88,3 +88,24 @@ export class TestCluster {
     removeFolder(this.folder);
   }
 }
+
+/** The values of a partition, from its start to the end that it has at the call. */
+export async function valuesOf(bootstrap: string, topic: string, partition: string): Promise<string[]> {
+  const args = [
+    'consume',
+    topic,
+    '--partition',
+    partition,
+    '--exit',
+    '--output',
+    'json',
+    '--bootstrap-server',
+    bootstrap,
+  ];
+  const { stdout, stderr, code } = await ottla('ottla', args);
+  if (code !== 0) throw new Error(`ottla consume ended with ${code}: ${stderr}`);
+  return stdout
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => (JSON.parse(line) as { value: string }).value);
+}

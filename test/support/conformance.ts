@@ -1,6 +1,9 @@
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { apacheKafka, repository, run } from './processes.ts';
+import { untilSettled } from './settled.ts';
 import { startStreamsFixtures } from './streams-fixtures.ts';
 
 /** The result of a set of cases. */
@@ -19,8 +22,10 @@ export interface KitRun {
   readonly bootstrap: string;
   /** The broker's data folder. Without it, cases that read the folder are skipped. */
   readonly dataDir?: string;
-  /** The cases to run, by name or part of the name. Without it, all cases run. */
-  readonly only?: readonly string[];
+  /** `host:port,...` of the brokers that learn of changes late. The kit waits for them after each change. */
+  readonly lateBrokers?: string;
+  /** The names of the cases to run. */
+  readonly only: readonly string[];
   /** Case files to run instead of the kit's. */
   readonly cases?: string;
   /** The factor by which the kit waits longer than usual. */
@@ -32,18 +37,35 @@ const conformanceKit = join(repository, 'test/conformance/conformance');
 const CASES = join(repository, 'test/conformance/cases');
 const KIT_TIMEOUT_MS = 3_000_000;
 
+/** Starts the server for the kit's option `--settle`. */
+async function startSettler(brokers: string): Promise<Server> {
+  const server = createServer((socket) => {
+    socket.on('error', () => {});
+    untilSettled(brokers).then(
+      () => socket.end(),
+      (error: unknown) => socket.end(String(error)),
+    );
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return server;
+}
+
 /** Runs the conformance kit. */
-export async function runKit({ tools, bootstrap, dataDir, only = [], cases, slow = 1 }: KitRun): Promise<KitResult> {
+export async function runKit(kit: KitRun): Promise<KitResult> {
+  const { tools, bootstrap, dataDir, lateBrokers, only, cases, slow = 1 } = kit;
   const args = ['check', '--tools', tools, '--bootstrap', bootstrap, '--slow', String(slow)];
   // Our tools mostly wait, for groups and for timeouts. Those of Apache Kafka need both cores.
   if (tools !== apacheKafka) args.push('--jobs', '3');
   if (dataDir !== undefined) args.push('--set', `DATA_DIR=${dataDir}`);
-  args.push(...only.flatMap((name) => ['--only', name]), cases ?? CASES);
-  const needsGroups = only.length === 0 || only.some((name) => name.startsWith('streams/'));
+  // A glob matches whole names; a plain text would also choose longer ones.
+  args.push(...only.flatMap((name) => ['--only', name.replace('/', '[/]')]), cases ?? CASES);
+  const needsGroups = only.some((name) => name.startsWith('streams/'));
   const stopGroups = needsGroups ? await startStreamsFixtures(bootstrap) : undefined;
-  const { stdout } = await run(conformanceKit, args, {
-    timeoutMs: KIT_TIMEOUT_MS,
-  }).finally(stopGroups);
+  const settler = lateBrokers === undefined ? undefined : await startSettler(lateBrokers);
+  if (settler !== undefined) args.push('--settle', String((settler.address() as AddressInfo).port));
+  const { stdout } = await run(conformanceKit, args, { timeoutMs: KIT_TIMEOUT_MS })
+    .finally(() => settler?.close())
+    .finally(stopGroups);
   return {
     failed: [...stdout.matchAll(/^FAIL\s+(\S+)/gm)].flatMap((match) => match[1] ?? []),
     passed: Number(/(\d+) passed/.exec(stdout)?.[1] ?? 0),

@@ -87,7 +87,7 @@ export async function produceBatch(
   for (const value of values) builder.append(Date.now(), null, Buffer.from(value));
   const response = await connection.send(produceRequest, produceResponse, 9, {
     acks: -1,
-    timeoutMs: 10_000,
+    timeoutMs: 60_000,
     topicData: [{ name: topic, partitionData: [{ index: partition, records: builder.finish() }] }],
   });
   const answer = response.responses[0]?.partitionResponses[0];

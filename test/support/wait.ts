@@ -1,3 +1,6 @@
+/** Options for a wait of the library that must succeed. Its default of 4 s is too short for a busy machine. */
+export const PATIENT = { timeoutMs: 60_000 } as const;
+
 /** Waits until `probe` returns something other than undefined or false; throws after `timeoutMs`. */
 export async function until<T>(
   what: string,

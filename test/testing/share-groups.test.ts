@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { brokers } from '../broker/harness.ts';
 import { ShareQueue } from '../support/share-queue.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
+import { PATIENT } from '../support/wait.ts';
 
 const { start } = brokers();
 const ACCEPT = 1;
@@ -22,14 +23,14 @@ test('waitForGroup waits for partitions and acknowledgements, and clear removes 
   await beat(0);
   await expect(broker.waitForGroup('jobs', { timeoutMs: 200 })).rejects.toThrow('the group jobs');
   await beat(2);
-  await broker.waitForGroup('jobs', { members: 1, lag: 5 });
+  await broker.waitForGroup('jobs', { members: 1, lag: 5, ...PATIENT });
   await expect(broker.waitForGroup('jobs', { lag: 4, timeoutMs: 200 })).rejects.toThrow('the group jobs');
   const member = await queue.member('a');
   await member.acquire();
   await member.acknowledge({}, [1, 3, ACCEPT]);
-  await broker.waitForGroup('jobs', { lag: 2 });
+  await broker.waitForGroup('jobs', { lag: 2, ...PATIENT });
   await broker.clear();
-  await broker.waitForGroup('jobs', { members: 1, lag: 0 });
+  await broker.waitForGroup('jobs', { members: 1, lag: 0, ...PATIENT });
   await beat(-1);
   await broker.clear();
   expect(await answer(queue.bootstrap, [16, 5, {}])).toMatchObject({ groups: [] });

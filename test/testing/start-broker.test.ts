@@ -7,6 +7,7 @@ import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetc
 import { NEVER_MS } from '../support/figures.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
+import { PATIENT } from '../support/wait.ts';
 
 const started: Broker[] = [];
 const start = async (options: StartBrokerOptions = {}): Promise<Broker> => {
@@ -117,7 +118,7 @@ describe('records', () => {
 
   test('waitForRecords sees later records, also in a topic created later, and a timeout says what is missing', async () => {
     const broker = await start();
-    const waiting = broker.waitForRecords('later', 2);
+    const waiting = broker.waitForRecords('later', 2, PATIENT);
     await broker.produce('later', ['a']);
     await broker.produce('later', ['b']);
     expect(valuesOf(await waiting)).toEqual(['a', 'b']);
@@ -147,10 +148,10 @@ describe('consumers', () => {
       'the group readers has 0 members (Dead), expected 1 members, after 20 ms',
     );
     const { consumer, values } = await consume(broker, 'orders');
-    await broker.waitForGroup('readers', { members: 1, lag: 0 });
+    await broker.waitForGroup('readers', { members: 1, lag: 0, ...PATIENT });
     expect(values).toEqual(['a', 'b']);
     await consumer.disconnect();
-    await broker.waitForGroup('readers', { members: 0 });
+    await broker.waitForGroup('readers', { members: 0, ...PATIENT });
   });
 
   test('clear removes all records, also from compacted topics, while consumers keep running', async () => {
@@ -161,11 +162,11 @@ describe('consumers', () => {
       ],
     });
     const { consumer, values } = await consume(broker, 'orders');
-    await broker.waitForGroup('readers', { lag: 0 });
+    await broker.waitForGroup('readers', { lag: 0, ...PATIENT });
     await broker.clear();
     expect([await broker.records('orders'), await broker.records('state')]).toEqual([[], []]);
     await broker.produce('orders', ['new']);
-    await broker.waitForGroup('readers', { lag: 0 });
+    await broker.waitForGroup('readers', { lag: 0, ...PATIENT });
     expect(values).toEqual(['old', 'new']);
     expect(valuesOf(await broker.records('orders'))).toEqual(['new']);
     await consumer.disconnect();
@@ -253,7 +254,7 @@ test('a call that is running when the broker is closed fails at once and says so
     broker.waitForRecords('none', 1, patient),
   ];
   const results = Promise.allSettled(calls);
-  await broker.waitForGroup('none', { members: 0 });
+  await broker.waitForGroup('none', { members: 0, ...PATIENT });
   await broker.close();
   for (const result of await results) expect(String(Reflect.get(result, 'reason'))).toContain('the broker is closed');
   await expect(broker.records('a')).rejects.toThrow('the broker is closed');
@@ -273,7 +274,7 @@ test('fake timers in the test do not affect the broker', async () => {
   vi.setSystemTime(new Date('2020-01-01'));
   const broker = await start({ topics: ['orders'] });
   await broker.produce('orders', ['a']);
-  const [record] = await broker.waitForRecords('orders', 1);
+  const [record] = await broker.waitForRecords('orders', 1, PATIENT);
   expect(new Date(record?.timestamp ?? 0).getUTCFullYear()).toBeGreaterThan(2020);
 });
 

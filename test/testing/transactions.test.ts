@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { brokers } from '../broker/harness.ts';
 import { coordinatorOf, RawProducer, stableOffset } from '../support/raw-transactions.ts';
+import { PATIENT } from '../support/wait.ts';
 
 const { start } = brokers();
 
@@ -47,12 +48,12 @@ test('records refuses options, because it would ignore them', async () => {
 
 test('the lag counts open and committed records, but neither markers nor aborted records', async () => {
   const { broker, producer } = await afterCommitAndAbort();
-  await broker.waitForGroup('g', { lag: 0 });
+  await broker.waitForGroup('g', { lag: 0, ...PATIENT });
   await producer.untilWritten('t', 'next');
   await expect(broker.waitForGroup('g', { lag: 0, timeoutMs: 100 })).rejects.toThrow();
   await producer.end(true);
   await expect(broker.waitForGroup('g', { lag: 0, timeoutMs: 100 })).rejects.toThrow();
-  await broker.waitForGroup('g', { lag: 1 });
+  await broker.waitForGroup('g', { lag: 1, ...PATIENT });
 });
 
 test('clear aborts open transactions, and leaves other producers alone', async () => {

@@ -5,7 +5,7 @@ import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import type { DescribeProducersResponse } from '../../src/protocol/messages/61-describe-producers.ts';
 import { errorsIn } from '../../src/protocol/response-errors.ts';
-import { clusters } from '../broker/cluster-harness.ts';
+import { clusters, settle } from '../broker/cluster-harness.ts';
 import { brokers } from '../broker/harness.ts';
 import { RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
@@ -143,7 +143,7 @@ describe('three brokers', () => {
       { id: 9, roles: 'controller', properties },
       ...[1, 2, 3].map((id) => ({ id, roles: 'broker', properties })),
     ]);
-    const [, first, second, third] = await Promise.all([start(9), start(1), start(2), start(3)]);
+    const [controller, first, second, third] = await Promise.all([start(9), start(1), start(2), start(3)]);
     const replicas = { __transaction_state: [1, 2, 3], __consumer_offsets: [3, 2], t: [3, 2] };
     const topics = Object.entries(replicas).map(([name, brokerIds]) => ({
       name,
@@ -152,6 +152,7 @@ describe('three brokers', () => {
       assignments: [{ partitionIndex: 0, brokerIds }],
     }));
     await untilAnswered(first.bootstrapServers, [19, 7, { topics, timeoutMs: 30_000 }]);
+    await settle([controller, first, second, third]);
     const leader = third.bootstrapServers;
     await stableOffset(leader, 'g', 't');
     await readCommitted(leader, 't');

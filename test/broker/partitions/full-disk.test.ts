@@ -11,7 +11,7 @@ import { failingDisk } from '../../support/failing-disk.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
-import { clusters, type TestNode, THREE_COMBINED } from '../cluster-harness.ts';
+import { clusters, settle, type TestNode, THREE_COMBINED } from '../cluster-harness.ts';
 
 const { plan, connect } = clusters();
 const folders: string[] = [];
@@ -52,6 +52,7 @@ test('other brokers lead while the disk of one is full; it is in sync again when
   const connections = await Promise.all(brokers.map((broker) => connect(broker)));
   const [connection] = connections as [KafkaConnection];
   await createTopic(connection, [1, 2, 3]);
+  await settle(brokers);
   await until('node 1 leads', () => brokers[0]?.internals.replicaManager.get('t', 0)?.isLeader);
   await produceBatch(connection, 't', 0, ['a']);
 

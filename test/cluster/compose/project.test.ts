@@ -11,6 +11,7 @@ import {
   repository,
   temporaryFolder,
 } from '../../support/processes.ts';
+import { untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
 
 let folder: string;
@@ -432,7 +433,7 @@ test('a second Ctrl-C kills brokers that do not stop', async () => {
   const stoppingMs = performance.now();
   await until('the moment is over', () => performance.now() > stoppingMs + 300);
   up.child.kill('SIGINT');
-  await until('it has ended', () => up.exit !== undefined, 10_000);
+  await until('it has ended', () => up.exit !== undefined);
   expect(up.exit?.code).toBe(130);
   expect(await output('ps')).toContain('kafka    stopped');
 });
@@ -452,6 +453,7 @@ test('a second file may add brokers to a running cluster, and its down stops onl
   await output('-f', 'second.yml', 'up', '-d');
   expect(await output('-f', 'first.yml', 'ps', '-q')).toBe(pid);
   await partitionsOf('common');
+  await untilSettled(`localhost:${port},localhost:${other}`);
   expect(await topicsAt(other)).toEqual(['common']);
   const down = await compose('-f', 'second.yml', 'down');
   expect([down.stdout, down.stderr]).toEqual([

@@ -20,7 +20,7 @@ function produce(
   { version = 9, acks = -1, topic = 'd1', topicId, partition = 0 }: ProduceOptions = {},
 ): Case {
   const topicData = [{ name: topic, topicId, partitionData: [{ index: partition, records }] }];
-  return [0, version, { acks, timeoutMs: 1000, transactionalId: null, topicData }];
+  return [0, version, { acks, timeoutMs: 60_000, transactionalId: null, topicData }];
 }
 
 interface FetchOptions {
@@ -116,7 +116,7 @@ const READ: readonly Case[] = [
 ];
 
 function deleteRecords(name: string, partitionIndex: number, offset: number): Case {
-  return [21, 2, { timeoutMs: 1000, topics: [{ name, partitions: [{ partitionIndex, offset }] }] }];
+  return [21, 2, { timeoutMs: 60_000, topics: [{ name, partitions: [{ partitionIndex, offset }] }] }];
 }
 
 function metadata(version: number, body: Body): Case {
@@ -185,7 +185,7 @@ export function recordAnswers(pair: BrokerPair): void {
       { name: 'd1', numPartitions: 2, replicationFactor: 1 },
       { name: 'dc', numPartitions: 1, replicationFactor: 1, configs: [{ name: 'cleanup.policy', value: 'compact' }] },
     ];
-    const create: Case = [19, 7, { topics, timeoutMs: 10_000 }];
+    const create: Case = [19, 7, { topics, timeoutMs: 60_000 }];
     for (const bootstrap of [pair.ours, pair.theirs]) {
       await untilAnswered(bootstrap, create);
       // Kafka answers CreateTopics before its broker leads the partitions.

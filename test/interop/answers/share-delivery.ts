@@ -16,12 +16,13 @@ import {
   untilAnswered,
 } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
+import { IS_WHOLE } from '../../support/whole.ts';
 
 const { gap, accept, release, reject, renew } = AcknowledgeType;
 const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
 const BRIEFLY = { maxWaitMs: 20 };
 const RENEWAL = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 };
-const SEED_COUNT = process.env['OTTLA_WHOLE'] === '1' ? 30 : 2;
+const SEED_COUNT = IS_WHOLE ? 30 : 2;
 
 type Script = (queue: ShareQueue, note: Note) => Promise<void>;
 
@@ -162,7 +163,7 @@ const start =
     await untilAnswered(queue.bootstrap, [
       21,
       2,
-      { timeoutMs: 5000, topics: [{ name: queue.name, partitions: [{ partitionIndex: 0, offset: 7 }] }] },
+      { timeoutMs: 60_000, topics: [{ name: queue.name, partitions: [{ partitionIndex: 0, offset: 7 }] }] },
     ]);
     note('after a deletion', await a.acquire());
     note('deleted records', await a.acknowledge({}, [3, 4, accept]));
@@ -198,7 +199,7 @@ const transactions =
       await untilAnswered(bootstrap, [
         0,
         12,
-        { ...producer, acks: -1, timeoutMs: 5000, topicData: [{ name, partitionData: [{ index: 0, records }] }] },
+        { ...producer, acks: -1, timeoutMs: 60_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] },
       ]);
       if (committed === undefined) break;
       await untilAnswered(bootstrap, [26, 3, { ...producer, committed }]);

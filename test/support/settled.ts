@@ -1,0 +1,41 @@
+import { randomUUID } from 'node:crypto';
+import type { DescribeConfigsResponse } from '../../src/protocol/messages/32-describe-configs.ts';
+import type { TestCluster } from './clusters.ts';
+import { answer, untilAnswered } from './side-by-side.ts';
+import { until } from './wait.ts';
+
+const GROUP_RESOURCE = 32;
+const [SET, DELETE] = [0, 1];
+const MARK = { name: 'share.auto.offset.reset', value: 'earliest' };
+
+/**
+ * Waits until the brokers have applied every change that the controller has confirmed: topics, configs, leaders and all else.
+ * The brokers may be ottla's or Apache Kafka's, and must not need a login.
+ *
+ * Brokers apply the metadata log in order, so a config of an unused group serves as a mark. The mark is set and then removed.
+ * This leaves nothing behind, and gives Kafka the time to open new logs, which it does after it shows a change.
+ * @param bootstrap `host:port,...` of all brokers to wait for
+ */
+export async function untilSettled(bootstrap: string): Promise<void> {
+  const addresses = bootstrap.split(',');
+  const resource = { resourceType: GROUP_RESOURCE, resourceName: `mark-${randomUUID()}` };
+  const hasMark = async (address: string): Promise<boolean | undefined> => {
+    const resources = [{ ...resource, configurationKeys: [MARK.name] }];
+    const { results } = (await answer(address, [32, 4, { resources }])) as Partial<DescribeConfigsResponse>;
+    return results?.[0]?.configs.some(({ value }) => value === MARK.value);
+  };
+  for (const configOperation of [SET, DELETE]) {
+    const resources = [{ ...resource, configs: [{ ...MARK, configOperation }] }];
+    await untilAnswered(addresses[0] ?? '', [44, 1, { resources }]);
+    for (const address of addresses) {
+      await until(`${address} has all metadata`, async () => (await hasMark(address)) === (configOperation === SET));
+    }
+  }
+}
+
+/** Waits until all replicas are in sync. All brokers must run; one that is behind could show the state before a fault. */
+export async function untilInSync(cluster: TestCluster, timeoutMs?: number): Promise<void> {
+  await untilSettled(cluster.bootstrap);
+  await until('all replicas are in sync', async () => (await cluster.status()).underReplicated === 0, timeoutMs);
+  await untilSettled(cluster.bootstrap);
+}
