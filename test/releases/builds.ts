@@ -35,11 +35,12 @@ async function mustRun(cwd: string, command: string, ...args: string[]): Promise
 }
 
 /** Builds a release from the history, with its own lock file. The result is kept in node_modules/.cache. */
-export async function buildRelease(commit: string): Promise<Build> {
-  return { name: commit, root: await cached(`ottla-${commit}`, [], (folder) => buildInto(folder, commit)) };
+export async function buildRelease(commit: string, { hasTypes = true } = {}): Promise<Build> {
+  const name = `ottla-${commit}${hasTypes ? '' : '-without-types'}`;
+  return { name: commit, root: await cached(name, [], (folder) => buildInto(folder, commit, hasTypes)) };
 }
 
-async function buildInto(folder: string, commit: string): Promise<void> {
+async function buildInto(folder: string, commit: string, hasTypes: boolean): Promise<void> {
   if ((await run('git', ['cat-file', '-e', `${commit}^{commit}`])).code !== 0) {
     throw new Error(`the release ${commit} is not in the history of this clone; get it with: git fetch --unshallow`);
   }
@@ -49,7 +50,7 @@ async function buildInto(folder: string, commit: string): Promise<void> {
     await mustRun(repository, 'git', 'archive', '--output', join(source, 'source.tar'), commit);
     await mustRun(source, 'tar', '-xf', 'source.tar');
     await mustRun(source, 'npm', 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund');
-    await mustRun(source, process.execPath, 'scripts/build.mjs', '--types');
+    await mustRun(source, process.execPath, 'scripts/build.mjs', ...(hasTypes ? ['--types'] : []));
     for (const path of ['package.json', 'bin', 'dist', ...runtimePackages(source)])
       cpSync(join(source, path), join(folder, path), { recursive: true });
   } finally {

@@ -21,7 +21,7 @@ const folder = temporaryFolder();
 let today: Build;
 const builds = new Map<string, Build>();
 beforeAll(async () => {
-  const releases = RELEASES.map(async (commit) => builds.set(commit, await buildRelease(commit)));
+  const releases = RELEASES.map(async (commit) => builds.set(commit, await buildRelease(commit, { hasTypes: false })));
   [today] = await Promise.all([installToday(folder), ...releases]);
 }, 1_200_000);
 afterAll(() => removeFolder(folder));

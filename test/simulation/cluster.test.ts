@@ -6,12 +6,11 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { IS_WHOLE } from '../support/whole.ts';
 import type { Coverage } from './coverage.ts';
 import { runScenario } from './scenario.ts';
 
 const LIMIT_MS = 600_000;
-const SEEDS = IS_WHOLE ? 300 : 150;
+const SEEDS = 300;
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Runs the simulation in a process of its own. There it is bundled, which makes it several times faster than under vitest. */
