@@ -49,11 +49,10 @@ export function buildDispatcher(
     },
     autoTopics: parts.autoTopics,
     kindnesses: context.kindnesses,
-    kindnessNotes: parts.kindnessNotes,
     groups: parts.groups.coordinator,
     share: { coordinator: parts.shareState.coordinator, delivery: parts.shareDelivery },
     transactions: parts.transactions,
-    monitoring: { loggers, telemetry: parts.telemetry },
+    monitoring: { loggers, telemetry: parts.telemetry, kindnessNotes: parts.kindnessNotes },
   });
   return dispatcher;
 }

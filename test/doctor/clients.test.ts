@@ -262,6 +262,7 @@ test('a member that is alive and does not fetch', async () => {
   const logger = { info: () => {}, warn: () => {}, error: () => {} };
   const options = { clock, random: systemRandom, logger, allowedHosts: [], isForEverybody: true };
   const entry = new HttpEntry(server, { ...options, command: () => 'ottla' });
+  entry.open();
   const { eachMessage, reached, open } = barrier(1);
   try {
     const broker = { bootstrapServers: server.bootstrapServers } as Broker;

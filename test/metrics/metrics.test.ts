@@ -47,6 +47,7 @@ afterEach(() => {
 function openPage(server: BrokerServer): string {
   const shared = { clock: systemClock, random: systemRandom, logger: silentLogger, allowedHosts: [] };
   const entry = new HttpEntry(server, { ...shared, isForEverybody: true, command: () => '' });
+  entry.open();
   entries.push(entry);
   return `http://localhost:${server.port()}`;
 }

@@ -70,7 +70,8 @@ export const metadata = defineHandler({
     };
     const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
-    const { autoTopics, image, kindnesses, kindnessNotes } = services;
+    const { autoTopics, image, kindnesses } = services;
+    const { kindnessNotes } = services.monitoring;
     if (toCreate.length === 0) {
       kindnessNotes.askedFor(request.topics ?? []);
       answer();

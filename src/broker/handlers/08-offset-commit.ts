@@ -18,7 +18,7 @@ export const offsetCommit = defineHandler({
   handle(services, request, context, reply) {
     if (request.generationIdOrMemberEpoch < 0) context.connection.committedGroupId = request.groupId;
     services.groups.commitOffsets(request, context, reply, () =>
-      services.kindnessNotes.committedInParts(context, request.groupId),
+      services.monitoring.kindnessNotes.committedInParts(context, request.groupId),
     );
   },
   errorResponse: (error, request) => ({

@@ -1,3 +1,4 @@
+import type { Kindnesses } from '../../configs/kindnesses.ts';
 import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
@@ -28,8 +29,7 @@ export interface AdvertisedApi {
 }
 
 /** The parts of a broker that request handlers may use: first those that many need, then one group for each feature. */
-export interface BrokerServices
-  extends FromNode<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image' | 'kindnesses'> {
+export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image'> {
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
@@ -64,9 +64,12 @@ export interface BrokerServices
   };
   readonly fetch: FromNode<'maxFetchWaitMs'> & { readonly sessions: FetchSessionCache };
   readonly autoTopics: AutoTopics;
-  readonly kindnessNotes: KindnessNotes;
+  readonly kindnesses: Kindnesses;
   readonly groups: GroupCoordinator;
   readonly share: { readonly coordinator: ShareCoordinator; readonly delivery: ShareDelivery };
   readonly transactions: Transactions;
-  readonly monitoring: FromNode<'loggers'> & { readonly telemetry: ClientTelemetry };
+  readonly monitoring: FromNode<'loggers'> & {
+    readonly telemetry: ClientTelemetry;
+    readonly kindnessNotes: KindnessNotes;
+  };
 }
