@@ -367,7 +367,7 @@ describe('calls to coordinators', () => {
 });
 
 test('a list of groups asks the other brokers again when a silent broker has left the cluster', async () => {
-  const { cluster, client } = await clusterOf(2, { 'default.api.timeout.ms': '20000' });
+  const { cluster, client } = await clusterOf(2);
   cluster.broker(2).on(listGroupsRequest, listGroupsResponse, () => 'silence');
   cluster.broker(1).on(listGroupsRequest, listGroupsResponse, () => {
     const hasTakenOver = cluster.brokers.length === 1;

@@ -179,7 +179,7 @@ describe('a server that is not a working Kafka broker', () => {
     // On a busy machine, a short timeout would pass before the answer is read.
     const client = await clientOf(
       broker.address,
-      what.endsWith('in time') ? settings : { 'request.timeout.ms': '3000' },
+      what.endsWith('in time') ? settings : { 'request.timeout.ms': '3000', 'default.api.timeout.ms': '3000' },
     );
     const error = await listTopics(client).catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(KafkaError);

@@ -75,14 +75,14 @@ export class FakeCluster {
   }
 }
 
-/** Client settings with short timeouts and short waits between retries. */
+/** Client settings with short waits between retries. A test that waits for a timeout sets a short one. */
 export function quickSettings(bootstrap: string, more: Record<string, string> = {}): Map<string, string> {
   return new Map(
     Object.entries({
       'bootstrap.servers': bootstrap,
       'client.id': 'test',
-      'request.timeout.ms': '2000',
-      'default.api.timeout.ms': '3000',
+      'request.timeout.ms': '30000',
+      'default.api.timeout.ms': '60000',
       'retry.backoff.ms': '5',
       'retry.backoff.max.ms': '20',
       'reconnect.backoff.ms': '5',
