@@ -19,6 +19,17 @@ export type { NodeState } from './cluster/processes/node-process.ts';
 export type { ClusterTopic } from './cluster/running-cluster.ts';
 export type { ClearOptions } from './control/clear.ts';
 export type { ClientOptions } from './control/client-options.ts';
+export type {
+  Cleanup,
+  ExpiredLocks,
+  ExpiredTransaction,
+  ForceCalls,
+  GroupMember,
+  LeaderMove,
+  MemberChoice,
+  PassedTime,
+  Rebalance,
+} from './control/force/types.ts';
 export type { GroupExpectation } from './control/groups.ts';
 export type { Content, RecordToWrite, StoredRecord } from './control/records/records.ts';
 export type { WaitOptions } from './control/waiting.ts';

@@ -3,19 +3,25 @@
  * JSON, because the caller may be another process.
  */
 import type { NodeContext } from './config/node-context.ts';
+import { type CoordinatorOrders, coordinatorOrders } from './force/coordinator-orders.ts';
+import { type LogOrders, logOrders } from './force/log-orders.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 
-export interface BrokerSteering {
+export interface BrokerSteering extends CoordinatorOrders, LogOrders {
   /** Forgets what earlier tests have left in this broker's memory. */
   forget(): void;
   /** The problems of clients since {@link forget}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
 
-export function brokerSteering({ clock }: NodeContext, { listeners }: NodeParts): BrokerSteering {
+export function brokerSteering(context: NodeContext, parts: NodeParts): BrokerSteering {
+  const { clock } = context;
+  const { listeners } = parts;
   let forgottenMs = 0;
   return {
+    ...coordinatorOrders(clock, parts.groups.coordinator, parts.transactions.coordinator, parts.shareDelivery),
+    ...logOrders(context, parts.replicaManager, parts.logManager),
     forget() {
       forgottenMs = clock.nowMs();
     },

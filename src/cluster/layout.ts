@@ -94,6 +94,8 @@ export interface ClusterSpec {
   readonly hasPage?: boolean;
   /** True when the nodes have none of ottla's kindnesses. */
   readonly isLikeKafka?: boolean | undefined;
+  /** True for a cluster of tests, whose groups get short heartbeats by default. */
+  readonly isForTests?: boolean | undefined;
   /** Host names that browsers may use for the brokers, beside those of this machine. */
   readonly allowedHosts?: readonly string[];
   readonly security?: ClusterSecurity | undefined;

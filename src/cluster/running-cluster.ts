@@ -140,7 +140,8 @@ async function openOrCreate(
   const overrides = Object.fromEntries(Object.entries(config).map(([name, value]) => [name, String(value)]));
   const plan = { port, overrides, security, replicationFactor, isLikeKafka: options.likeKafka };
   const found = Cluster.find(dataDir, environment);
-  if (found === undefined) return Cluster.create(dataDir, { ...plan, brokers, controllers }, environment);
+  if (found === undefined)
+    return Cluster.create(dataDir, { ...plan, brokers, controllers, isForTests: true }, environment);
   if (found.runningIds().length > 0) throw new ClusterError(`the cluster in ${dataDir} is running already`);
   const brokerCount = found.nodes.filter((node) => node.port !== undefined).length;
   const checkCount = (name: string, count: number, requested = count): void => {

@@ -49,6 +49,11 @@ const TABLE = {
     kafka: 'lets it wait for the heartbeat interval of 5 s, and for `share.assignment.interval.ms`',
     noticedBy: 'tests that write right after a share consumer has started; short timeouts',
   },
+  'quick-groups': {
+    here: 'on a test broker, members of consumer, share and streams groups send a heartbeat every 100 ms, and assignments and patterns follow a change at once',
+    kafka: 'has a heartbeat of 5 s, assigns once a second, and resolves patterns every 10 s',
+    noticedBy: 'tests with a second member or a new topic; short timeouts',
+  },
   'short-fetch': {
     here: 'a fetch waits 200 ms at most on a broker of `startBroker` without `keepAlive`',
     kafka: 'waits as long as the client asks',

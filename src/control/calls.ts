@@ -1,5 +1,6 @@
 /** All calls by their names in the library. The HTTP routes and openapi.json are made from this table. */
 import { type Call, invoke } from './call.ts';
+import { FORCE_CALLS } from './force/calls.ts';
 import { NODE_CALLS } from './nodes.ts';
 import { RECORD_CALLS } from './records/calls.ts';
 import type { Session } from './session.ts';
@@ -11,6 +12,7 @@ export const CALLS = {
   ...RECORD_CALLS,
   ...STATE_CALLS,
   ...NODE_CALLS,
+  ...FORCE_CALLS,
 };
 
 export type CallName = keyof typeof CALLS;

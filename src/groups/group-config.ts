@@ -66,6 +66,8 @@ export interface GroupCoordinatorConfig {
   readonly splitsLargeCommits: boolean;
   /** True to give members of share groups their partitions sooner than Kafka does (the kindness `share-assignment`). */
   readonly hurriesShareAssignments: boolean;
+  /** True when patterns are resolved again as soon as there is a new topic. Kafka waits for 10 s after the last search. */
+  readonly hurriesPatterns: boolean;
   /** group.share.initialize.retry.interval.ms: the time after which an unanswered initialisation is started again. */
   readonly shareInitializeRetryIntervalMs: number;
   readonly consumer: MembershipConfig;
@@ -94,6 +96,7 @@ export const defaultGroupCoordinatorConfig: GroupCoordinatorConfig = {
   messageMaxBytes: 1_048_588,
   splitsLargeCommits: true,
   hurriesShareAssignments: true,
+  hurriesPatterns: false,
   shareInitializeRetryIntervalMs: 30_000,
   consumer: defaultMembershipConfig,
   share: { ...defaultMembershipConfig, maxSize: 200 },

@@ -5,6 +5,7 @@ import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { BrokerServer, type BrokerServerOptions, systemEnvironment, tcpListenInBackground } from '../broker/index.ts';
 import type { BrokerSteering } from '../broker/steering.ts';
+import { quickGroupDefaults } from '../configs/quick-groups.ts';
 import type { Finding } from '../doctor/types.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { EphemeralData } from './ephemeral-data.ts';
@@ -19,6 +20,8 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly http: HttpOptions | undefined;
   /** True to serve calls by HTTP that destroy data or disturb clients, although the folder is not ephemeral. */
   readonly allowsControl?: boolean;
+  /** True for a broker of tests, whose groups get short heartbeats by default. */
+  readonly isForTests?: boolean;
   /** True when the timers and sockets of the node must not keep the process running. */
   readonly isInBackground?: boolean;
   /** Called when the folder and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
@@ -57,7 +60,10 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const environment = { ...systemEnvironment, ...background, ...options.environment };
   const { clock, random, logger } = environment;
   const path = folder?.path ?? (folder && !options.properties.has('log.dirs') ? makeBrokerFolder() : undefined);
-  const properties = path === undefined ? options.properties : new Map([['log.dirs', path], ...options.properties]);
+  const hasQuickGroups = options.isForTests === true && environment.kindnesses.has('quick-groups');
+  const defaults = hasQuickGroups ? quickGroupDefaults(options.properties) : new Map<string, string>();
+  if (path !== undefined) defaults.set('log.dirs', path);
+  const properties = new Map([...defaults, ...options.properties]);
   const ephemeral = folder?.isEphemeral ? new EphemeralData(path, logger) : undefined;
   // Data that is all removed at the end needs no syncs.
   const isAllRemoved = ephemeral && properties.get('log.dirs') === path && !properties.has('metadata.log.dir');

@@ -184,6 +184,7 @@ function nodeOptions(options: StartBrokerOptions, properties: ReadonlyMap<string
       waiver: { noUsers, noTls: tls === false, noAcls: acls === false, namesListeners, front: 'library' },
     },
     http: hasHttp ? { isForEverybody: true, allowedHosts: [], command } : undefined,
+    isForTests: !keepAlive,
     isInBackground: !keepAlive,
     environment: { logger, kindnesses, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
     onFatal: options.onFatal ?? ((error) => warnProcess(`the broker cannot go on: ${messageOf(error)}`)),

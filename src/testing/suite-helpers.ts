@@ -4,6 +4,7 @@ import type { CallName, ResultOf } from '../control/calls.ts';
 import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
 import { findings, refusals } from '../control/findings.ts';
+import type { ForceCalls } from '../control/force/types.ts';
 import { type GroupExpectation, waitForGroup } from '../control/groups.ts';
 import { checkOptions } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
@@ -12,10 +13,11 @@ import { type RecordToWrite, recordToProduce, type StoredRecord } from '../contr
 import type { Session } from '../control/session.ts';
 import { timeoutOf, type WaitOptions } from '../control/waiting.ts';
 import type { Finding } from '../doctor/types.ts';
+import { forceHelpers } from './force-helpers.ts';
 import type { TopicDefinition } from './topics.ts';
 
 /** Methods that a test uses to write and check records. */
-export interface SuiteHelpers {
+export interface SuiteHelpers extends ForceCalls {
   /**
    * The address, the login and the certificate to trust, ready for a client: `new Kafka(broker.clientOptions().kafkajs)`. The
    * default user is the first one of the option `users`.
@@ -68,6 +70,7 @@ function recordsToProduce(records: readonly (string | RecordToWrite)[]): ReturnT
 /** The functions work without their object. */
 export function suiteHelpers(session: Session): SuiteHelpers {
   return {
+    ...forceHelpers((name, input) => call(session, name, input)),
     clientOptions: (user) => clientOptionsOf(session.target, user),
     async createTopic(topic) {
       const { records = [], ...definition } = typeof topic === 'object' && topic !== null ? topic : { name: topic };

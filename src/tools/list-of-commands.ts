@@ -28,6 +28,7 @@ export const COMMAND_GROUPS: readonly {
     commands: {
       wait: 'wait for records in a topic, or for a group',
       clear: 'remove all records, faults and idle groups',
+      force: 'rebalance, compact, expire or move a leader now',
     },
   },
   {

@@ -207,6 +207,19 @@ export class TransactionShard implements CoordinatorState {
     }
   }
 
+  /** Aborts an open transaction as its timeout does. Throws KafkaError when there is none. */
+  expire(transactionalId: string, reply: Reply<Outcome>): void {
+    const open = this.#entries.get(transactionalId)?.latest;
+    if (open === undefined)
+      throw new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${transactionalId}`);
+    if (open.state !== 'Ongoing') {
+      const problem = `${transactionalId} has no open transaction; its state is ${open.state}`;
+      throw new KafkaError('INVALID_TXN_STATE', `${problem}. A transaction opens with its first record or offset`);
+    }
+    this.decide(transactionalId, (situation) => abortAndFence(situation, open), reply);
+    this.#options.logger.info(`transaction ${JSON.stringify(transactionalId)} is aborted: a test has asked for it`);
+  }
+
   #removeExpired(): void {
     const { clock, config } = this.#options;
     const expiredUntilMs = clock.nowMs() - config.idExpirationMs;

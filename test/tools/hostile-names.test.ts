@@ -240,6 +240,7 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   topics: [''],
   wait: ['--group=$IDLE --members 0', '--group=$CLASSIC --members 9 --timeout 1ms', '--topic t --output json'],
   clear: 'it prints no names',
+  force: ['expire-member --client-id=nobody -- $CLASSIC', 'expire-locks -- $CLASSIC'],
   topic: 'another name of topics',
   'kafka-topic': 'another name of kafka-topics',
   completion: 'it offers only plain names; see its own tests',

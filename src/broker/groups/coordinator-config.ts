@@ -1,5 +1,6 @@
 import { IN_MEMORY_DESCRIPTION_PLUGIN, taskAssignorName } from '../../configs/group-configs.ts';
 import type { Kindnesses } from '../../configs/kindnesses.ts';
+import { QUICK_HEARTBEAT_MS } from '../../configs/quick-groups.ts';
 import { assignorNames } from '../../groups/consumer/assignors/assignor.ts';
 import type { ModernGroupType } from '../../groups/group.ts';
 import {
@@ -34,6 +35,11 @@ export function groupCoordinatorConfig(config: BrokerConfig, kindnesses: Kindnes
     },
     splitsLargeCommits: kindnesses.has('large-commit'),
     hurriesShareAssignments: kindnesses.has('share-assignment'),
+    // Kafka has no property for this pause. A broker with the other times of a test broker does without it.
+    hurriesPatterns:
+      kindnesses.has('quick-groups') &&
+      config.number('group.consumer.heartbeat.interval.ms') <= QUICK_HEARTBEAT_MS &&
+      config.number('group.consumer.assignment.interval.ms') === 0,
     shareInitializeRetryIntervalMs: config.number('group.share.initialize.retry.interval.ms'),
     consumer: membershipConfig(config, 'consumer'),
     share: membershipConfig(config, 'share'),

@@ -76,6 +76,10 @@ export class ShareDelivery {
     return session;
   }
 
+  leadersOf(groupId: string): ShareLeader[] {
+    return [...(this.#groups.get(groupId)?.leaders.values() ?? [])];
+  }
+
   find(groupId: string, partition: Partition): ShareLeader | undefined {
     return this.#groups.get(groupId)?.leaders.get(partition);
   }

@@ -20,6 +20,8 @@ export interface ClusterPlan {
   readonly hasPage?: boolean;
   /** True when the nodes have none of ottla's kindnesses. */
   readonly isLikeKafka?: boolean | undefined;
+  /** True for a cluster of tests, whose groups get short heartbeats by default. */
+  readonly isForTests?: boolean;
   /** Parts that are not named stay as they are; a new cluster is open. */
   readonly security?: Partial<SecurityChoice>;
 }
@@ -79,7 +81,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
       makeNode(i + 1, isBroker ? ports.brokers[i] : undefined, ports.controllers[controllerIndex], random, true),
     );
   }
-  const { overrides = {}, hasPage = true, isLikeKafka } = plan;
+  const { overrides = {}, hasPage = true, isLikeKafka, isForTests } = plan;
   return {
     version: 1,
     clusterId: randomUuid(random),
@@ -89,6 +91,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
     hasPage,
     security,
     isLikeKafka,
+    isForTests,
   };
 }
 

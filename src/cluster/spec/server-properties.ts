@@ -1,4 +1,5 @@
 import { defaultsWith, kindnessesOf } from '../../configs/kindnesses.ts';
+import { quickGroupDefaults } from '../../configs/quick-groups.ts';
 import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
 
 /** The names of the listeners, the same on every node. */
@@ -60,6 +61,8 @@ export function internalTopicProperties(replicationFactor: number): Record<strin
 export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: string): Record<string, string> {
   const listeners = listenersOf(spec, node);
   const bound = listeners.filter(({ port }) => port !== undefined);
+  const own = { ...spec.overrides, ...node.overrides };
+  const hasQuickGroups = spec.isForTests === true && kindnessesOf(spec.isLikeKafka).has('quick-groups');
 
   return {
     'process.roles': node.roles.join(','),
@@ -80,7 +83,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
     'default.replication.factor': String(spec.replicationFactor),
     ...internalTopicProperties(spec.replicationFactor),
-    ...spec.overrides,
-    ...node.overrides,
+    ...(hasQuickGroups && Object.fromEntries(quickGroupDefaults(new Map(Object.entries(own))))),
+    ...own,
   };
 }

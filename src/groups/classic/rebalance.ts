@@ -143,13 +143,18 @@ export function rescheduleHeartbeat(
 ): void {
   member.heartbeatTimer.set(ctx.timers, timeoutMs, () => {
     if (group.members.get(member.memberId) !== member || member.hasSatisfiedHeartbeat) return;
-    ctx.perform(expireMember(ctx, group, member));
+    ctx.perform(expireMember(ctx, group, member, `it sent no heartbeat for ${member.sessionTimeoutMs} ms`));
   });
 }
 
-function expireMember(ctx: ShardContext, group: ClassicGroup, member: ClassicGroupMember): Decision {
-  const text = `is removed: it sent no heartbeat for ${member.sessionTimeoutMs} ms`;
-  ctx.events.add(group.groupId, 'expired', text, member);
+/** Removes a member whose session has ended. */
+export function expireMember(
+  ctx: ShardContext,
+  group: ClassicGroup,
+  member: ClassicGroupMember,
+  reason: string,
+): Decision {
+  ctx.events.add(group.groupId, 'expired', `is removed: ${reason}`, member);
   dismissMember(group, member);
   if (group.state === 'Stable' || group.state === 'CompletingRebalance') {
     return prepareRebalanceOrCompleteJoin(ctx, group, `the session of ${member.memberId} ended`);

@@ -1,7 +1,13 @@
 /** The steps that a member's request causes: a new group epoch, a new target assignment and the member's own next step. */
 
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
-import { existingTopicIds, hasSamePartitions, hasSameTopics, listPartitions } from '../modern/partitions.ts';
+import {
+  existingTopicIds,
+  hasSamePartitions,
+  hasSameTopics,
+  listPartitions,
+  NO_PARTITIONS,
+} from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { type ConsumerGroupMember, hasSameAssignment, hasSameMetadata, isReconciledTo } from './consumer-member.ts';
@@ -11,7 +17,7 @@ import {
   newMemberMetadataRecord,
   newPartitionMetadataTombstone,
 } from './consumer-records.ts';
-import { type OwnedPartitions, reconcile } from './reconcile.ts';
+import { type OwnedPartitions, type ReconcileOptions, reconcile } from './reconcile.ts';
 import { assignorOf, type GroupDraft, type Target } from './target-assignment.ts';
 import { updateRegularExpressions } from './topics/regex-subscription.ts';
 
@@ -106,7 +112,7 @@ export function moveMember(
 ): ConsumerGroupMember {
   const { group } = draft;
   if (!hasSubscriptionChanged && isReconciledTo(wanted, target.epoch)) return wanted;
-  const next = reconcile({
+  const options: ReconcileOptions = {
     member: wanted,
     targetEpoch: target.epoch,
     target: target.partitions,
@@ -114,7 +120,11 @@ export function moveMember(
     hasSubscriptionChanged,
     owned,
     partitionEpoch: (topicId, partition) => group.partitionEpoch(topicId, partition),
-  });
+  };
+  const revoking = group.revokesAll(wanted, target.epoch)
+    ? reconcile({ ...options, target: NO_PARTITIONS })
+    : undefined;
+  const next = revoking?.state === 'unrevokedPartitions' ? revoking : reconcile(options);
   if (!hasSameAssignment(next, wanted)) records.push(newCurrentAssignmentRecord(group.groupId, next));
   if (wanted.memberEpoch === 0 || !hasSamePartitions(next.assignedPartitions, wanted.assignedPartitions)) {
     const partitions = listPartitions(next.assignedPartitions).map(({ topicId, partitions: numbers }) => ({

@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { TimerSlot } from '../../coordinator/timer-slot.ts';
-import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
+import type { CoordinatorRecord, CoordinatorWrite, Done } from '../../coordinator/types.ts';
 import type { ModernGroupType } from '../group.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { CommonRecords } from './common-records.ts';
@@ -25,6 +25,8 @@ export abstract class ModernGroup<M extends Member> {
   // Epochs start at 1, because a member that waits for its first assignment cannot have 0.
   assignmentEpoch = 1;
   assignmentTimestampMs = 0;
+  /** The epoch of the last rebalance that a test has forced; not stored. */
+  forcedEpoch = 0;
   protected abstract readonly records: CommonRecords;
   readonly #timers = new Map<string, MemberTimers>();
 
@@ -49,6 +51,14 @@ export abstract class ModernGroup<M extends Member> {
     throw new KafkaError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`);
   }
 
+  /**
+   * True when a member must give up all partitions or tasks on its way to an epoch. A forced rebalance asks for that, because an
+   * unchanged assignment causes no callback. The target stays, so the member gets them back also from another coordinator.
+   */
+  revokesAll({ memberEpoch }: Member, targetEpoch: number): boolean {
+    return memberEpoch < this.forcedEpoch && this.forcedEpoch <= targetEpoch;
+  }
+
   /** Throws GROUP_MAX_SIZE_REACHED when the group is full and does not have this member yet. */
   refuseIfFull({ config }: ShardContext, memberId: string): void {
     const { maxSize } = config[this.type];
@@ -64,7 +74,7 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /** Removes a member that is too late. If the log refuses the records, the member gets another session. */
-  expire(ctx: ShardContext, memberId: string, reason: string): void {
+  expire(ctx: ShardContext, memberId: string, reason: string, done?: Done): void {
     const findMember = () => (Object.is(ctx.groups.get(this.groupId), this) ? this.members.get(memberId) : undefined);
     const member = findMember();
     if (member === undefined) return;
@@ -72,6 +82,7 @@ export abstract class ModernGroup<M extends Member> {
     ctx.perform(this.removeMember(ctx, member), (error) => {
       if (error !== undefined && error.errorName !== 'NOT_COORDINATOR' && findMember() !== undefined)
         this.scheduleSession(ctx, memberId);
+      done?.(error);
     });
   }
 

@@ -11,19 +11,20 @@ import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
 import { admit, leave, requestShutdown } from './membership.ts';
-import { reconcile } from './reconcile.ts';
+import { type Reconciliation, reconcile } from './reconcile.ts';
 import { requireStreamsGroup, StreamsGroup } from './streams-group.ts';
 import {
   hasSameAssignment,
   hasSameAssignorInput,
   hasSameEndpoint,
   hasSameMetadata,
+  MemberState,
   type StreamsGroupMember,
 } from './streams-member.ts';
 import { newCurrentAssignmentRecord, newMemberMetadataRecord, newTopologyRecord } from './streams-records.ts';
 import { type GroupDraft, nextEpoch, scheduleFirstAssignment, type Target, updateTarget } from './target-assignment.ts';
 import { taskSettingsOf } from './task-settings.ts';
-import { bySubtopology, hasSameTasks, listTasks, type TaskOffsets } from './tasks.ts';
+import { bySubtopology, hasSameTasks, listTasks, NO_TASKS, type TaskOffsets } from './tasks.ts';
 import { type InternalTopic, inputTopics, type Status, StatusCode, sortedById, type Topology } from './topology.ts';
 
 const FIRST_VERSION_WITH_MISSING_CLIENT_TAGS = 1;
@@ -87,13 +88,15 @@ function decideStep(ctx: ShardContext, request: StreamsGroupHeartbeatRequest, co
   const draft = { group, fitted, settings: taskSettingsOf(ctx, groupId), records };
   const groupEpoch = nextEpoch(draft, request.instanceId === null ? !isSame : !hasSameAssignorInput(before, member));
   const target = updateTarget(ctx, draft, groupEpoch, { member, formerId, taskOffsets });
-  const after = reconcile({
+  const input: Reconciliation = {
     member,
     targetEpoch: target.epoch,
     target: target.tasks,
     owned: ownedTasks(request),
     holdersOf: (id) => group.holdersOf(id),
-  });
+  };
+  const revoking = group.revokesAll(member, target.epoch) ? reconcile({ ...input, target: NO_TASKS }) : undefined;
+  const after = revoking?.state === MemberState.UnrevokedTasks ? revoking : reconcile(input);
   if (!hasSameAssignment(member, after)) records.push(newCurrentAssignmentRecord(groupId, after));
   const haveTasksChanged = !hasSameTasks(before.tasks, after.tasks);
   const hasEndpointChanged = !hasSameEndpoint(before, after) || (haveTasksChanged && after.userEndpoint !== null);

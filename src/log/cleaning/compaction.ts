@@ -120,12 +120,14 @@ export type CompactionPause = 'turn' | 'disk';
  * @param maxMapBytes the memory limit for the keys of one pass
  * @param waitsForDisk a compacted segment must be on the disk before the old ones are removed: true yields until it is,
  *   false blocks the event loop
+ * @param passedMs tombstones and markers expire as if this time had passed
  */
 export function* compact(
   log: CleanableLog,
   range: DirtyRange,
   maxMapBytes: number,
   waitsForDisk = false,
+  passedMs = 0,
 ): Generator<CompactionPause, number | undefined, undefined> {
   // A start removes `.swap` files that it finds beside `.cleaned` ones.
   log.finishSwap();
@@ -141,8 +143,9 @@ export function* compact(
     // A transaction can begin in one group and end in another.
     transactions: transactionsOf(log),
     lastRecords: log.lastRecords,
-    nowMs: log.environment.clock.nowMs(),
-    deleteRetentionMs: log.config.deleteRetentionMs,
+    nowMs: log.environment.clock.nowMs() + passedMs,
+    // New horizons are stored, so they count from the real time.
+    deleteRetentionMs: log.config.deleteRetentionMs - passedMs,
     endOffset,
     hasDamage: log.doubtfulRanges.length > 0,
   };

@@ -12,6 +12,7 @@ import {
   type DirtyRange,
   dirtyRange,
 } from './compaction.ts';
+import { firstOffsetSince } from './record-limits.ts';
 
 /** The options of the cleaner, named like the broker's options without `log.cleaner.`. */
 export interface LogCleanerOptions {
@@ -125,6 +126,35 @@ export class LogCleaner {
     return true;
   }
 
+  /**
+   * Gives a log the content that it would have after some time without new records, with a cleaner that runs all the time. It
+   * rolls the active segment, and does not pause.
+   */
+  cleanAfter(log: PartitionLog, passedMs: number): void {
+    this.giveUp(log);
+    log.roll();
+    const { deleteRetentionMs } = log.config;
+    // One pass gives tombstones their horizon, and only a later one removes them (KIP-534).
+    if (passedMs >= deleteRetentionMs) this.#cleanAll(log, passedMs - deleteRetentionMs, 0);
+    this.#cleanAll(log, passedMs, passedMs);
+  }
+
+  /** Compacts from the log start on. `agedMs` counts for min.compaction.lag.ms, and `passedMs` for tombstones. */
+  #cleanAll(log: PartitionLog, agedMs: number, passedMs: number): void {
+    const cleanable = log.cleanable();
+    const lagMs = log.config.minCompactionLagMs;
+    const tooYoung = lagMs > 0 ? firstOffsetSince(cleanable, this.#nowMs + agedMs - lagMs + 1) : Infinity;
+    const checkpoint = (): number => this.#checkpoints.get(log.topicPartition) ?? 0;
+    const endOffset = Math.min(cleanable.firstUncleanableOffset, Math.max(tooYoung, checkpoint()));
+    // A pass ends early when its keys fill the buffer.
+    for (let firstDirtyOffset = log.logStartOffset; firstDirtyOffset < endOffset; firstDirtyOffset = checkpoint()) {
+      const range = { firstDirtyOffset, endOffset, dirtyRatio: 1, isOverdue: true };
+      const steps = this.#compact({ log, range }, false, passedMs);
+      while (steps.next().done !== true);
+      if (checkpoint() <= firstDirtyOffset) return;
+    }
+  }
+
   get #nowMs(): number {
     return this.#options.environment.clock.nowMs();
   }
@@ -170,7 +200,11 @@ export class LogCleaner {
     this.#skip(topicPartition, isTemporary ? undefined : Number.POSITIVE_INFINITY);
   }
 
-  *#compact({ log, range }: Candidate, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
+  *#compact(
+    { log, range }: Candidate,
+    waitsForDisk: boolean,
+    passedMs = 0,
+  ): Generator<CompactionPause, void, undefined> {
     const checkpoint = this.#checkpoints.get(log.topicPartition);
     yield* this.#moveRecoveryPoint(log, waitsForDisk);
     const cleanable = log.cleanable();
@@ -178,7 +212,7 @@ export class LogCleaner {
     if (this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
     if (range.endOffset > cleanable.firstUncleanableOffset) return;
     const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
-    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk);
+    const cleanedUpTo = yield* compact(cleanable, range, maxMapBytes, waitsForDisk, passedMs);
     // Nothing was compacted, and an immediate second attempt would have the same result.
     if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
     if (cleanedUpTo === undefined) return;

@@ -144,6 +144,14 @@ export class SharePartition {
     this.#expireLocks();
   }
 
+  /** Ends all locks as if their time had passed. Returns the records that were locked. */
+  expireAll(): RecordRange[] {
+    const locked = this.window.ranges.filter(isLocked);
+    for (const range of locked) range.lockEndMs = 0;
+    this.#expireLocks();
+    return locked;
+  }
+
   #transition(range: RecordRange, type: number): Transition {
     const { deliveryCountLimit, deadLetterTopic } = this.#host.settings();
     const isRejected = type === AcknowledgeType.reject;

@@ -73,7 +73,7 @@ function regexesToResolve(
   const nowMs = ctx.clock.nowMs();
   const last: ResolvedRegularExpression | undefined = group.regularExpressions.values().next().value;
   const lastMs = last?.timestampMs ?? Number.NEGATIVE_INFINITY;
-  if (nowMs <= lastMs + MIN_REFRESH_INTERVAL_MS) return undefined;
+  if (!ctx.config.hurriesPatterns && nowMs <= lastMs + MIN_REFRESH_INTERVAL_MS) return undefined;
   count(before, -1);
   count(after, 1);
   const used = [...counts].flatMap(([regex, members]) => (members > 0 ? [regex] : []));

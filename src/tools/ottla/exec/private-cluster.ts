@@ -50,7 +50,7 @@ export async function startPrivateCluster(
   try {
     const cluster = await Cluster.create(
       folder,
-      { brokers, port: 0, overrides: override, isLikeKafka: likeKafka, security },
+      { brokers, port: 0, overrides: override, isLikeKafka: likeKafka, isForTests: true, security },
       environment,
     );
     cluster.allowsControl = true;

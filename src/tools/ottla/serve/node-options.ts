@@ -31,6 +31,7 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
   return {
     properties,
     folder: options.ephemeral === true ? { isEphemeral: true } : undefined,
+    isForTests: options.ephemeral === true,
     allowsControl: options.allowControl === true,
     clusterId,
     directoryId,

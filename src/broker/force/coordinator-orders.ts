@@ -1,0 +1,143 @@
+/** The orders that let a timer of a group, a transaction or a share partition run out on this broker. */
+import type { Clock } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { coordinatorError } from '../../coordinator/errors.ts';
+import type { Done } from '../../coordinator/types.ts';
+import { type AnyGroup, findGroup, forceExpiry, forceRebalance, type Member, membersOf } from '../../groups/forced.ts';
+import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
+import type { GroupShard } from '../../groups/shard.ts';
+import { errorNameOf } from '../../protocol/error-codes.ts';
+import { sizeOf } from '../../share/partition/window.ts';
+import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
+import type { ShareDelivery } from '../share/share-delivery.ts';
+
+const POLL_MS = 2;
+const SETTLE_TIMEOUT_MS = 10_000;
+const LISTED_MEMBERS = 20;
+
+/** The fields that the member must have. */
+type Choice = { readonly [Field in keyof Member]?: string | undefined };
+
+interface PartitionId {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** All orders but `expireLocks` are for the coordinator; other brokers throw NOT_COORDINATOR. */
+export interface CoordinatorOrders {
+  groupType(groupId: string): string;
+  /** Returns the members. */
+  rebalance(groupId: string): Promise<Member[]>;
+  expireMember(order: { readonly groupId: string; readonly choice: Choice }): Promise<Member>;
+  /** Resolves with the partitions of the transaction when they have their markers. */
+  expireTransaction(transactionalId: string): Promise<PartitionId[]>;
+  /** Ends the locks in the partitions that this broker leads. Resolves when the records have their next state. */
+  expireLocks(groupId: string): Promise<(PartitionId & { readonly records: number })[]>;
+}
+
+export function coordinatorOrders(
+  clock: Clock,
+  groups: GroupCoordinator,
+  transactions: TransactionCoordinator,
+  shareDelivery: ShareDelivery,
+): CoordinatorOrders {
+  return {
+    groupType: (groupId) => findGroup(groups.runtime.stateFor(groupId), groupId).type,
+    rebalance: (groupId) =>
+      changeGroup(groups, groupId, (shard, group, done) => {
+        const members = membersOf(group);
+        forceRebalance(shard, group, done);
+        return members;
+      }),
+    expireMember: ({ groupId, choice }) =>
+      changeGroup(groups, groupId, (shard, group, done) => {
+        const member = chooseMember(groupId, membersOf(group), choice);
+        forceExpiry(shard, group, member.memberId, done);
+        return member;
+      }),
+    async expireTransaction(transactionalId) {
+      const shard = () => transactions.runtime.stateFor(transactionalId);
+      const { topics } = await new Promise<ReturnType<TransactionCoordinator['describe']>>((resolve, reject) =>
+        shard().expire(transactionalId, (outcome) => {
+          if (typeof outcome === 'number') reject(new KafkaError(errorNameOf(outcome)));
+          else resolve(outcome);
+        }),
+      );
+      const isComplete = (): boolean => shard().describe(transactionalId)?.state !== 'PrepareAbort';
+      await settled(clock, isComplete, `the transaction of ${transactionalId} is aborted, but lacks markers`);
+      return topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, partition })));
+    },
+    async expireLocks(groupId) {
+      const expired = shareDelivery.leadersOf(groupId).flatMap((leader) => {
+        const ranges = leader.share?.expireAll() ?? [];
+        const records = ranges.reduce((sum, range) => sum + sizeOf(range), 0);
+        return records === 0 ? [] : { leader, ranges, records };
+      });
+      const isWritten = ({ leader, ranges }: (typeof expired)[number]): boolean =>
+        leader.share === undefined ||
+        ranges.every(({ state, nextState }) => nextState === undefined && state !== 'archiving');
+      await settled(
+        clock,
+        () => expired.every(isWritten),
+        `the locks of ${groupId} have ended, but that is not stored`,
+      );
+      return expired.map(({ leader: { partition }, records }) => ({
+        topic: partition.topic,
+        partition: partition.partition,
+        records,
+      }));
+    },
+  };
+}
+
+/** Changes a group that has members. Resolves with the result of `change` when its records are replicated. */
+async function changeGroup<T>(
+  { runtime }: GroupCoordinator,
+  groupId: string,
+  change: (shard: GroupShard, group: AnyGroup, done: Done) => T,
+): Promise<T> {
+  const group = findGroup(runtime.stateFor(groupId), groupId);
+  if (group.isEmpty) throw new KafkaError('UNKNOWN_MEMBER_ID', `the group ${groupId} has no members`);
+  return new Promise<T>((resolve, reject) => {
+    let result: T;
+    runtime.onKey<KafkaError | undefined>(
+      groupId,
+      (error) => (error === undefined ? resolve(result) : reject(error)),
+      (errorCode, message) => new KafkaError(errorNameOf(errorCode), message ?? undefined),
+      (shard, answer) => {
+        result = change(shard, group, (error) => answer(error && coordinatorError(error)));
+      },
+    );
+  });
+}
+
+function chooseMember(groupId: string, members: readonly Member[], choice: Choice): Member {
+  const fields = (['memberId', 'clientId', 'groupInstanceId'] as const).filter((field) => choice[field] !== undefined);
+  const matching = members.filter((member) => fields.every((field) => member[field] === choice[field]));
+  const [first] = matching;
+  if (first !== undefined && matching.length === 1) return first;
+  const chosen = fields.map((field, i) => `${i === 0 ? ' with' : ' and'} the ${field} ${choice[field]}`).join('');
+  if (first === undefined) {
+    throw new KafkaError('UNKNOWN_MEMBER_ID', `the group ${groupId} has no member${chosen}; it has${listed(members)}`);
+  }
+  const problem = `the group ${groupId} has ${matching.length} members${chosen}; choose one of`;
+  throw new KafkaError('INVALID_REQUEST', problem + listed(matching));
+}
+
+function listed(members: readonly Member[]): string {
+  const lines = members.slice(0, LISTED_MEMBERS).map(({ memberId, clientId, groupInstanceId }) => {
+    const instance = groupInstanceId === null ? '' : `, groupInstanceId ${groupInstanceId}`;
+    return `\n  clientId ${clientId}, memberId ${memberId}${instance}`;
+  });
+  return lines.join('') + (members.length > LISTED_MEMBERS ? `\n  and ${members.length - LISTED_MEMBERS} more` : '');
+}
+
+/** Waits for writes that are under way. Throws REQUEST_TIMED_OUT. */
+async function settled(clock: Clock, isSettled: () => boolean, problem: string): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + SETTLE_TIMEOUT_MS;
+  while (!isSettled()) {
+    if (clock.monotonicMs() > deadlineMs)
+      throw new KafkaError('REQUEST_TIMED_OUT', `${problem} after ${SETTLE_TIMEOUT_MS} ms`);
+    await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve));
+  }
+}

@@ -1,0 +1,143 @@
+/** The orders that compact a topic and apply its retention on this broker. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { countRecords, firstRetainedOffset } from '../../log/cleaning/record-limits.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import { isReassigning } from '../../metadata/partition-registration.ts';
+import type { NodeContext } from '../config/node-context.ts';
+import type { Partition } from '../partitions/partition.ts';
+import type { ReplicaManager } from '../partitions/replica-manager.ts';
+
+/** A topic as one broker knows it. */
+export interface TopicView {
+  readonly nodeId: number;
+  /** The end of the metadata that the broker has read. */
+  readonly metadataOffset: number;
+  /** The brokers that are not fenced. */
+  readonly activeIds: readonly number[];
+  /** Empty when there is no such topic. */
+  readonly partitions: readonly PartitionView[];
+}
+
+export interface PartitionView {
+  readonly leader: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+  readonly isReassigning: boolean;
+  /** Undefined unless this broker leads the partition and serves its readers. */
+  readonly highWatermark?: number | undefined;
+}
+
+/** The records that a call has removed from a partition. */
+export interface CleanedPartition {
+  readonly partition: number;
+  readonly removedRecords: number;
+  /** The first offset of the log afterwards. */
+  readonly logStartOffset: number;
+}
+
+interface Cleaning {
+  readonly topic: string;
+  /** The time that counts as passed. */
+  readonly afterMs: number;
+}
+
+interface Following {
+  readonly topic: string;
+  /** An offset for each partition. A replica in the ISR answers OFFSET_NOT_AVAILABLE while its high watermark is lower. */
+  readonly offsets: readonly number[];
+}
+
+export interface LogOrders {
+  viewTopic(topic: string): TopicView;
+  /** Compacts all replicas on this broker. Returns the partitions that it leads. */
+  compact(order: Cleaning & Following): CleanedPartition[];
+  /** Applies the retention to the partitions that this broker leads, and returns them. */
+  applyRetention(order: Cleaning): CleanedPartition[];
+  /** Moves the log start of all replicas on this broker to that of their leaders. */
+  followLogStart(order: Following): void;
+}
+
+export function logOrders(context: NodeContext, replicaManager: ReplicaManager, logManager: LogManager): LogOrders {
+  const { nodeId, image, loader, clock } = context;
+  const replicasOf = (topic: string): Partition[] =>
+    (image.topic(topic)?.partitions ?? []).flatMap((_, index) => replicaManager.get(topic, index) ?? []);
+  const caughtUpReplicas = ({ topic, offsets }: Following): Partition[] => {
+    const replicas = replicasOf(topic);
+    const late = replicas.find((it) => it.isr.includes(nodeId) && it.log.highWatermark < (offsets[it.partition] ?? 0));
+    if (late === undefined) return replicas;
+    throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${nodeId} does not have all committed records of ${late}`);
+  };
+  return {
+    viewTopic: (topic) => ({
+      nodeId,
+      metadataOffset: loader.lastAppliedOffset,
+      activeIds: [...image.brokers.values()].flatMap(({ id, fenced }) => (fenced ? [] : id)),
+      partitions: (image.topic(topic)?.partitions ?? []).map((registration, index) => {
+        const { leader, replicas, isr } = registration;
+        const highWatermark = servedHighWatermark(replicaManager.get(topic, index));
+        return { leader, replicas, isr, isReassigning: isReassigning(registration), highWatermark };
+      }),
+    }),
+    compact(order) {
+      for (const partition of replicasOf(order.topic)) checkCompaction(partition, logManager);
+      return caughtUpReplicas(order).flatMap(({ log, partition, isLeader }) => {
+        const recordsBefore = countRecords(log.cleanable());
+        logManager.cleaner.cleanAfter(log, order.afterMs);
+        const removedRecords = recordsBefore - countRecords(log.cleanable());
+        return isLeader ? { partition, removedRecords, logStartOffset: log.logStartOffset } : [];
+      });
+    },
+    applyRetention({ topic, afterMs }) {
+      const led = replicasOf(topic).filter(({ isLeader }) => isLeader);
+      led.forEach(checkRetention);
+      return led.map((replica) => {
+        const { log, partition } = replica;
+        const offset = Math.min(firstRetainedOffset(log.cleanable(), clock.nowMs() + afterMs), log.highWatermark);
+        const removedRecords = countRecords(log.cleanable(), offset);
+        moveLogStart(replica, offset);
+        return { partition, removedRecords, logStartOffset: log.logStartOffset };
+      });
+    },
+    followLogStart(order) {
+      for (const replica of caughtUpReplicas(order)) moveLogStart(replica, order.offsets[replica.partition] ?? 0);
+    },
+  };
+}
+
+// A new leader learns from its followers which records are committed. With too few of them, that may never happen.
+function servedHighWatermark(partition: Partition | undefined): number | undefined {
+  if (partition?.leadership === undefined) return undefined;
+  const { epochStartOffset, isr, minInsyncReplicas } = partition.leadership;
+  const { highWatermark } = partition.log;
+  return highWatermark >= epochStartOffset || isr.length < minInsyncReplicas ? highWatermark : undefined;
+}
+
+function checkPolicy({ topic, log }: Partition, policy: 'compact' | 'delete', lack: string): void {
+  const { cleanupPolicy } = log.config;
+  if (cleanupPolicy.includes(policy)) return;
+  const found = cleanupPolicy.join() || 'empty';
+  throw new KafkaError('INVALID_CONFIG', `the topic ${topic} ${lack}: its cleanup.policy is ${found}`);
+}
+
+function checkCompaction(partition: Partition, { futures }: LogManager): void {
+  checkPolicy(partition, 'compact', 'is not compacted');
+  if (futures.get(partition.log) === undefined) return;
+  throw new KafkaError('REASSIGNMENT_IN_PROGRESS', `${partition} is moving to another data dir`);
+}
+
+function checkRetention(partition: Partition): void {
+  checkPolicy(partition, 'delete', 'has no retention');
+  const { retentionMs, retentionBytes } = partition.log.config;
+  if (retentionMs >= 0 || retentionBytes >= 0) return;
+  const cause = 'its retention.ms and retention.bytes are -1';
+  throw new KafkaError('INVALID_CONFIG', `the topic ${partition.topic} keeps its records for ever: ${cause}`);
+}
+
+/** Moves the log start as DeleteRecords does, and deletes the segments before it. */
+function moveLogStart(partition: Partition, offset: number): void {
+  const { log } = partition;
+  if (!log.advanceLogStartOffset(Math.min(offset, log.highWatermark))) return;
+  if (log.logStartOffset === log.logEndOffset) log.roll();
+  log.applyRetention();
+  partition.moved();
+}

@@ -1,0 +1,136 @@
+/** Finds the brokers that an action needs, and repeats an attempt while leaders and coordinators are on their way. */
+import { coordinatorPartition } from '../../base/java/hash.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { PartitionView, TopicView } from '../../broker/force/log-orders.ts';
+import { API_TIMEOUT_MS, type Session } from '../session.ts';
+import type { Steering } from '../target.ts';
+
+const POLL_MS = 10;
+/** Longer than the 9 s after which Kafka's defaults replace a dead leader. */
+const TIMEOUT_MS = 2 * API_TIMEOUT_MS;
+const ORDER_TIMEOUT_MS = 60_000;
+/** A frozen broker does not answer; the cluster soon goes on without it. */
+const VIEW_TIMEOUT_MS = 2500;
+/** The errors of a cluster that is changing. */
+const PASSING: ReadonlySet<string> = new Set([
+  'BROKER_NOT_AVAILABLE',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'NOT_COORDINATOR',
+  'NOT_LEADER_OR_FOLLOWER',
+  'OFFSET_NOT_AVAILABLE',
+]);
+
+/** A topic, and the brokers that agree about it. */
+export interface Survey {
+  readonly topic: string;
+  /** The active brokers by node id. */
+  readonly brokers: ReadonlyMap<number, Steering>;
+  /** The partitions, each with the high watermark of its leader. Empty when there is no such topic. */
+  readonly partitions: readonly PartitionView[];
+}
+
+/**
+ * Waits for the answer of a broker, but not beyond the time limit or the end of the session. The timer also keeps the process
+ * running, which the timers of a library's broker do not.
+ */
+export function answerOf<T>(session: Session, order: () => Promise<T>, timeoutMs = ORDER_TIMEOUT_MS): Promise<T> {
+  let giveUp = (): void => {};
+  const silence = new Promise<never>((_, reject) => {
+    giveUp = () => reject(new KafkaError('REQUEST_TIMED_OUT', `a broker has not answered within ${timeoutMs} ms`));
+  });
+  const timer = session.clock.schedule(timeoutMs, giveUp);
+  return session.using({ close: giveUp }, () => Promise.race([order(), silence])).finally(() => timer.cancel());
+}
+
+/** Repeats an attempt that fails for a passing cause. Throws the last error when the time is over. */
+export async function patiently<T>(session: Session, attempt: () => Promise<T>): Promise<T> {
+  const { clock, target } = session;
+  const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+  for (;;) {
+    try {
+      return await answerOf(session, attempt);
+    } catch (error) {
+      const isPassing = error instanceof KafkaError && PASSING.has(error.errorName) && target.brokers().length > 0;
+      if (!isPassing || clock.monotonicMs() > deadlineMs) throw error;
+    }
+    await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve));
+  }
+}
+
+/**
+ * Asks all brokers about a topic. Throws a passing error unless every active one has all changes of the metadata that any had at
+ * the start, such as a new topic or a new config.
+ */
+export async function survey(session: Session, topic: string): Promise<Survey> {
+  const running = session.target.brokers();
+  if (running.length === 0) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this call needs a running broker of ottla');
+  const results = await Promise.allSettled(
+    running.map(async ({ steering }) => ({
+      steering,
+      view: await answerOf(session, () => steering.viewTopic(topic), VIEW_TIMEOUT_MS),
+    })),
+  );
+  const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const [newest] = answers.map(({ view }) => view).sort((a, b) => b.metadataOffset - a.metadataOffset);
+  if (newest === undefined) {
+    const error: unknown = results.find((result) => result.status === 'rejected')?.reason;
+    const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
+    throw isSilent ? new KafkaError('BROKER_NOT_AVAILABLE', 'no broker answers') : error;
+  }
+  const brokers = new Map<number, Steering>();
+  const views = new Map<number, TopicView>();
+  for (const id of newest.activeIds) {
+    const answer = answers.find(({ view }) => view.nodeId === id);
+    if (answer === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not answer`);
+    const isBehind = (view: TopicView): boolean => view.metadataOffset < newest.metadataOffset;
+    const view = isBehind(answer.view) ? await answer.steering.viewTopic(topic) : answer.view;
+    if (isBehind(view)) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} lacks the newest metadata`);
+    brokers.set(id, answer.steering);
+    views.set(id, view);
+  }
+  const partitions = newest.partitions.map((partition, index) => ({
+    ...partition,
+    highWatermark: views.get(partition.leader)?.partitions[index]?.highWatermark,
+  }));
+  return { topic, brokers, partitions };
+}
+
+/** Does the same as {@link survey}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
+export async function surveyExisting(session: Session, topic: string): Promise<Survey> {
+  const found = await survey(session, topic);
+  if (found.partitions.length > 0) return found;
+  throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${topic}`);
+}
+
+/** The leader of a partition. Throws LEADER_NOT_AVAILABLE when there is none, and a passing error while it starts. */
+export function leaderOf(
+  { topic, brokers, partitions }: Survey,
+  index: number,
+): PartitionView & { readonly highWatermark: number; readonly steering: Steering } {
+  const partition = partitions[index];
+  if (partition === undefined) {
+    const known = partitions.length === 1 ? 'only the partition 0' : `the partitions 0 to ${partitions.length - 1}`;
+    throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the topic ${topic} has ${known}, asked for ${index}`);
+  }
+  const { leader, highWatermark } = partition;
+  const steering = brokers.get(leader);
+  if (steering === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic}-${index} has no leader`);
+  if (highWatermark !== undefined) return { ...partition, highWatermark, steering };
+  throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `broker ${leader} does not serve ${topic}-${index}`);
+}
+
+/**
+ * Gives an order to the coordinator of a key. FindCoordinator is of no use here, because it creates the internal topic.
+ * @param notFound the error for a cluster that has no such topic yet
+ */
+export function atCoordinator<T>(
+  session: Session,
+  { topic, key, notFound }: { readonly topic: string; readonly key: string; readonly notFound: KafkaError },
+  order: (coordinator: Steering, found: Survey) => Promise<T>,
+): Promise<T> {
+  return patiently(session, async () => {
+    const found = await survey(session, topic);
+    if (found.partitions.length === 0) throw notFound;
+    return order(leaderOf(found, coordinatorPartition(key, found.partitions.length)).steering, found);
+  });
+}

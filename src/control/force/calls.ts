@@ -1,0 +1,123 @@
+/** The calls that make something happen now. */
+import * as v from 'valibot';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { parseDuration } from '../../base/text/durations.ts';
+import { defineCall, type InputOf } from '../call.ts';
+import { name, wholeNumber } from '../fields.ts';
+import { applyRetention, compact } from './cleanup.ts';
+import { moveLeader } from './move-leader.ts';
+import { atGroupCoordinator, expireLocks, expireTransaction } from './timeouts.ts';
+
+const group = name('The id of the group.');
+const topic = name('The name of the topic.');
+const count = (meaning: string) => wholeNumber(meaning, 0, Number.MAX_SAFE_INTEGER);
+const isDuration = (text: string): boolean => (parseDuration(text) ?? Number.NaN) <= Number.MAX_SAFE_INTEGER;
+const DURATION = 'a duration with its unit, such as 8d or 1h30m';
+
+const CLEANUP_FIELDS = {
+  topic,
+  afterMs: v.optional(count('The time that counts as passed. The default is 0.')),
+  after: v.optional(
+    v.pipe(v.string(DURATION), v.check(isDuration, DURATION), v.description(`The same as ${DURATION}.`)),
+  ),
+};
+
+function passedMs({ afterMs, after }: InputOf<typeof CLEANUP_FIELDS>): number {
+  if (after === undefined) return afterMs ?? 0;
+  if (afterMs === undefined) return Math.round(parseDuration(after) ?? 0);
+  throw new KafkaError('INVALID_REQUEST', 'after and afterMs mean the same; give one of them');
+}
+
+const member = v.object({ memberId: v.string(), clientId: v.string(), groupInstanceId: v.nullable(v.string()) });
+const removedRecords = count('The number of removed records, without the markers of transactions.');
+const cleanup = v.object({
+  removedRecords,
+  partitions: v.array(
+    v.object({ partition: v.number(), removedRecords, logStartOffset: count('The first offset afterwards.') }),
+  ),
+});
+const records = count('The number of records whose lock has ended.');
+
+export const FORCE_CALLS = {
+  rebalance: defineCall({
+    summary: 'Starts a rebalance of a group. Its members learn of it with their next heartbeat.',
+    method: 'POST',
+    path: '/groups/:group/rebalance',
+    disturbs: true,
+    fields: { group },
+    output: v.object({ members: v.array(member) }),
+    run: async (session, { group }) => ({
+      members: await atGroupCoordinator(session, group, (broker) => broker.rebalance(group)),
+    }),
+  }),
+
+  expireMember: defineCall({
+    summary: 'Removes a member as if its session had timed out. A group with one member needs no choice.',
+    method: 'POST',
+    path: '/groups/:group/expire-member',
+    disturbs: true,
+    fields: {
+      group,
+      clientId: v.optional(name('The client.id of the member.')),
+      memberId: v.optional(name('The id of the member.')),
+      groupInstanceId: v.optional(name('The group.instance.id of the member.')),
+    },
+    output: member,
+    run: (session, { group: groupId, ...choice }) =>
+      atGroupCoordinator(session, groupId, (broker) => broker.expireMember({ groupId, choice })),
+  }),
+
+  expireLocks: defineCall({
+    summary: 'Ends the record locks of a share group as if their time had passed.',
+    method: 'POST',
+    path: '/groups/:group/expire-locks',
+    disturbs: true,
+    fields: { group },
+    output: v.object({ records, partitions: v.array(v.object({ topic: v.string(), partition: v.number(), records })) }),
+    run: (session, { group }) => expireLocks(session, group),
+  }),
+
+  compact: defineCall({
+    summary: 'Compacts all replicas of a topic. Tombstones go when the passed time reaches delete.retention.ms.',
+    method: 'POST',
+    path: '/topics/:topic/compact',
+    disturbs: true,
+    fields: CLEANUP_FIELDS,
+    output: cleanup,
+    run: (session, input) => compact(session, input.topic, passedMs(input)),
+  }),
+
+  applyRetention: defineCall({
+    summary: 'Deletes the records that retention.ms and retention.bytes do not keep, as if the time had passed.',
+    method: 'POST',
+    path: '/topics/:topic/apply-retention',
+    disturbs: true,
+    fields: CLEANUP_FIELDS,
+    output: cleanup,
+    run: (session, input) => applyRetention(session, input.topic, passedMs(input)),
+  }),
+
+  moveLeader: defineCall({
+    summary: 'Makes a node the leader and the preferred replica of a partition.',
+    method: 'POST',
+    path: '/topics/:topic/partitions/:partition/move-leader',
+    disturbs: true,
+    fields: {
+      topic,
+      partition: wholeNumber('The number of the partition.'),
+      node: v.optional(wholeNumber('The new leader. The default is the next replica that is in sync.')),
+    },
+    output: v.object({ leader: v.number(), previousLeader: v.number(), replicas: v.array(v.number()) }),
+    run: (session, { node, ...partition }) => moveLeader(session, partition, node),
+  }),
+
+  expireTransaction: defineCall({
+    summary: 'Aborts an open transaction as if its timeout had passed.',
+    method: 'POST',
+    path: '/transactions/:transactionalId/expire',
+    disturbs: true,
+    fields: { transactionalId: name('The transactional.id of the producer.') },
+    output: v.object({ partitions: v.array(v.object({ topic: v.string(), partition: v.number() })) }),
+    run: (session, { transactionalId }) => expireTransaction(session, transactionalId),
+  }),
+};

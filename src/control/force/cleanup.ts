@@ -1,0 +1,37 @@
+/** Compacts a topic, or applies its retention, on all brokers. */
+import type { CleanedPartition } from '../../broker/force/log-orders.ts';
+import type { Session } from '../session.ts';
+import type { Steering } from '../target.ts';
+import { answerOf, leaderOf, patiently, surveyExisting } from './brokers.ts';
+import type { Cleanup } from './types.ts';
+
+/** Waits until all partitions have a leader, so that a call changes all of them or none. */
+function prepare(session: Session, topic: string): Promise<{ brokers: Steering[]; highWatermarks: number[] }> {
+  return patiently(session, async () => {
+    const found = await surveyExisting(session, topic);
+    const highWatermarks = found.partitions.map((_, index) => leaderOf(found, index).highWatermark);
+    return { brokers: [...found.brokers.values()], highWatermarks };
+  });
+}
+
+function resultOf(cleaned: readonly CleanedPartition[][]): Cleanup {
+  const partitions = cleaned.flat().sort((a, b) => a.partition - b.partition);
+  return { removedRecords: partitions.reduce((sum, { removedRecords }) => sum + removedRecords, 0), partitions };
+}
+
+export async function compact(session: Session, topic: string, afterMs: number): Promise<Cleanup> {
+  const { brokers, highWatermarks: offsets } = await prepare(session, topic);
+  const compactAt = (broker: Steering) => patiently(session, () => broker.compact({ topic, afterMs, offsets }));
+  return resultOf(await Promise.all(brokers.map(compactAt)));
+}
+
+export async function applyRetention(session: Session, topic: string, afterMs: number): Promise<Cleanup> {
+  const { brokers, highWatermarks } = await prepare(session, topic);
+  const applyAt = (broker: Steering) => answerOf(session, () => broker.applyRetention({ topic, afterMs }));
+  const result = resultOf(await Promise.all(brokers.map(applyAt)));
+  // Consumers may read from followers, whose next fetch can be half a second away.
+  const offsets = highWatermarks.map(() => 0);
+  for (const { partition, logStartOffset } of result.partitions) offsets[partition] = logStartOffset;
+  await Promise.all(brokers.map((broker) => patiently(session, () => broker.followLogStart({ topic, offsets }))));
+  return result;
+}

@@ -1,0 +1,41 @@
+/** The actions on groups and transactions. */
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { Session } from '../session.ts';
+import type { Steering } from '../target.ts';
+import { answerOf, atCoordinator, type Survey } from './brokers.ts';
+import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
+
+export function atGroupCoordinator<T>(
+  session: Session,
+  groupId: string,
+  order: (coordinator: Steering, found: Survey) => Promise<T>,
+): Promise<T> {
+  const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`);
+  return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, order);
+}
+
+export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
+  const notFound = new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${transactionalId}`);
+  const place = { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound };
+  const partitions = await atCoordinator(session, place, (broker) => broker.expireTransaction(transactionalId));
+  return { partitions: sorted(partitions) };
+}
+
+/** The locks are with the leaders of the partitions, so every broker gets the order. */
+export async function expireLocks(session: Session, groupId: string): Promise<ExpiredLocks> {
+  const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, found) => {
+    const type = await coordinator.groupType(groupId);
+    if (type === 'share') return found;
+    throw new KafkaError('GROUP_ID_NOT_FOUND', `${groupId} is a ${type} group; only share groups have locks`);
+  });
+  const expireAt = (broker: Steering) => answerOf(session, () => broker.expireLocks(groupId));
+  const partitions = (await Promise.all(Array.from(brokers.values(), expireAt))).flat();
+  if (partitions.length === 0)
+    throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${groupId} holds a record`);
+  return { records: partitions.reduce((sum, { records }) => sum + records, 0), partitions: sorted(partitions) };
+}
+
+function sorted<T extends { readonly topic: string; readonly partition: number }>(partitions: T[]): T[] {
+  return partitions.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}

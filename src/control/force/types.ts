@@ -1,0 +1,76 @@
+/** The arguments and results of the calls that make something happen now. This file has only types. */
+
+/** A member of a group of any type. */
+export interface GroupMember {
+  readonly memberId: string;
+  readonly clientId: string;
+  /** The `group.instance.id` of a static member; null for any other. */
+  readonly groupInstanceId: string | null;
+}
+
+/** Chooses the member that has all these fields. A group with one member needs none. */
+export interface MemberChoice {
+  readonly clientId?: string;
+  readonly memberId?: string;
+  readonly groupInstanceId?: string;
+}
+
+/** The time that counts as passed. The default is none. */
+export interface PassedTime {
+  readonly afterMs?: number;
+  /** The same as a duration, such as `8d` or `1h30m`. */
+  readonly after?: string;
+}
+
+/** The result of `rebalance`. */
+export interface Rebalance {
+  readonly members: GroupMember[];
+}
+
+/** The result of `compact` and `applyRetention`. */
+export interface Cleanup {
+  readonly removedRecords: number;
+  readonly partitions: { partition: number; removedRecords: number; logStartOffset: number }[];
+}
+
+/** The result of `expireTransaction`. */
+export interface ExpiredTransaction {
+  /** The partitions that got an abort marker. */
+  readonly partitions: { topic: string; partition: number }[];
+}
+
+/** The result of `expireLocks`. */
+export interface ExpiredLocks {
+  /** The number of records whose lock has ended. */
+  readonly records: number;
+  readonly partitions: { topic: string; partition: number; records: number }[];
+}
+
+/** The result of `moveLeader`. */
+export interface LeaderMove {
+  readonly leader: number;
+  readonly previousLeader: number;
+  /** The replicas in their new order, the leader first. */
+  readonly replicas: number[];
+}
+
+/** Calls that make a broker do now what it would do later, or for another cause. Each resolves when every broker shows the effect. */
+export interface ForceCalls {
+  /**
+   * Starts a rebalance. The members learn of it with their next heartbeat; `waitForGroup` waits for its end. Members of the new
+   * protocols give up all partitions or tasks, and get them again.
+   */
+  rebalance(groupId: string): Promise<Rebalance>;
+  /** Removes a member as if its session had timed out. Its client finds its partitions lost, and joins again. */
+  expireMember(groupId: string, choice?: MemberChoice): Promise<GroupMember>;
+  /** Compacts all replicas of a topic. Tombstones go when the passed time reaches `delete.retention.ms`. */
+  compact(topic: string, options?: PassedTime): Promise<Cleanup>;
+  /** Deletes the records that `retention.ms` and `retention.bytes` do not keep, as if the time had passed. */
+  applyRetention(topic: string, options?: PassedTime): Promise<Cleanup>;
+  /** Aborts the open transaction as if `transaction.timeout.ms` had passed. The commit of its producer fails. */
+  expireTransaction(transactionalId: string): Promise<ExpiredTransaction>;
+  /** Ends the record locks of a share group as if their time had passed, so that the records are delivered again. */
+  expireLocks(groupId: string): Promise<ExpiredLocks>;
+  /** Makes a node the leader and the preferred replica of a partition. The default is the next replica that is in sync. */
+  moveLeader(topic: string, partition: number, node?: number): Promise<LeaderMove>;
+}

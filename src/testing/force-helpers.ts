@@ -1,0 +1,29 @@
+/** The library's front of the calls in `src/control/force`. */
+import type { CallName, ResultOf } from '../control/calls.ts';
+import type { ForceCalls } from '../control/force/types.ts';
+import { checkOptions } from '../control/options.ts';
+
+const TIME_OPTIONS = ['afterMs', 'after'] as const;
+
+export function forceHelpers(
+  call: <Name extends CallName>(name: Name, input: unknown) => Promise<ResultOf<Name>>,
+): ForceCalls {
+  return {
+    rebalance: (group) => call('rebalance', { group }),
+    async expireMember(group, choice = {}) {
+      checkOptions('expireMember', choice, ['clientId', 'memberId', 'groupInstanceId']);
+      return call('expireMember', { ...choice, group });
+    },
+    async compact(topic, options = {}) {
+      checkOptions('compact', options, TIME_OPTIONS);
+      return call('compact', { ...options, topic });
+    },
+    async applyRetention(topic, options = {}) {
+      checkOptions('applyRetention', options, TIME_OPTIONS);
+      return call('applyRetention', { ...options, topic });
+    },
+    expireTransaction: (transactionalId) => call('expireTransaction', { transactionalId }),
+    expireLocks: (group) => call('expireLocks', { group }),
+    moveLeader: (topic, partition, node) => call('moveLeader', { topic, partition, node }),
+  };
+}
