@@ -8,6 +8,8 @@ import { type LogOrders, logOrders } from './force/log-orders.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 
+export type { CleanedPartition, PartitionView, TopicView } from './force/log-orders.ts';
+
 export interface BrokerSteering extends CoordinatorOrders, LogOrders {
   /** Forgets what earlier tests have left in this broker's memory. */
   forget(): void;

@@ -1,7 +1,7 @@
 /** Finds the brokers that an action needs, and repeats an attempt while leaders and coordinators are on their way. */
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { PartitionView, TopicView } from '../../broker/force/log-orders.ts';
+import type { PartitionView, TopicView } from '../../broker/steering.ts';
 import { API_TIMEOUT_MS, type Session } from '../session.ts';
 import type { Steering } from '../target.ts';
 
@@ -61,7 +61,7 @@ export async function patiently<T>(session: Session, attempt: () => Promise<T>):
  * Asks all brokers about a topic. Throws a passing error unless every active one has all changes of the metadata that any had at
  * the start, such as a new topic or a new config.
  */
-export async function survey(session: Session, topic: string): Promise<Survey> {
+async function survey(session: Session, topic: string): Promise<Survey> {
   const running = session.target.brokers();
   if (running.length === 0) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this call needs a running broker of ottla');
   const results = await Promise.allSettled(

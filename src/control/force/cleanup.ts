@@ -1,5 +1,5 @@
 /** Compacts a topic, or applies its retention, on all brokers. */
-import type { CleanedPartition } from '../../broker/force/log-orders.ts';
+import type { CleanedPartition } from '../../broker/steering.ts';
 import type { Session } from '../session.ts';
 import type { Steering } from '../target.ts';
 import { answerOf, leaderOf, patiently, surveyExisting } from './brokers.ts';
