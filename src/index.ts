@@ -19,6 +19,7 @@ export type { NodeState } from './cluster/processes/node-process.ts';
 export type { ClusterTopic } from './cluster/running-cluster.ts';
 export type { ClearOptions } from './control/clear.ts';
 export type { ClientOptions } from './control/client-options.ts';
+export type { FaultRule, FaultState, RecordedRequest, RequestFilter } from './control/faults/faults.ts';
 export type {
   Cleanup,
   ExpiredLocks,
@@ -34,6 +35,7 @@ export type { GroupExpectation } from './control/groups.ts';
 export type { Content, RecordToWrite, StoredRecord } from './control/records/records.ts';
 export type { WaitOptions } from './control/waiting.ts';
 export type { Finding } from './doctor/types.ts';
+export type { Fault } from './testing/fault-helpers.ts';
 export type { FaultOptions } from './testing/options.ts';
 export type { AclRule, SecurityOptions } from './testing/security-options.ts';
 export { type Broker, type StartBrokerOptions, startBroker } from './testing/start-broker.ts';

@@ -16,6 +16,7 @@ import { buildDispatcher } from './build-dispatcher.ts';
 import { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
+import { Faults, type FaultsOptions } from './faults/faults.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
@@ -52,6 +53,7 @@ export interface BrokerServerOptions {
   readonly environment?: Partial<BrokerEnvironment>;
   /** The request handlers. Default: all. */
   readonly handlers?: readonly RegisteredHandler[];
+  readonly faults?: FaultsOptions | undefined;
   /**
    * Called when the broker's folder and ports are open. From now on it can be closed or cut off, even while it waits
    * for a quorum.
@@ -80,6 +82,7 @@ export class BrokerServer {
   readonly #context: NodeContext;
   readonly #parts: NodeParts;
   readonly #life: NodeLife;
+  readonly #faults: Faults;
   /** The changes of users that the metadata does not have yet. */
   #userChanges: UserChanges | undefined;
   #isClosing: Promise<void> | undefined;
@@ -95,6 +98,9 @@ export class BrokerServer {
     const environment = { ...given, loggers, logger: loggers.of('node') };
     const config = new BrokerConfig(options.properties, defaultsWith(given.kindnesses, LOCAL_BROKER_PROPERTIES));
     const node = nodeConfig(options.properties, config);
+    const foreign = options.faults?.rules?.find((rule) => (rule.node ?? node.nodeId) !== node.nodeId);
+    if (foreign !== undefined)
+      throw new KafkaError('INVALID_CONFIG', `a fault names the node ${foreign.node}, and this is node ${node.nodeId}`);
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;
     const users = (): ScramUsers => {
@@ -177,8 +183,10 @@ export class BrokerServer {
     });
     this.view = brokerView(this.#context, this.#parts);
     this.gateway = httpGateway(this.#context, this.#parts);
-    this.steering = brokerSteering(this.#context, this.#parts);
-    listeners.handleFrame = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS).handleFrame;
+    const dispatcher = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS);
+    this.#faults = new Faults(this.#context, dispatcher, options.faults ?? {});
+    this.steering = brokerSteering(this.#context, this.#parts, this.#faults);
+    listeners.handleFrame = dispatcher.handleFrame;
   }
 
   #createInitialTopics(): void {
@@ -268,6 +276,7 @@ export class BrokerServer {
 
   async #close(): Promise<void> {
     this.#life.closed();
+    this.#faults.close();
     this.#parts.listeners.stopAccepting('broker');
     if (this.config.boolean('controlled.shutdown.enable') && !this.#life.hasFailed) {
       const { raft, lifecycle } = this.#parts;
@@ -303,6 +312,7 @@ export class BrokerServer {
   async #abort(): Promise<void> {
     const parts = this.#parts;
     const { brokerEpoch } = parts.lifecycle;
+    this.#faults.close();
     this.#context.reserves.close();
     parts.stopCoordinators();
     parts.replicaManager.shutdown();

@@ -5,6 +5,4 @@
 export type { BrokerServerOptions } from './broker-server.ts';
 export { BrokerServer } from './broker-server.ts';
 export { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';
-export { ALL_HANDLERS } from './handlers/all-handlers.ts';
 export { tcpListenInBackground } from './listeners/tcp-server.ts';
-export type { RegisteredHandler } from './requests/handler.ts';

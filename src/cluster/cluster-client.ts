@@ -4,6 +4,8 @@ import { launcherAddress, type NodeSpec } from './layout.ts';
 import { launcherProperties, launcherServers } from './security/access.ts';
 
 const PROBE_TIMEOUT_MS = 2000;
+/** Faults spare this client id. */
+export const LAUNCHER_CLIENT = ['client.id', 'ottla-cluster'] as const;
 
 /** A client of one node with a short timeout. It uses the controller listener when the node has no broker listener. */
 export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIMEOUT_MS): Promise<KafkaClient> {
@@ -14,7 +16,7 @@ export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIM
     new Map([
       [isBroker ? 'bootstrap.servers' : 'bootstrap.controllers', launcherAddress(node)],
       ...launcherProperties(cluster),
-      ['client.id', 'ottla-cluster'],
+      LAUNCHER_CLIENT,
       ['request.timeout.ms', timeout],
       ['default.api.timeout.ms', timeout],
       ['reconnect.backoff.ms', '20'],
@@ -26,5 +28,5 @@ export function clientOf(cluster: Cluster, node: NodeSpec, timeoutMs = PROBE_TIM
 /** A client of all brokers, with Kafka's usual timeouts. */
 export function clientOfAll(cluster: Cluster): Promise<KafkaClient> {
   const address = ['bootstrap.servers', launcherServers(cluster.spec)] as const;
-  return KafkaClient.create('admin', new Map([address, ...launcherProperties(cluster)]));
+  return KafkaClient.create('admin', new Map([address, ...launcherProperties(cluster), LAUNCHER_CLIENT]));
 }

@@ -11,6 +11,7 @@ import type { UserChanges } from '../security/setup/user-changes.ts';
 import { clientOf } from './cluster-client.ts';
 import { writeConsent } from './control-consent.ts';
 import { Cuts } from './faults/cuts.ts';
+import { type FirstRule, writeFirstRules } from './faults/first-rules.ts';
 import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, type NodeSpec, portsOf } from './layout.ts';
 import { NodeProcess, type OttlaCommand } from './processes/node-process.ts';
@@ -52,6 +53,8 @@ export class Cluster {
   consents: readonly string[] = [];
   /** True when the next start allows calls by HTTP that destroy data or disturb clients. */
   allowsControl = false;
+  /** The fault rules that the next {@link start} adds. */
+  readonly firstRules: FirstRule[] = [];
 
   private constructor(layout: ClusterLayout, spec: ClusterSpec, environment: ClusterEnvironment) {
     this.layout = layout;
@@ -151,6 +154,7 @@ export class Cluster {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.#cuts.forget(this.#ids);
+    writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
     writeConsent(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
     const unavailable = unavailableNodes(this);
     if (unavailable.size === this.nodes.length)

@@ -129,6 +129,7 @@ const CLUSTER_FILES: OwnFiles = [
   [/^node-\d+$/, NODE_FILES],
   ...SECURITY_FILES,
   [/^control-consent\.json(\.tmp)?$/],
+  [/^fault-rules\.jsonl$/],
   [/^cluster\.json(\.tmp)?$/],
 ];
 
@@ -164,6 +165,11 @@ export class ClusterLayout {
   /** The file of `control-consent.ts`. */
   get consentPath(): string {
     return join(this.directory, 'control-consent.json');
+  }
+
+  /** The file in which the brokers share their fault rules and count the hits. */
+  get faultRulesPath(): string {
+    return join(this.directory, 'fault-rules.jsonl');
   }
 
   nodeDirectory(id: number): string {

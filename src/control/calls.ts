@@ -1,5 +1,7 @@
 /** All calls by their names in the library. The HTTP routes and openapi.json are made from this table. */
+
 import { type Call, invoke } from './call.ts';
+import { FAULT_CALLS } from './faults/calls.ts';
 import { FORCE_CALLS } from './force/calls.ts';
 import { NODE_CALLS } from './nodes.ts';
 import { RECORD_CALLS } from './records/calls.ts';
@@ -11,6 +13,7 @@ export const CALLS = {
   ...TOPIC_CALLS,
   ...RECORD_CALLS,
   ...STATE_CALLS,
+  ...FAULT_CALLS,
   ...NODE_CALLS,
   ...FORCE_CALLS,
 };

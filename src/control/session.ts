@@ -1,10 +1,9 @@
 import { type Clock, systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Target } from './target.ts';
 
-/** The client id of all calls. Faults spare it. */
-export const CONTROL_CLIENT_ID = 'ottla-test-suite';
 export const API_TIMEOUT_MS = 10_000;
 /** A frozen broker does not answer; then another one is asked. */
 const REQUEST_TIMEOUT_MS = 2500;

@@ -27,7 +27,7 @@ export interface Target {
   /** The settings of the calls' Kafka clients, with `bootstrap.servers`. They are read for each call, because brokers come and go. */
   clientProperties(): Iterable<readonly [string, string]>;
   readonly clientEnvironment?: Partial<ClientEnvironment>;
-  /** The brokers that can answer now. */
+  /** The brokers that can answer now. The one that serves the call comes first. */
   brokers(): readonly SteeredBroker[];
   /** Replaces the doctors of the {@link brokers}, for a Kafka whose brokers cannot be asked one by one. */
   examine?(): Promise<readonly Finding[]>;

@@ -1,10 +1,13 @@
 /** The one place that assembles a node: its folder, its protection, the broker and its HTTP side. */
+
 import { type Clock, systemClock } from '../base/clock.ts';
-import { ephemeralFileSystem } from '../base/system/files/file-system.ts';
+import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
 import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { BrokerServer, type BrokerServerOptions, systemEnvironment, tcpListenInBackground } from '../broker/index.ts';
 import type { BrokerSteering } from '../broker/steering.ts';
+import { readConsent } from '../cluster/control-consent.ts';
+import { ClusterLayout } from '../cluster/layout.ts';
 import { quickGroupDefaults } from '../configs/quick-groups.ts';
 import type { Finding } from '../doctor/types.ts';
 import type { Access } from '../security/setup/client-settings.ts';
@@ -22,6 +25,8 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly allowsControl?: boolean;
   /** True for a broker of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
+  /** The folder of the cluster that this node belongs to, when a launcher has started it. */
+  readonly clusterDirectory?: string | undefined;
   /** True when the timers and sockets of the node must not keep the process running. */
   readonly isInBackground?: boolean;
   /** Called when the folder and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
@@ -50,6 +55,17 @@ const backgroundClock: Clock = {
   schedule: (delayMs, run) => systemClock.schedule(delayMs, run, true),
 };
 
+/** The nodes of a local cluster share their rules, and its consent holds for all of them. */
+function faultsOptions(
+  { clusterDirectory, faults }: NodeOptions,
+  allowsControl: boolean,
+): BrokerServerOptions['faults'] {
+  const layout = clusterDirectory ? new ClusterLayout(clusterDirectory, nodeFileSystem) : undefined;
+  const consent = layout && readConsent(layout);
+  const recordsRequests = allowsControl || consent?.isForAll === true;
+  return { ...faults, recordsRequests, journalPath: layout?.faultRulesPath };
+}
+
 /**
  * Starts a node. Resolves when it serves clients. Throws what {@link BrokerServer.start} throws, and the system's error when the
  * temporary folder cannot be made.
@@ -67,6 +83,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const ephemeral = folder?.isEphemeral ? new EphemeralData(path, logger) : undefined;
   // Data that is all removed at the end needs no syncs.
   const isAllRemoved = ephemeral && properties.get('log.dirs') === path && !properties.has('metadata.log.dir');
+  const allowsControl = options.allowsControl === true || ephemeral !== undefined;
   let server: BrokerServer | undefined;
   let http: HttpEntry | undefined;
   const close = async (): Promise<void> => {
@@ -80,11 +97,11 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       ...options,
       properties,
       ...secured?.options,
+      faults: faultsOptions(options, allowsControl),
       userChanges: secured?.options.userChanges ?? options.userChanges,
       environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,
       onOpened(opened) {
         if (ephemeral !== undefined) ephemeral.broker = opened;
-        const allowsControl = options.allowsControl === true || ephemeral !== undefined;
         const shared = { clock, random, logger: opened.logger, isInBackground, allowsControl };
         http = new HttpEntry(opened, { ...(options.http ?? WITHOUT_HTTP), ...shared });
         if (options.http !== undefined) http.open();

@@ -1,5 +1,7 @@
 /** The ACLs that a test declares in the option `acls`. */
+
 import { KafkaError } from '../base/kafka-error.ts';
+import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';
 import { KafkaClient } from '../client/index.ts';
@@ -61,7 +63,10 @@ export function aclsOfRule(rule: AclRule): Acl[] {
 export async function createRules(helpers: SuiteHelpers, rules: SecurityOptions['acls']): Promise<void> {
   const acls = Array.isArray(rules) ? rules.flatMap(aclsOfRule) : [];
   if (acls.length === 0) return;
-  const client = await KafkaClient.create('admin', new Map(Object.entries(helpers.clientOptions().properties)));
+  const client = await KafkaClient.create(
+    'admin',
+    new Map(Object.entries({ ...helpers.clientOptions().properties, 'client.id': CONTROL_CLIENT_ID })),
+  );
   try {
     const failure = (await createAcls(client, acls)).find((error) => error !== undefined);
     if (failure !== undefined) throw new KafkaError('INVALID_CONFIG', `an ACL cannot be created: ${failure.message}`);

@@ -7,12 +7,10 @@ import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { defaultsWith, kindnessesOf } from '../configs/kindnesses.ts';
-import { checkClear } from '../control/clear.ts';
 import { checkOptions } from '../control/options.ts';
 import { localSteering, STEERED } from '../control/remote.ts';
-import { CONTROL_CLIENT_ID, Session } from '../control/session.ts';
+import { Session } from '../control/session.ts';
 import type { SteeredBroker } from '../control/target.ts';
-import { Faults } from '../node/faults.ts';
 import { dataDirsOf } from '../node/security/prepare.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
 import { NO_SECURITY } from '../security/setup/choice.ts';
@@ -149,12 +147,11 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
-  const faults = new Faults(CONTROL_CLIENT_ID);
   const properties = brokerProperties(options);
-  const node = await startNode({ ...nodeOptions(options, properties), handlers: faults.handlers });
+  const node = await startNode(nodeOptions(options, properties));
   try {
     const hold = new ProcessHold();
-    const broker = embeddedBroker(node, faults, hold);
+    const broker = embeddedBroker(node, hold);
     await createRules(broker, options.acls);
     await writeFirstRecords(broker, options.topics);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
@@ -241,7 +238,7 @@ class ProcessHold {
   }
 }
 
-function embeddedBroker(started: StartedNode, faults: Faults, hold: ProcessHold): Broker {
+function embeddedBroker(started: StartedNode, hold: ProcessHold): Broker {
   const { bootstrapServers, node, clusterId, port } = started.broker;
   const { access = OPEN_ACCESS } = started;
   const findings = () => keepingProcess(started.findings());
@@ -279,12 +276,8 @@ function embeddedBroker(started: StartedNode, faults: Faults, hold: ProcessHold)
     fail(api, errorName, options = {}) {
       hold.end();
       checkOptions('fail', options, ['times']);
-      faults.add(api, errorName, options.times);
-    },
-    async clear(options = {}) {
-      checkClear(options);
-      faults.clear();
-      await helpers.clear(options);
+      const { times = 1 } = options;
+      started.steering.failRequests({ api, errorName, times });
     },
     close,
     [Symbol.asyncDispose]: close,

@@ -1,4 +1,5 @@
 /** The library's front of the calls in `src/control`. */
+
 import { KafkaError } from '../base/kafka-error.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';
 import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
@@ -13,11 +14,12 @@ import { type RecordToWrite, recordToProduce, type StoredRecord } from '../contr
 import type { Session } from '../control/session.ts';
 import { timeoutOf, type WaitOptions } from '../control/waiting.ts';
 import type { Finding } from '../doctor/types.ts';
+import { type FaultHelpers, faultHelpers } from './fault-helpers.ts';
 import { forceHelpers } from './force-helpers.ts';
 import type { TopicDefinition } from './topics.ts';
 
 /** Methods that a test uses to write and check records. */
-export interface SuiteHelpers extends ForceCalls {
+export interface SuiteHelpers extends FaultHelpers, ForceCalls {
   /**
    * The address, the login and the certificate to trust, ready for a client: `new Kafka(broker.clientOptions().kafkajs)`. The
    * default user is the first one of the option `users`.
@@ -71,6 +73,7 @@ function recordsToProduce(records: readonly (string | RecordToWrite)[]): ReturnT
 export function suiteHelpers(session: Session): SuiteHelpers {
   return {
     ...forceHelpers((name, input) => call(session, name, input)),
+    ...faultHelpers((name, input) => call(session, name, input)),
     clientOptions: (user) => clientOptionsOf(session.target, user),
     async createTopic(topic) {
       const { records = [], ...definition } = typeof topic === 'object' && topic !== null ? topic : { name: topic };

@@ -26,9 +26,11 @@ export const COMMAND_GROUPS: readonly {
   {
     title: 'Steer a broker from a test',
     commands: {
-      wait: 'wait for records in a topic, or for a group',
+      wait: 'wait for records in a topic, for a group, or for a fault',
       clear: 'remove all records, faults and idle groups',
       force: 'rebalance, compact, expire or move a leader now',
+      fault: 'fail, delay, disconnect or count chosen requests',
+      requests: 'list the requests that clients have sent',
     },
   },
   {

@@ -40,10 +40,7 @@ test('only tests use the internals of a broker', () => {
 });
 
 test("no file that is loaded on demand imports the code of the broker's entry", () => {
-  expect(pathsWith(/^import \{[^}]*\} from '[./]+\/broker\/index\.ts'/m).sort()).toEqual([
-    'node/faults.ts',
-    'node/start-node.ts',
-  ]);
+  expect(pathsWith(/^import \{[^}]*\} from '[./]+\/broker\/index\.ts'/m).sort()).toEqual(['node/start-node.ts']);
 });
 
 test('only startNode starts a broker and builds its HTTP entry', () => {

@@ -134,7 +134,8 @@ export class FetchCall {
     if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const mayRead = this.#isFollower || this.#context.access.may('READ', 'TOPIC', topicName);
     if (!mayRead) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-    return this.#services.replicaManager.exists(topicName, partition) ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (!this.#services.replicaManager.exists(topicName, partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    return this.#context.faultOf?.(topicName, partition) ?? ErrorCode.NONE;
   }
 
   #serveLater(): void {

@@ -42,7 +42,7 @@ export function shareMemberOf(
 /** Applies the acknowledgements of a request, and calls `done`, now or later, when all are written or refused. */
 export function acknowledgeAll(
   { image, replicaManager, share: { delivery } }: BrokerServices,
-  { access }: RequestContext,
+  { access, faultOf }: RequestContext,
   { groupId, memberId }: ShareMember,
   { topics, isRenewAck }: ShareAcknowledgeRequest,
   done: (results: ByPartition<Acknowledged>) => void,
@@ -58,6 +58,8 @@ export function acknowledgeAll(
   let hasWork = false;
   const acknowledge = (topic: string, index: number, result: Acknowledged): void => {
     hasWork = true;
+    result.errorCode = faultOf?.(topic, index) ?? ErrorCode.NONE;
+    if (result.errorCode !== ErrorCode.NONE) return;
     const partition = replicaManager.get(topic, index);
     const share = partition && delivery.find(groupId, partition)?.share;
     if (share === undefined) {

@@ -121,8 +121,10 @@ export class ShareFetchCall implements WaitingRequest {
     if (mode !== BATCH_OPTIMIZED && mode !== RECORD_LIMIT) throw new KafkaError('UNKNOWN_SERVER_ERROR');
     for (const entry of session.partitions) {
       const { topicId, topicName, partition: index } = entry;
+      const fault = context.faultOf?.(topicName ?? '', index);
       try {
         if (topicName === undefined) this.#report(entry, ErrorCode.UNKNOWN_TOPIC_ID);
+        else if (fault !== undefined) this.#report(entry, fault);
         else if (!context.access.may('READ', 'TOPIC', topicName))
           this.#report(entry, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         else if (services.image.topicById(topicId)?.partitions[index] === undefined) {

@@ -61,6 +61,11 @@ export interface PeerLink {
   onClose(run: () => void): () => void;
   /** Handles no further request of the connection for some time. Missing when the peer is this node. */
   mute?(timeMs: number): void;
+  /**
+   * Goes on reading while the current request is held. Returns the time for which this request has waited behind held ones. Missing
+   * when the peer is this node.
+   */
+  readAhead?(): number;
   /** Closes the connection after all responses. Missing when the peer is this node. */
   closeWhenSent?(): void;
 }

@@ -6,6 +6,7 @@ import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.t
 import { FrameReader, HttpClientError, isBorrowed, receiveBuffer, TlsClientError } from './frame-reader.ts';
 import { type HttpAcceptor, HttpStream } from './http-stream.ts';
 import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memory.ts';
+import { ReadAhead } from './read-ahead.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 import { LONG_MS, type Turns } from './turns.ts';
 
@@ -69,6 +70,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly #reader: FrameReader;
   readonly #closeListeners = new Set<() => void>();
   #frames: Buffer[] = [];
+  #ahead: ReadAhead | undefined;
   /** True while a handler works on a request of this connection. */
   #isHandling = false;
   /** True while the client has not taken the last response. */
@@ -132,6 +134,11 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     if (this.#isClosed) return;
     this.#muteTimer?.cancel();
     this.#muteTimer = this.#options.clock.schedule(timeMs, this.#unmute, true);
+  }
+
+  readAhead(): number {
+    this.#ahead ??= new ReadAhead(this.#options.clock, this.#frames);
+    return this.#ahead.waitedMs;
   }
 
   readonly #unmute = (): void => {
@@ -272,6 +279,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #receive(frame: Buffer): void {
     this.#account.add(frame.length);
     this.#frames.push(frame);
+    if (this.#ahead?.add(frame, this.#isHandling) === false) this.#ahead = undefined;
   }
 
   // A loop instead of recursion: pipelined requests that are answered at once must not fill the stack.
@@ -301,6 +309,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       }
       const beforeMs = this.#lastActiveMs;
       this.#frames.shift();
+      this.#ahead?.shift();
       this.#handle(frame);
       this.#lastActiveMs = clock.monotonicMs();
       cost.record(this.#lastActiveMs - beforeMs);
@@ -394,8 +403,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       this.close(`it sent ${this.#account.heldBytes} bytes before its login, and memory is short`);
       return;
     }
-    const isPaused =
-      this.#isResting || this.#frames.length > 0 || (this.#partialBytes > 0 && !this.#account.mayReceive());
+    const hasBacklog = this.#frames.length > 0 && this.#ahead?.hasRoom !== true;
+    const isPaused = this.#isResting || hasBacklog || (this.#partialBytes > 0 && !this.#account.mayReceive());
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
     if (isPaused) this.#socket.pause();

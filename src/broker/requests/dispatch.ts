@@ -52,8 +52,25 @@ function advertise(handlers: readonly (RegisteredHandler | undefined)[], listene
   });
 }
 
+/** Serves a request. `reader` has its whole frame, and stands at its body. */
+export type ServeRequest = (
+  handler: RegisteredHandler,
+  services: BrokerServices,
+  reader: Reader,
+  context: RequestContext,
+  sink: ResponseSink,
+) => void;
+
+export const serveRequest: ServeRequest = (handler, services, reader, context, sink) => {
+  if (handler.isPassedOn && context.listener.type === 'broker') {
+    serveByController(handler, services, reader.buffer, reader, context, sink);
+  } else handler.serve(services, reader, context, sink);
+};
+
 /** Reads request frames and calls their handlers. */
 export class Dispatcher {
+  /** Faults put themselves in this place while they need it. */
+  serve: ServeRequest = serveRequest;
   readonly #table: DispatchTable;
   readonly #services: BrokerServices;
 
@@ -102,9 +119,7 @@ export class Dispatcher {
     );
     if (connection.login?.state === 'refused') {
       handler.decode(reader, context).refuse(this.#services, duringLogin(handler), sink);
-    } else if (handler.isPassedOn && connection.listener.type === 'broker') {
-      serveByController(handler, this.#services, frame, reader, context, sink);
-    } else handler.serve(this.#services, reader, context, sink);
+    } else this.serve(handler, this.#services, reader, context, sink);
     context.meter?.pause();
   };
 

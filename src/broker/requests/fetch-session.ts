@@ -168,6 +168,11 @@ export class FetchSessionCache {
     return this.#sessions.size;
   }
 
+  /** The partitions of a session; none when it does not exist. */
+  partitionsOf(sessionId: number): Iterable<FetchPartition> {
+    return this.#sessions.get(sessionId)?.partitions ?? [];
+  }
+
   /**
    * Creates the context of a request. `topicNameOf` finds the names of topic ids (version 13 and later). A session
    * looks up unknown ids again for each request.

@@ -86,6 +86,7 @@ export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields
 
 /** A decoded request that can be handled several times. */
 interface DecodedRequest {
+  readonly body: object;
   handle(services: BrokerServices, sink: ResponseSink): void;
   refuse(services: BrokerServices, error: unknown, sink: ResponseSink): void;
 }
@@ -94,6 +95,7 @@ interface DecodedRequest {
 export interface RegisteredHandler {
   readonly apiKey: number;
   readonly name: string;
+  readonly request: MessageSchema;
   readonly response: MessageSchema;
   readonly versions: VersionRange;
   readonly advertisedVersions: VersionRange;
@@ -131,6 +133,7 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     definition: handler,
     apiKey: handler.request.apiKey,
     name: handler.request.name,
+    request: handler.request,
     response: handler.response,
     versions,
     advertisedVersions: handler.advertisedVersions ?? versions,
@@ -146,6 +149,7 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     decode(reader, context) {
       const request = handler.request.decode(reader, context.apiVersion);
       return {
+        body: request,
         handle: (services, sink) => run(handler, services, request, context, sink),
         refuse: (services, error, sink) => makeReply(handler, services, request, context, sink).fail(error),
       };

@@ -34,4 +34,6 @@ export interface RequestContext {
   readonly receivedAtMs: number;
   /** Tells whether the connection is still open. */
   readonly link: PeerLink;
+  /** The error that a fault gives to a partition of a fetch or an acknowledgement. Only set when a fault has hit the request. */
+  faultOf?: (topic: string, partition: number) => number | undefined;
 }

@@ -68,6 +68,11 @@ export class ShareDelivery {
     return session;
   }
 
+  /** The partitions of a member's session; none when it has no session. */
+  partitionsOf(groupId: string, memberId: string): ShareSession['partitions'] {
+    return this.#groups.get(groupId)?.sessions.get(memberId)?.partitions ?? [];
+  }
+
   /** The session of a request that does not open one. Throws SHARE_SESSION_NOT_FOUND and INVALID_SHARE_SESSION_EPOCH. */
   continueSession(groupId: string, memberId: string, epoch: number): ShareSession {
     const session = this.#groups.get(groupId)?.sessions.get(memberId);

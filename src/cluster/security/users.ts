@@ -15,7 +15,7 @@ import type { User } from '../../security/setup/choice.ts';
 import { clientProperties } from '../../security/setup/client-settings.ts';
 import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { Cluster } from '../cluster.ts';
-import { clientOf } from '../cluster-client.ts';
+import { clientOf, LAUNCHER_CLIENT } from '../cluster-client.ts';
 import { reachableBrokers } from '../faults/unavailable-nodes.ts';
 import { ClusterError, launcherAddress, type NodeSpec } from '../layout.ts';
 import { userAccess } from './access.ts';
@@ -32,7 +32,7 @@ export async function usersWithOtherPassword(cluster: Cluster, users: readonly U
     const login = Object.entries(clientProperties({ ...userAccess(cluster), users: [user] }, 'PLAIN'));
     const client = await KafkaClient.create(
       'admin',
-      new Map([...login, ['bootstrap.servers', launcherAddress(broker)]]),
+      new Map([...login, LAUNCHER_CLIENT, ['bootstrap.servers', launcherAddress(broker)]]),
     );
     try {
       await listTopics(client);

@@ -51,7 +51,12 @@ export function controlRoutes({ targetOf, consent }: ControlRoutesOptions): Rout
 }
 
 /** The orders that neither destroy nor disturb. */
-const HARMLESS: ReadonlySet<string> = new Set<keyof BrokerSteering>(['clientProblems']);
+const HARMLESS: ReadonlySet<string> = new Set<keyof BrokerSteering>([
+  'clientProblems',
+  'faults',
+  'awaitFault',
+  'requests',
+]);
 
 /** The route at which a broker takes the orders of other processes; `remote.ts` sends them. */
 export function steeringRoute(steering: BrokerSteering, consent: () => ControlConsent): Route {

@@ -80,9 +80,8 @@ function targetFromInside(context: PageContext, broker: BrokerView, request: Rou
       const states = new Map(nodes?.nodes.map(({ id, state }) => [id, state]));
       const runs = (id: number, isFenced: boolean): boolean =>
         states.has(id) ? states.get(id) === 'running' : !isFenced;
-      return [...metadata.brokers.values()].flatMap(({ id, fenced }) =>
-        id === node.nodeId || runs(id, fenced) ? brokerOf(id) : [],
-      );
+      const others = [...metadata.brokers.values()].filter(({ id, fenced }) => id !== node.nodeId && runs(id, fenced));
+      return [node.nodeId, ...others.map(({ id }) => id)].flatMap(brokerOf);
     },
   };
 }

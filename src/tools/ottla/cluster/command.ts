@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import type { Cluster, ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterError, PortError } from '../../../cluster/layout.ts';
+import { faultOption } from '../../shared/options/fault-option.ts';
 import {
   collectPairs,
   type Example,
@@ -139,6 +140,7 @@ class ClusterProgram {
       .option('--no-page', 'serve no page, no schema registry and no metrics')
       .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
       .option('--no-like-kafka', 'end --like-kafka')
+      .addOption(faultOption())
       .option('--allow-control', 'let tests clear the data, add faults and force actions, although the data is kept')
       .option('--detach', 'leave the cluster running in the background')
       .action((node: string | undefined, options: CommonOptions) =>
@@ -147,6 +149,8 @@ class ClusterProgram {
           // The word is not repeated: it may be the password in `--user alice secret`.
           if (['user', 'users', 'tls', 'acls'].some((name) => start.getOptionValueSource(name) === 'cli'))
             throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
+          if (start.getOptionValueSource('fault') === 'cli')
+            throw new ClusterError('--fault is for the whole cluster; name no node, or use ottla fault add');
           return verbs.startNode(context, nodeId(node));
         }),
       );

@@ -10,6 +10,7 @@ import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
 import type { ClusterPlan } from '../../../cluster/spec/plan.ts';
 import { clusterStatus } from '../../../cluster/status.ts';
 import { passwordResetText, type SecurityChoice } from '../../../security/setup/choice.ts';
+import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { type SecurityOptions, usersOf } from '../../shared/options/security-options.ts';
 import { LiveView } from '../../shared/terminal/live-view.ts';
 import { askBeforeDeletion, canAsk, draw } from '../../shared/terminal/terminal.ts';
@@ -30,6 +31,7 @@ interface StartOptions extends SecurityOptions {
   readonly likeKafka?: boolean;
   readonly detach?: boolean;
   readonly allowControl?: boolean;
+  readonly fault?: readonly string[];
 }
 
 export async function start(context: VerbContext, options: StartOptions): Promise<number> {
@@ -41,7 +43,7 @@ export async function start(context: VerbContext, options: StartOptions): Promis
   }, NODES_TO_STOP);
   const isCancelled = (): boolean => interrupted;
   const { cluster, runningBefore } = await withLauncherLock(directory, io.clock, isCancelled, () =>
-    findOrCreate(context, plan, options.allowControl === true, isCancelled),
+    findOrCreate(context, plan, options, isCancelled),
   ).finally(unhook);
   const wasRunning = runningBefore === cluster.nodes.length;
   io.stdout.write(context.output === 'json' ? startedJson(cluster) : startedText(cluster, wasRunning));
@@ -59,14 +61,16 @@ export async function start(context: VerbContext, options: StartOptions): Promis
 async function findOrCreate(
   { io, directory, environment }: VerbContext,
   plan: ClusterPlan,
-  allowsControl: boolean,
+  { allowControl, fault }: StartOptions,
   isCancelled: () => boolean,
 ): Promise<{ cluster: Cluster; runningBefore: number }> {
+  const rules = await faultRulesOf(fault).catch((error: KafkaError) => Promise.reject(new ClusterError(error.message)));
   const found = Cluster.find(directory, environment);
   for (const change of (await found?.change(plan)) ?? []) io.stderr.write(`ottla cluster: ${change}\n`);
   const cluster = found ?? (await Cluster.create(directory, plan, environment));
   const runningBefore = cluster.runningIds().length;
-  cluster.allowsControl = allowsControl;
+  cluster.allowsControl = allowControl === true;
+  cluster.firstRules.push(...rules);
   try {
     for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
   } catch (error) {

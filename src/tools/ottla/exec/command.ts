@@ -1,3 +1,4 @@
+import { faultOption } from '../../shared/options/fault-option.ts';
 import {
   collect,
   collectPairs,
@@ -20,6 +21,7 @@ const EXAMPLES: readonly Example[] = [
 export interface ExecOptions extends SecurityOptions {
   readonly brokers: number;
   readonly likeKafka?: boolean;
+  readonly fault?: readonly string[];
   readonly untilStdinEnds?: boolean;
   readonly topic: readonly string[];
   readonly override: Readonly<Record<string, string>>;
@@ -33,6 +35,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
     .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
+    .addOption(faultOption())
     .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
     .option('--until-stdin-ends', 'run no command: print the variables as a line of JSON, and end when stdin ends')
     .passThroughOptions();

@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { startCommand } from '../../../base/system/processes/user-command.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
+import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
 import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
@@ -57,8 +58,13 @@ export async function execute(command: readonly string[], options: ExecOptions, 
   }, 'the brokers to stop cleanly');
   try {
     const topics = options.topic.map(parseTopicSpec);
+    const faults = await faultRulesOf(options.fault);
     const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
-    const cluster = await startPrivateCluster({ ...options, topics, security }, io, () => interrupted !== undefined);
+    const cluster = await startPrivateCluster(
+      { ...options, topics, faults, security },
+      io,
+      () => interrupted !== undefined,
+    );
     try {
       if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
       if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster.variables, io);

@@ -3,6 +3,7 @@ import { silentLogger } from '../../../base/logger.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
+import type { FirstRule } from '../../../cluster/faults/first-rules.ts';
 import { ClusterNodes } from '../../../cluster/node-control.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { brokerUrl, createMissingTopics, makeClusterFolder } from '../../../cluster/running-cluster.ts';
@@ -23,6 +24,7 @@ export interface PrivateClusterOptions {
   /** The properties of every broker. */
   readonly override: Readonly<Record<string, string>>;
   readonly topics: readonly TopicSpec[];
+  readonly faults: readonly FirstRule[];
   readonly security: SecurityChoice;
 }
 
@@ -39,7 +41,7 @@ export interface PrivateCluster {
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
 export async function startPrivateCluster(
-  { brokers, likeKafka, override, topics, security }: PrivateClusterOptions,
+  { brokers, likeKafka, override, topics, faults, security }: PrivateClusterOptions,
   { clock, random, stderr }: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
@@ -54,6 +56,7 @@ export async function startPrivateCluster(
       environment,
     );
     cluster.allowsControl = true;
+    cluster.firstRules.push(...faults);
     const nodes = new ClusterNodes(cluster, true);
     let control: ControlPort;
     try {

@@ -41,6 +41,7 @@ async function problemOf(
   const answers = await Promise.all(places.map(({ host, port }) => isListening(host, port)));
   if (!answers.some(Boolean)) return 'no broker is running';
   const properties = new Map([
+    ['client.id', 'ottla-ready'],
     ...settings,
     ['bootstrap.servers', addresses],
     ['request.timeout.ms', String(ANSWER_MS)],

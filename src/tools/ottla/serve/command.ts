@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import { defaultFolder } from '../../../base/system/files/user-folders.ts';
+import { faultOption } from '../../shared/options/fault-option.ts';
 import {
   collect,
   collectPairs,
@@ -36,6 +37,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--host <host>', 'address to listen on; 0.0.0.0 for all (default: 127.0.0.1)', notEmpty)
     .option('--data-dir <dir>', `folder of the data (default: ${dataDir})`, notEmpty)
     .option('--ephemeral', 'keep the data in a temporary folder and remove it at the end')
+    .addOption(faultOption())
     .option('--allow-control', 'let tests clear the data, add faults and force actions, although the data is kept')
     .option('--config <file>', "Kafka's server.properties", notEmpty)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})

@@ -9,6 +9,7 @@ import { kindnessesOf } from '../../../configs/kindnesses.ts';
 import { unknownPropertyWarning } from '../../../configs/unknown-property.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
+import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
 import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -33,6 +34,8 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
     folder: options.ephemeral === true ? { isEphemeral: true } : undefined,
     isForTests: options.ephemeral === true,
     allowsControl: options.allowControl === true,
+    faults: { rules: await faultRulesOf(options.fault) },
+    clusterDirectory: options.clusterDir,
     clusterId,
     directoryId,
     initialControllers,

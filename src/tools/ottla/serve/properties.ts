@@ -14,6 +14,7 @@ export interface ServeOptions extends SecurityOptions {
   readonly dataDir?: string;
   readonly ephemeral?: boolean;
   readonly allowControl?: boolean;
+  readonly fault?: readonly string[];
   /** True to stop the broker when the process that started it ends. */
   readonly exitWithParent?: boolean;
   /** True to report clients, topics, rebalances and refused requests. */

@@ -8,7 +8,11 @@ const EXAMPLES: readonly Example[] = [
   { does: 'wait for three records', line: 'ottla wait --topic orders --count 3' },
   { does: 'and print them', line: 'ottla wait --topic orders --count 3 --output json' },
   { does: 'wait until a consumer has its partitions', line: 'ottla wait --group billing' },
-  { does: 'wait until it has read and committed everything', line: 'ottla wait --group billing --lag 0 --timeout 2m' },
+  { does: 'wait until a fault has hit twice', line: 'ottla wait --fault 1 --hits 2' },
+  {
+    does: 'wait until a group has read and committed everything',
+    line: 'ottla wait --group billing --lag 0 --timeout 2m',
+  },
 ];
 const DEFAULT_TIMEOUT_MS = 30_000;
 
@@ -18,12 +22,19 @@ export interface WaitCommandOptions extends ControlOptions {
   readonly group?: string;
   readonly members?: number;
   readonly lag?: number;
+  readonly fault?: number;
+  readonly hits?: number;
   /** The time limit in ms. */
   readonly timeout: number;
 }
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
-  const program = ottlaProgram('ottla wait', 'Waits for records in a topic, or for a group.', EXAMPLES, io);
+  const program = ottlaProgram(
+    'ottla wait',
+    'Waits for records in a topic, for a group, or for a fault.',
+    EXAMPLES,
+    io,
+  );
   const number = wholeNumber(0, 0x7fffffff);
   program
     .addOption(
@@ -44,6 +55,16 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       new Option('--lag <n>', 'the most records that it may not have committed').argParser(number).conflicts('topic'),
     )
     .addOption(
+      new Option('--fault <id>', 'the fault of ottla fault add')
+        .argParser(number)
+        .conflicts(['topic', 'count', 'group', 'members', 'lag']),
+    )
+    .addOption(
+      new Option('--hits <n>', 'the least number of requests that it has hit (default: 1)')
+        .argParser(number)
+        .conflicts(['topic', 'group']),
+    )
+    .addOption(
       new Option('--timeout <duration>', 'fail after this time').argParser(duration).default(DEFAULT_TIMEOUT_MS, '30s'),
     );
   withControlOptions(program).addHelpText(
@@ -51,7 +72,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     '\nExit code 0: it has happened. 1: it has not, and stderr says what was missing and what the doctor finds.\n',
   );
   return runAction(program, argv, async (options: WaitCommandOptions) => {
-    if (options.topic === undefined && options.group === undefined) program.error('error: name a --topic or a --group');
+    if ((options.topic ?? options.group ?? options.fault) === undefined)
+      program.error('error: name a --topic, a --group or a --fault');
     const { wait } = await import('./wait.ts');
     await wait(options, io);
     return 0;

@@ -1,0 +1,216 @@
+import { soon } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import {
+  encodeRequest,
+  encodeResponse,
+  readRequestHeader,
+  readResponseHeader,
+  skipTags,
+} from '../../protocol/header.ts';
+import { Reader } from '../../protocol/reader.ts';
+import { API_PARTS } from '../../protocol/request-parts.ts';
+import type { ResponseSink } from '../listeners/connection-info.ts';
+import { serveRequest } from '../requests/dispatch.ts';
+import type { RegisteredHandler } from '../requests/handler.ts';
+import type { RequestContext } from '../requests/request-context.ts';
+import type { BrokerServices } from '../requests/services.ts';
+import { type ClientRequest, requestLevelOf, rootPartOf } from './client-request.ts';
+import { errorCodeOfRule, PartialErrors } from './partial-errors.ts';
+import { covers, type Level, levelsOf, type Part, partOf, type Struct, touches } from './parts.ts';
+import type { Rule } from './rule.ts';
+
+const SIZE_BYTES = 4;
+/** The handlers of these APIs fail partitions themselves, because their sessions must see every request. */
+const APIS_WITH_SESSIONS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'ShareAcknowledge']);
+/** In those APIs and in Metadata, clients look for all other errors at the topics. */
+const ERRORS_OF_WHOLE_REQUESTS = /SESSION|^GROUP_|^REBOOTSTRAP_REQUIRED$/;
+
+export interface HitRequestOptions {
+  readonly handler: RegisteredHandler;
+  readonly services: BrokerServices;
+  readonly context: RequestContext;
+  readonly sink: ResponseSink;
+  readonly frame: Buffer;
+  readonly request: ClientRequest;
+  /** False for Produce with acks=0. */
+  readonly wantsAnswer: boolean;
+}
+
+function responseLevelOf({ name, response }: RegisteredHandler, version: number): Level | undefined {
+  return levelsOf(API_PARTS.get(name)?.response ?? [], response, version);
+}
+
+/** True when a rule fails only the parts of a request that it names, or fails each part by itself. */
+export function failsParts({ fields, isOfFail }: Rule, handler: RegisteredHandler, request: ClientRequest): boolean {
+  const { error, topic, group } = fields;
+  const level = error === undefined || isOfFail ? undefined : responseLevelOf(handler, request.version);
+  if (level === undefined) return false;
+  if (!APIS_WITH_SESSIONS.has(request.api) && request.api !== 'Metadata')
+    return topic !== undefined || (group !== undefined && level.kind === 'groups');
+  const hasTopics = request.parts.some((part) => part.isAllTopics || (part.topic ?? part.topicId) !== undefined);
+  return hasTopics && !ERRORS_OF_WHOLE_REQUESTS.test(error ?? '');
+}
+
+/** Serves a request that rules have hit: delays, the effect, the spoiled answer, and delays again. */
+export class HitRequest {
+  readonly #options: HitRequestOptions;
+  readonly #delays: readonly Rule[];
+  /** The rules that fail some parts, oldest first. */
+  readonly #partial: readonly Rule[];
+  /** The rule that replaces the whole answer. */
+  readonly #whole: Rule | undefined;
+  readonly #errors: PartialErrors;
+  /** The time for which the request has waited behind held ones. It counts as a part of its own delay. */
+  #waitedMs = 0;
+
+  constructor(options: HitRequestOptions, hits: readonly Rule[]) {
+    const { handler, request, services, frame } = options;
+    // The memory of a Produce request is reused when the dispatcher returns.
+    this.#options = { ...options, frame: Buffer.from(frame) };
+    this.#delays = hits.filter(({ fields }) => fields.delayMs !== undefined);
+    this.#partial = hits.filter((rule) => failsParts(rule, handler, request));
+    this.#whole = hits.find((rule) => rule.spoils && !this.#partial.includes(rule));
+    this.#errors = new PartialErrors(request.version, (id) => services.image.topicById(id)?.name);
+  }
+
+  run(): void {
+    const { link } = this.#options.context;
+    if (this.#delays.length > 0 || this.#whole?.fields.silence === true) this.#waitedMs = link.readAhead?.() ?? 0;
+    const whole = this.#whole;
+    const before = this.#delays.filter(({ isAfter }) => !isAfter);
+    this.#delay(before, () => (whole === undefined || whole.isAfter ? this.#serve() : this.#replaceAnswer(whole)));
+  }
+
+  #delay([rule, ...others]: readonly Rule[], proceed: () => void): void {
+    if (rule === undefined) {
+      proceed();
+      return;
+    }
+    const { delayMs = 0 } = rule.fields;
+    const leftMs = Math.ceil(delayMs - this.#waitedMs);
+    this.#waitedMs = Math.max(0, this.#waitedMs - delayMs);
+    if (leftMs <= 0 || rule.isRemoved) this.#delay(others, proceed);
+    else this.#hold(rule, leftMs, () => this.#delay(others, proceed));
+  }
+
+  /** Waits until the time has passed or the rule is removed. Nothing follows when the connection closes first. */
+  #hold(rule: Rule, timeMs: number | undefined, proceed: () => void): void {
+    const { services, context, sink } = this.#options;
+    if (!context.link.isConnected()) return;
+    const end = (): void => {
+      timer?.cancel();
+      rule.releases.delete(release);
+      unwatch();
+    };
+    const resume = (): void => {
+      if (!context.link.isConnected()) return;
+      context.meter?.resume();
+      try {
+        proceed();
+      } catch (error) {
+        services.logger.error(`a request that fault ${rule.id} has held failed unexpectedly`, error);
+        sink.disconnect('its request failed');
+      }
+      context.meter?.pause();
+    };
+    // A rule may be removed in the middle of another request.
+    const release = (): void => {
+      end();
+      soon(resume);
+    };
+    const timer = timeMs === undefined ? undefined : services.clock.schedule(timeMs, release);
+    const unwatch = context.link.onClose(end);
+    rule.releases.add(release);
+  }
+
+  /** A reader at the body of a request. */
+  #reader(frame = this.#options.frame): Reader {
+    const reader = new Reader(frame);
+    if (this.#options.handler.isFlexible(readRequestHeader(reader).apiVersion)) skipTags(reader);
+    return reader;
+  }
+
+  #serve(): void {
+    const { handler, services, context, request, frame } = this.#options;
+    const sink: ResponseSink = {
+      send: (chunks) => this.#answer(chunks),
+      nothing: () => this.#answer(undefined),
+      disconnect: (reason) => this.#options.sink.disconnect(reason),
+    };
+    const before = this.#partial.filter(({ isAfter }) => !isAfter || request.api === 'Fetch');
+    let rest: Buffer | undefined = frame;
+    if (APIS_WITH_SESSIONS.has(request.api)) {
+      context.faultOf = (topic, partition) => {
+        const part = partOf(request.parts[0]?.group, topic, undefined, partition);
+        const rule = before.find(({ fields }) => covers(fields, part));
+        return rule && errorCodeOfRule(rule.fields);
+      };
+    } else if (before.length > 0 && API_PARTS.get(request.api)?.onlyReads === false) rest = this.#without(before);
+    if (rest !== undefined) serveRequest(handler, services, this.#reader(rest), context, sink);
+    else sink.send(encodeResponse(handler.response, request.version, context.header.correlationId, {}));
+  }
+
+  /** The frame without the parts that rules fail; undefined when nothing is left to do. */
+  #without(rules: readonly Rule[]): Buffer | undefined {
+    const { handler, context } = this.#options;
+    const { apiVersion, correlationId, clientId } = context.header;
+    const body = handler.request.decode(this.#reader(), apiVersion);
+    const level = requestLevelOf(handler, apiVersion);
+    const isEmpty = rules.some(({ fields }) => this.#errors.remove(body, level, rootPartOf(body), fields));
+    // The metadata also list the brokers.
+    if (isEmpty && handler.name !== 'Metadata') return undefined;
+    const chunks = encodeRequest(handler.request, apiVersion, correlationId, clientId, body);
+    return Buffer.concat(chunks).subarray(SIZE_BYTES);
+  }
+
+  #answer(chunks: Uint8Array[] | undefined): void {
+    const { sink, wantsAnswer, services } = this.#options;
+    // The copy lets the pool have its buffers back, whatever becomes of the answer.
+    const response = chunks && Buffer.concat(chunks);
+    for (const chunk of chunks ?? []) services.listeners.memory.buffers.giveBack(chunk);
+    const after = this.#delays.filter(({ isAfter }) => isAfter);
+    const [failing] = this.#partial;
+    this.#delay(after, () => {
+      if (this.#whole !== undefined) this.#replaceAnswer(this.#whole);
+      else if (failing !== undefined && !wantsAnswer) this.#replaceAnswer(failing);
+      else if (response === undefined) sink.nothing();
+      else sink.send(this.#withErrors(response));
+    });
+  }
+
+  #withErrors(bytes: Buffer): Uint8Array[] {
+    const { handler, request, context } = this.#options;
+    const { api, version, parts } = request;
+    const rules = this.#partial.filter(({ isAfter }) => !APIS_WITH_SESSIONS.has(api) || (isAfter && api !== 'Fetch'));
+    if (rules.length === 0) return [bytes];
+    const reader = new Reader(bytes, SIZE_BYTES);
+    readResponseHeader(handler.response, version, reader);
+    const response: Struct = handler.response.decode(reader, version);
+    const level = responseLevelOf(handler, version);
+    const root: Part = partOf(parts[0]?.group);
+    // The oldest rule comes last, so that its error stays.
+    for (const { fields } of rules.reverse()) {
+      const failed = parts.filter((part) => touches(fields, part));
+      this.#errors.complete(response, level, root, failed);
+      this.#errors.fail(response, level, root, fields);
+    }
+    return encodeResponse(handler.response, version, context.header.correlationId, response);
+  }
+
+  #replaceAnswer(rule: Rule): void {
+    const { handler, services, context, sink, wantsAnswer } = this.#options;
+    const { error, silence } = rule.fields;
+    // The client waits for this answer before all later ones, so the connection is of no use after a silence.
+    const giveUp = (): void => sink.disconnect(`fault ${rule.id} has left a request without an answer`);
+    if (silence === true) {
+      if (!wantsAnswer) sink.nothing();
+      else if (rule.isRemoved) giveUp();
+      else this.#hold(rule, undefined, giveUp);
+    } else if (error !== undefined && wantsAnswer) {
+      handler.decode(this.#reader(), context).refuse(services, new KafkaError(error), sink);
+    } else {
+      // Kafka, too, closes the connection when a Produce request with acks=0 fails.
+      sink.disconnect(`fault ${rule.id} has hit a ${handler.name} request`);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+import { sleep } from '../../base/clock.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { checkKnownName } from '../../protocol/known-names.ts';
+import type { FromNode } from '../config/node-context.ts';
+import { ALL_HANDLERS } from '../handlers/all-handlers.ts';
+import type { Faults } from './faults.ts';
+import type { Rule } from './rule.ts';
+import type { Entry } from './rule-book.ts';
+import type { FaultOrders, FaultRule } from './types.ts';
+
+const MAX_RULES = 1000;
+const CHECK_MS = 4;
+
+type Context = FromNode<'nodeId' | 'clock' | 'image'>;
+
+/** Throws KafkaError INVALID_REQUEST for a rule or filter that names a node that is no broker. */
+function checkNode({ image }: Context, node: number | undefined): void {
+  if (node === undefined || image.brokers.has(node)) return;
+  const ids = [...image.brokers.keys()].sort((a, b) => a - b).join(', ');
+  throw new KafkaError('INVALID_REQUEST', `there is no broker ${node}; the brokers are ${ids}`);
+}
+
+/** Throws KafkaError INVALID_REQUEST for a rule that would have to work on brokers with which this one shares no rules. */
+function checkReach({ nodeId, image }: Context, { isShared }: Faults, { node }: FaultRule): void {
+  if (isShared || node === nodeId || image.brokers.size <= 1) return;
+  const remedy = `give the rule the node ${nodeId}, and send rules for other brokers to those`;
+  throw new KafkaError('INVALID_REQUEST', `brokers that were joined by hand do not share their faults; ${remedy}`);
+}
+
+export function faultOrders(context: Context, faults: Faults): FaultOrders {
+  const { nodeId, clock, image } = context;
+  const { book } = faults;
+  const rules = (): Rule[] => {
+    if (faults.isClosed) throw new KafkaError('BROKER_NOT_AVAILABLE', 'the broker is closed');
+    book.catchUp();
+    return [...book.rules.values()];
+  };
+  const ruleOf = (id: number): Rule => {
+    const rule = rules().find((candidate) => candidate.id === id);
+    if (rule !== undefined) return rule;
+    throw new KafkaError('RESOURCE_NOT_FOUND', `there is no fault ${id}; it may have been removed`);
+  };
+  const add = (entry: Entry): Rule => {
+    const rule = book.write({ ...entry, by: nodeId });
+    if (rule === undefined) throw new KafkaError('KAFKA_STORAGE_ERROR', 'the fault could not be stored');
+    return rule;
+  };
+  const remove = (removed: readonly Rule[]) => {
+    if (removed.length > 0) book.write({ remove: removed.map(({ id }) => id) });
+    return removed.map(({ state }) => state);
+  };
+  return {
+    addFault(rule) {
+      checkNode(context, rule.node);
+      checkReach(context, faults, rule);
+      if (rules().length < MAX_RULES) return add({ add: rule }).state;
+      throw new KafkaError('INVALID_REQUEST', `there are ${MAX_RULES} faults already; remove some`);
+    },
+    failRequests({ api, errorName: error, times }) {
+      const apis = ALL_HANDLERS.flatMap(({ name, listeners }) => (listeners.includes('broker') ? name : []));
+      checkKnownName('API', api, apis);
+      checkKnownName('error', error, Object.keys(ErrorCode));
+      if (!(times >= 1)) throw new KafkaError('INVALID_REQUEST', `times must be 1 or more, received ${times}`);
+      remove([...book.rules.values()].filter(({ isOfFail, fields }) => isOfFail && fields.api === api));
+      const limit = times < Number.MAX_SAFE_INTEGER && { times: Math.ceil(times) };
+      add({ add: { api, error, ...limit }, isOfFail: true });
+    },
+    removeFaults: ({ id }) => remove(id === undefined ? rules() : [ruleOf(id)]),
+    faults: () => rules().map(({ state }) => state),
+    async awaitFault({ id, hits, waitMs }) {
+      const deadlineMs = clock.monotonicMs() + waitMs;
+      while (ruleOf(id).hits < hits && clock.monotonicMs() < deadlineMs) await sleep(clock, CHECK_MS);
+      return ruleOf(id).state;
+    },
+    requests(filter) {
+      checkNode(context, filter.node);
+      rules();
+      if (faults.log === undefined) {
+        const remedy = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
+        throw new KafkaError('POLICY_VIOLATION', `this broker keeps its data, and records no requests; ${remedy}`);
+      }
+      const receivers = [...(faults.isShared ? book.receivers : image.brokers.keys())];
+      return { node: nodeId, ...faults.log.find(filter), wasRestarted: faults.wasRestarted, receivers };
+    },
+  };
+}

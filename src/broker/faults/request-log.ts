@@ -1,0 +1,104 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { isAbout } from '../../protocol/request-parts.ts';
+import { type ClientRequest, fits } from './client-request.ts';
+import type { RecordedRequest, RequestFilter, RequestReport } from './types.ts';
+
+/** The memory for all requests: about 50,000 with one partition each. */
+const MAX_BYTES = 16 * 1024 * 1024;
+/** Estimates for V8's objects, without their texts. */
+const REQUEST_BYTES = 220;
+const PART_BYTES = 80;
+
+interface Entry {
+  readonly number: number;
+  readonly timestamp: number;
+  readonly request: ClientRequest;
+  readonly faults: readonly number[];
+}
+
+/** The requests of one API, oldest first. */
+class ApiLog {
+  readonly entries: Entry[] = [];
+  sizeBytes = 0;
+  isCut = false;
+}
+
+function sizeOf({ clientId, parts }: ClientRequest): number {
+  let sizeBytes = REQUEST_BYTES + clientId.length;
+  for (const { group, topic } of parts) sizeBytes += PART_BYTES + (group?.length ?? 0) + (topic?.length ?? 0);
+  return sizeBytes;
+}
+
+/**
+ * The requests that clients have sent to one broker. When it is full, the API that takes the most room loses its oldest ones. So
+ * idle fetches and heartbeats do not push the commits out.
+ */
+export class RequestLog {
+  readonly #nodeId: number;
+  readonly #byApi = new Map<string, ApiLog>();
+  #sizeBytes = 0;
+  #count = 0;
+
+  constructor(nodeId: number) {
+    this.#nodeId = nodeId;
+  }
+
+  add(request: ClientRequest, timestamp: number, faults: readonly number[]): void {
+    const log = getOrInsert(this.#byApi, request.api, () => new ApiLog());
+    const sizeBytes = sizeOf(request);
+    log.entries.push({ number: this.#count++, timestamp, request, faults });
+    log.sizeBytes += sizeBytes;
+    this.#sizeBytes += sizeBytes;
+    while (this.#sizeBytes > MAX_BYTES) this.#cutLargest();
+  }
+
+  #cutLargest(): void {
+    const log = [...this.#byApi.values()].reduce((a, b) => (b.sizeBytes > a.sizeBytes ? b : a));
+    const dropped = log.entries.splice(0, Math.ceil(log.entries.length / 4));
+    const sizeBytes = dropped.reduce((sum, { request }) => sum + sizeOf(request), 0);
+    log.sizeBytes -= sizeBytes;
+    log.isCut = true;
+    this.#sizeBytes -= sizeBytes;
+  }
+
+  clear(): void {
+    this.#byApi.clear();
+    this.#sizeBytes = 0;
+  }
+
+  find(filter: RequestFilter): Pick<RequestReport, 'requests' | 'cutApis'> {
+    const logs = [...this.#byApi].filter(([api]) => mayHave(api, filter));
+    const entries = logs
+      .flatMap(([, log]) => log.entries.filter(({ request }) => fits(filter, request, this.#nodeId)))
+      .sort((a, b) => a.number - b.number);
+    return {
+      requests: entries.slice(-(filter.last ?? entries.length)).map((entry) => this.#recorded(entry)),
+      cutApis: logs.flatMap(([api, { isCut }]) => (isCut ? api : [])),
+    };
+  }
+
+  #recorded({ timestamp, request: { parts, ...sender }, faults }: Entry): RecordedRequest {
+    const groups = [...new Set(parts.flatMap(({ group }) => group ?? []))];
+    return {
+      timestamp,
+      node: this.#nodeId,
+      ...sender,
+      group: groups[0] ?? null,
+      groups,
+      topics: [...new Set(parts.flatMap(({ topic }) => topic ?? []))],
+      partitions: parts.flatMap(({ topic, partition, committedOffset }) =>
+        topic === undefined || partition === undefined
+          ? []
+          : { topic, partition, ...(committedOffset !== undefined && { committedOffset }) },
+      ),
+      faults: [...faults],
+    };
+  }
+}
+
+/** False when no request of an API can fit a filter. */
+function mayHave(api: string, { api: chosen = api, topic, group }: RequestFilter): boolean {
+  return (
+    chosen === api && (topic === undefined || isAbout(api, 'topics')) && (group === undefined || isAbout(api, 'groups'))
+  );
+}

@@ -1,0 +1,89 @@
+import type { Journal } from './journal.ts';
+import { Rule } from './rule.ts';
+import type { FaultRule } from './types.ts';
+
+/** A change of the rules or their counts. The launcher of a cluster writes `add`, too. */
+export type Entry =
+  | { readonly add: FaultRule; readonly isOfFail?: boolean; readonly by?: number }
+  | { readonly remove: readonly number[]; readonly by?: number }
+  /** A request fits the rule with this id. */
+  | { readonly choose: number; readonly by: number }
+  /** A broker has recorded its first request. */
+  | { readonly receive: true; readonly by: number }
+  | { readonly clear: true; readonly by?: number };
+
+export interface RuleEvents {
+  added(rule: Rule): void;
+  removed(rule: Rule): void;
+  cleared(): void;
+}
+
+/**
+ * The rules and their counts. Only entries of the journal change them, so the brokers of a cluster that share one journal agree
+ * on every id and every hit.
+ */
+export class RuleBook {
+  /** By id, oldest first. */
+  readonly rules = new Map<number, Rule>();
+  /** The brokers that have recorded requests since the last clearing. */
+  readonly receivers = new Set<number>();
+  /** Undefined while the entries from before this process are read. */
+  readonly #events: RuleEvents | undefined;
+  readonly #journal: Journal<Entry>;
+  readonly #nodeId: number;
+  #lastId = 0;
+  /** The rule that the last entry of this broker has added or hit. */
+  #outcome: Rule | undefined;
+
+  constructor(journal: Journal<Entry>, nodeId: number, events: RuleEvents) {
+    this.#journal = journal;
+    this.#nodeId = nodeId;
+    this.catchUp();
+    this.#events = events;
+  }
+
+  /** Applies the entries that other brokers have written. */
+  catchUp(): void {
+    this.#journal.readNew((entry) => {
+      const outcome = this.#apply(entry);
+      if (entry.by === this.#nodeId) this.#outcome = outcome;
+    });
+  }
+
+  /** Writes an entry and applies it. Returns the rule that it has added or hit. Throws the system's error for a failed write. */
+  write(entry: Entry): Rule | undefined {
+    this.#outcome = undefined;
+    this.#journal.append(entry);
+    this.catchUp();
+    return this.#outcome;
+  }
+
+  #apply(entry: Entry): Rule | undefined {
+    if ('choose' in entry) {
+      const rule = this.rules.get(entry.choose);
+      return rule?.choose() === true ? rule : undefined;
+    }
+    if ('add' in entry) {
+      const rule = new Rule(++this.#lastId, entry.add, entry.isOfFail === true);
+      this.rules.set(rule.id, rule);
+      this.#events?.added(rule);
+      return rule;
+    }
+    if ('receive' in entry) this.receivers.add(entry.by);
+    else if ('remove' in entry) this.#remove(entry.remove);
+    else if ('clear' in entry) {
+      this.#remove([...this.rules.keys()]);
+      this.receivers.clear();
+      this.#events?.cleared();
+    }
+    return undefined;
+  }
+
+  #remove(ids: readonly number[]): void {
+    for (const rule of ids.flatMap((id) => this.rules.get(id) ?? [])) {
+      this.rules.delete(rule.id);
+      rule.isRemoved = true;
+      this.#events?.removed(rule);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+/** Rules for faults, and recorded requests, as JSON. This file has only types. */
+
+/** Chooses requests. A request must fit all members that are given. */
+export interface RequestChoice {
+  /** Kafka's name of the API, such as `Produce`. */
+  readonly api?: string | undefined;
+  readonly topic?: string | undefined;
+  /** A partition of `topic`. */
+  readonly partition?: number | undefined;
+  readonly group?: string | undefined;
+  readonly clientId?: string | undefined;
+  /** The name of the user who has logged in. */
+  readonly user?: string | undefined;
+  /** The id of the broker that gets the request. */
+  readonly node?: number | undefined;
+}
+
+/** Chooses requests, and does one of `error`, `delayMs`, `disconnect` and `silence` to them. Without any of these it only counts. */
+export interface FaultRule extends RequestChoice {
+  /** The number of chosen requests that pass before the first hit. */
+  readonly skip?: number | undefined;
+  /** The most hits. The default is no limit. */
+  readonly times?: number | undefined;
+  /** The probability of a hit: above 0, and at most 1. */
+  readonly chance?: number | undefined;
+  /** Makes `chance` repeatable. The default is a random seed. */
+  readonly seed?: number | undefined;
+  /** Kafka's name of the error to answer with, such as `NOT_ENOUGH_REPLICAS`. */
+  readonly error?: string | undefined;
+  readonly delayMs?: number | undefined;
+  /** True to close the connection instead of an answer. */
+  readonly disconnect?: boolean | undefined;
+  /** True to give no answer, and keep the connection open. */
+  readonly silence?: boolean | undefined;
+  /** `before` (the default) keeps the request from having its effect. `after` lets it have its effect, and spoils the answer. */
+  readonly when?: 'before' | 'after' | undefined;
+}
+
+/** A rule that was added. */
+export interface FaultState extends FaultRule {
+  readonly id: number;
+  /** The number of requests that the rule has hit, on all brokers together. */
+  readonly hits: number;
+  /** False when the rule has used up its `times`. */
+  readonly isActive: boolean;
+  /** The rule in words. */
+  readonly description: string;
+}
+
+/** Chooses recorded requests. */
+export interface RequestFilter extends RequestChoice {
+  /** Returns only this many of the newest, and accepts that some requests are forgotten. */
+  readonly last?: number | undefined;
+}
+
+/** A request that a client has sent. */
+export interface RecordedRequest {
+  /** The time of its arrival, in milliseconds since 1970. */
+  readonly timestamp: number;
+  readonly node: number;
+  readonly api: string;
+  readonly version: number;
+  readonly clientId: string;
+  /** `ANONYMOUS` without a login. */
+  readonly user: string;
+  /** The first of `groups`, or null. */
+  readonly group: string | null;
+  readonly groups: string[];
+  readonly topics: string[];
+  /** Only a commit has a `committedOffset`. */
+  readonly partitions: { topic: string; partition: number; committedOffset?: number | undefined }[];
+  /** The ids of the rules that have hit it. */
+  readonly faults: number[];
+}
+
+/** The recorded requests of one broker. */
+export interface RequestReport {
+  readonly node: number;
+  readonly requests: RecordedRequest[];
+  /** The APIs of the filter whose oldest requests the broker has forgotten, for lack of room. */
+  readonly cutApis: string[];
+  /** True when the broker has lost requests with its last process. */
+  readonly wasRestarted: boolean;
+  /** All brokers that may have got requests. */
+  readonly receivers: number[];
+}
+
+/** The orders about faults; a part of `BrokerSteering`. Those with an id throw KafkaError RESOURCE_NOT_FOUND. */
+export interface FaultOrders {
+  /** Takes a rule whose fields are checked. */
+  addFault(rule: FaultRule): FaultState;
+  /** Adds the rule of the library's `fail`, in place of the last one for this API. */
+  failRequests(input: { readonly api: string; readonly errorName: string; readonly times: number }): void;
+  /** Removes one rule, or all. Returns their last states. */
+  removeFaults(input: { readonly id?: number | undefined }): FaultState[];
+  /** The rules, oldest first. The broker first reads the changes that other brokers have made. */
+  faults(): FaultState[];
+  /** The state of a rule, as soon as it has `hits` or the time has passed. */
+  awaitFault(input: { readonly id: number; readonly hits: number; readonly waitMs: number }): Promise<FaultState>;
+  /** Throws KafkaError POLICY_VIOLATION when the broker records no requests. */
+  requests(filter: RequestFilter): RequestReport;
+}

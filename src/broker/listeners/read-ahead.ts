@@ -1,0 +1,39 @@
+import type { Clock } from '../../base/clock.ts';
+
+const MAX_BYTES = 8 * 1024 * 1024;
+const MAX_REQUESTS = 1000;
+
+/**
+ * The requests that wait on a connection while a fault holds an earlier one. The connection goes on reading then, so that it
+ * sees its end and knows when each request has come.
+ */
+export class ReadAhead {
+  readonly #clock: Clock;
+  readonly #waiting: { readonly arrivedMs: number; readonly sizeBytes: number }[] = [];
+  #sizeBytes = 0;
+  /** The time for which the current request has waited for earlier ones. */
+  waitedMs = 0;
+
+  constructor(clock: Clock, waiting: readonly Buffer[]) {
+    this.#clock = clock;
+    for (const frame of waiting) this.add(frame, true);
+  }
+
+  get hasRoom(): boolean {
+    return this.#sizeBytes < MAX_BYTES && this.#waiting.length < MAX_REQUESTS;
+  }
+
+  /** Notes a request that has come. Returns false when it need not wait, which ends the reading ahead. */
+  add({ length: sizeBytes }: Buffer, isHandling: boolean): boolean {
+    this.#sizeBytes += sizeBytes;
+    return this.#waiting.push({ arrivedMs: this.#clock.monotonicMs(), sizeBytes }) > 1 || isHandling;
+  }
+
+  /** Makes the oldest waiting request the current one. */
+  shift(): void {
+    const next = this.#waiting.shift();
+    if (next === undefined) return;
+    this.#sizeBytes -= next.sizeBytes;
+    this.waitedMs = this.#clock.monotonicMs() - next.arrivedMs;
+  }
+}

@@ -1,0 +1,26 @@
+import { appendFileSync } from 'node:fs';
+import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
+import { ClusterError, type ClusterLayout, type NodeSpec } from '../layout.ts';
+
+/** A checked rule of `--fault`. */
+export interface FirstRule {
+  readonly node?: number | undefined;
+}
+
+/**
+ * Puts rules into the file that the brokers share (`broker/faults/rule-book.ts`). Rules do not outlive a stop of the whole
+ * cluster. Throws ClusterError for a rule that names a node that is no broker.
+ */
+export function writeFirstRules(
+  { fileSystem, faultRulesPath }: ClusterLayout,
+  nodes: readonly NodeSpec[],
+  rules: readonly FirstRule[],
+  isRunning: boolean,
+): void {
+  const brokers = nodes.flatMap(({ id, roles }) => (roles.includes('broker') ? id : []));
+  const wrong = rules.find(({ node }) => node !== undefined && !brokers.includes(node));
+  if (wrong !== undefined)
+    throw new ClusterError(`--fault: there is no broker ${wrong.node}; the brokers are ${brokers.join(', ')}`);
+  if (!isRunning) fileSystem.remove(faultRulesPath);
+  for (const add of rules) appendFileSync(faultRulesPath, `\n${JSON.stringify({ add })}\n`, { mode: OWNER_ONLY });
+}

@@ -1,0 +1,99 @@
+import * as v from 'valibot';
+import type { FaultState } from '../../broker/steering.ts';
+import { defineCall } from '../call.ts';
+import { flag, listOf, name, timeoutMs, wholeNumber } from '../fields.ts';
+import { addFault, listFaults, removeFaults, waitForHits } from './faults.ts';
+import { recordedRequests } from './requests.ts';
+import { CHOICE_FIELDS, checkChoice, completeRule, RULE_FIELDS } from './rule.ts';
+
+const id = wholeNumber('The id of the fault.', 1);
+const fault: v.GenericSchema<unknown, FaultState> = v.object({
+  id,
+  ...RULE_FIELDS,
+  hits: wholeNumber('The number of requests that it has hit, on all brokers.', 0, Number.MAX_SAFE_INTEGER),
+  isActive: flag('False when it has used up its times.'),
+  description: name('The rule in words.'),
+});
+const faults = v.object({ faults: v.array(fault) });
+
+const request = v.object({
+  timestamp: v.pipe(v.number(), v.description('The time of its arrival, in milliseconds since 1970.')),
+  node: v.number(),
+  api: v.string(),
+  version: v.number(),
+  clientId: v.string(),
+  user: v.string(),
+  group: v.pipe(v.nullable(v.string()), v.description('The first of groups.')),
+  groups: v.array(v.string()),
+  topics: v.array(v.string()),
+  partitions: v.array(v.object({ topic: v.string(), partition: v.number(), committedOffset: v.optional(v.number()) })),
+  faults: listOf('The faults that have hit it.', id),
+});
+
+export const FAULT_CALLS = {
+  fault: defineCall({
+    summary: 'Adds a rule that chooses requests of clients, and fails, delays, disconnects, silences or counts them.',
+    method: 'POST',
+    path: '/faults',
+    disturbs: true,
+    fields: RULE_FIELDS,
+    output: fault,
+    run: async (session, rule) => addFault(session, completeRule(rule)),
+  }),
+
+  faults: defineCall({
+    summary: 'Returns the faults with their hits, oldest first.',
+    method: 'GET',
+    path: '/faults',
+    disturbs: false,
+    fields: {},
+    output: faults,
+    run: async (session) => ({ faults: await listFaults(session) }),
+  }),
+
+  waitForHits: defineCall({
+    summary: 'Returns a fault. With hits, it waits until the fault has hit that many requests.',
+    method: 'GET',
+    path: '/faults/:id',
+    disturbs: false,
+    fields: { id, hits: v.optional(wholeNumber('The least number of hits.'), 0), timeoutMs },
+    output: fault,
+    run: (session, input) => waitForHits(session, input.id, input.hits, input.timeoutMs),
+  }),
+
+  removeFault: defineCall({
+    summary: 'Removes a fault, and releases the requests that it holds. Returns it with its last hits.',
+    method: 'DELETE',
+    path: '/faults/:id',
+    disturbs: true,
+    fields: { id },
+    output: fault,
+    run: async (session, input) => (await removeFaults(session, input.id))[0] as FaultState,
+  }),
+
+  removeFaults: defineCall({
+    summary: 'Removes all faults, and returns them.',
+    method: 'DELETE',
+    path: '/faults',
+    disturbs: true,
+    fields: {},
+    output: faults,
+    run: async (session) => ({ faults: await removeFaults(session) }),
+  }),
+
+  requests: defineCall({
+    summary: 'Returns the requests that clients have sent since the last clear, oldest first.',
+    method: 'GET',
+    path: '/requests',
+    disturbs: false,
+    fields: {
+      ...CHOICE_FIELDS,
+      last: v.optional(wholeNumber('Returns only this many of the newest, and accepts that some are forgotten.', 1)),
+    },
+    output: v.object({ requests: v.array(request) }),
+    async run(session, filter) {
+      checkChoice(filter);
+      return { requests: await recordedRequests(session, filter) };
+    },
+  }),
+};

@@ -1,0 +1,86 @@
+/** Adds, lists and removes the rules of a broker or a cluster. Any broker of a local cluster knows them all. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { counted } from '../../base/text/counts.ts';
+import type { FaultRule, FaultState } from '../../broker/steering.ts';
+import type { Session } from '../session.ts';
+import type { SteeredBroker, Steering } from '../target.ts';
+import { waitUntil } from '../waiting.ts';
+
+export type { FaultRule, FaultState, RecordedRequest, RequestFilter } from '../../broker/steering.ts';
+
+/** A broker answers a wait after this time at the latest, so that another one takes over soon when it dies. */
+const MAX_ORDER_MS = 250;
+/** A broker that does not confirm a change in this time is frozen. It finds the change by itself when it goes on. */
+const CONFIRM_MS = 2000;
+
+/** Throws KafkaError when no broker of ottla runs. */
+export function steeredBrokers(session: Session): readonly [SteeredBroker, ...SteeredBroker[]] {
+  session.checkOpen();
+  const [first, ...others] = session.target.brokers();
+  if (first !== undefined) return [first, ...others];
+  if (session.target.examine === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', 'no broker is running');
+  throw new KafkaError('INVALID_REQUEST', 'faults and recorded requests need a broker of ottla, not another Kafka');
+}
+
+/** Asks the first broker that answers. */
+async function askAny<T>(session: Session, ask: (steering: Steering) => Promise<T>): Promise<T> {
+  const [first, ...others] = steeredBrokers(session);
+  let answer = ask(first.steering);
+  for (const { steering } of session.target.nodes === undefined ? [] : others) {
+    answer = answer.catch((error: KafkaError) =>
+      error.errorName === 'BROKER_NOT_AVAILABLE' ? ask(steering) : Promise.reject(error),
+    );
+  }
+  return answer;
+}
+
+/** Lets one broker make a change, and the others read it. */
+async function change<T>(session: Session, order: (steering: Steering) => Promise<T>): Promise<T> {
+  const [first, ...others] = steeredBrokers(session);
+  const result = await order(first.steering);
+  await new Promise<unknown>((resolve) => {
+    const timer = session.clock.schedule(CONFIRM_MS, () => resolve(undefined));
+    void Promise.allSettled(others.map(({ steering }) => steering.faults()))
+      .then(resolve)
+      .finally(() => timer.cancel());
+  });
+  return result;
+}
+
+export function addFault(session: Session, rule: FaultRule): Promise<FaultState> {
+  return change(session, (steering) => steering.addFault(rule));
+}
+
+/** Removes one rule, or all. */
+export function removeFaults(session: Session, id?: number): Promise<FaultState[]> {
+  return change(session, (steering) => steering.removeFaults({ id }));
+}
+
+export function listFaults(session: Session): Promise<FaultState[]> {
+  return askAny(session, (steering) => steering.faults());
+}
+
+/** Throws KafkaError REQUEST_TIMED_OUT, and RESOURCE_NOT_FOUND when the rule is gone. */
+export async function waitForHits(session: Session, id: number, hits: number, timeoutMs: number): Promise<FaultState> {
+  const look = (waitMs: number) => askAny(session, (steering) => steering.awaitFault({ id, hits, waitMs }));
+  let state = await look(0);
+  if (state.hits >= hits) return state;
+  const { times = hits, topic, group } = state;
+  if (times < hits)
+    throw new KafkaError('INVALID_REQUEST', `fault ${id} ends after ${counted(times, 'hit')}, so it never has ${hits}`);
+  const deadlineMs = session.clock.monotonicMs() + timeoutMs;
+  let giveUp = (): void => {};
+  const client = { close: () => giveUp() };
+  const attempt = async (): Promise<FaultState | undefined> => {
+    const waitMs = Math.max(1, Math.min(MAX_ORDER_MS, deadlineMs - session.clock.monotonicMs()));
+    state = await new Promise<FaultState>((resolve, reject) => {
+      giveUp = () => reject(new KafkaError('BROKER_NOT_AVAILABLE', 'the broker does not answer'));
+      look(waitMs).then(resolve, reject);
+    });
+    return state.hits >= hits ? state : undefined;
+  };
+  const missing = (): string =>
+    `fault ${id} has ${counted(state.hits, 'hit')} after ${timeoutMs} ms, expected ${hits}; it ${state.description}`;
+  const about = { ...(topic !== undefined && { topic }), ...(group !== undefined && { group }) };
+  return session.using(client, () => waitUntil(session, { client, timeoutMs, about, attempt, missing }));
+}

@@ -1,0 +1,29 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { RecordedRequest, RequestFilter, RequestReport } from '../../broker/steering.ts';
+import type { Session } from '../session.ts';
+import { steeredBrokers } from './faults.ts';
+
+const REMEDY = 'Give last for the newest ones, or count with a fault that has no action';
+
+/** The recorded requests of all brokers, oldest first. Throws KafkaError INVALID_REQUEST rather than return too few. */
+export async function recordedRequests(session: Session, filter: RequestFilter): Promise<RecordedRequest[]> {
+  const all = await Promise.all(steeredBrokers(session).map(({ steering }) => steering.requests(filter)));
+  const gap = filter.last === undefined ? gapIn(all, filter) : undefined;
+  if (gap !== undefined) throw new KafkaError('INVALID_REQUEST', `the list would be incomplete: ${gap}. ${REMEDY}`);
+  const requests = all.flatMap((report) => report.requests).sort((a, b) => a.timestamp - b.timestamp);
+  return requests.slice(-(filter.last ?? requests.length));
+}
+
+/** Says which requests that may fit the filter are missing; undefined when none are. */
+function gapIn(all: readonly RequestReport[], filter: RequestFilter): string | undefined {
+  const isAsked = (node: number): boolean => node === (filter.node ?? node);
+  for (const { node, cutApis, wasRestarted, receivers } of all) {
+    const absent = receivers.find((id) => isAsked(id) && all.every((report) => report.node !== id));
+    if (absent !== undefined) return `broker ${absent} cannot be asked, and only it knows its requests`;
+    if (!isAsked(node)) continue;
+    if (wasRestarted) return `broker ${node} was restarted since the last clear, and has lost its requests`;
+    if (cutApis.length > 0)
+      return `broker ${node} had no room for all ${cutApis.join(' and ')} requests since the last clear; other APIs are complete`;
+  }
+  return undefined;
+}

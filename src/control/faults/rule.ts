@@ -1,0 +1,93 @@
+/** The fields of rules and filters, and the combinations that make no sense. */
+import * as v from 'valibot';
+import { messageOf } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { isOwnClientId } from '../../base/own-clients.ts';
+import { systemRandom } from '../../base/random.ts';
+import type { FaultRule, RequestChoice } from '../../broker/steering.ts';
+import { ApiKey } from '../../protocol/api-keys.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { checkKnownName } from '../../protocol/known-names.ts';
+import { isAbout, NODE_APIS } from '../../protocol/request-parts.ts';
+import { checkFields } from '../call.ts';
+import { flag, name, oneOf, wholeNumber } from '../fields.ts';
+import { shown } from '../options.ts';
+
+const MAX_SEED = 0xffffffff;
+const CHANCE = 'a number above 0 and at most 1';
+/** Clients send these before they have a user. */
+const BEFORE_LOGIN: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'];
+
+export const CHOICE_FIELDS = {
+  api: v.optional(name("Kafka's name of the API, such as Produce.")),
+  topic: v.optional(name('A topic that the request is about.')),
+  partition: v.optional(wholeNumber('A partition of that topic.')),
+  group: v.optional(name('A group that the request is about.')),
+  clientId: v.optional(name('The client id in the request.')),
+  user: v.optional(name('The user who has logged in.')),
+  node: v.optional(wholeNumber('The id of the broker that gets the request.')),
+};
+
+export const RULE_FIELDS = {
+  ...CHOICE_FIELDS,
+  skip: v.optional(wholeNumber('The number of chosen requests that pass before the first hit.')),
+  times: v.optional(wholeNumber('The most hits. The default is no limit.', 1, Number.MAX_SAFE_INTEGER)),
+  chance: v.optional(
+    v.pipe(v.number(CHANCE), v.gtValue(0, CHANCE), v.maxValue(1, CHANCE), v.description('The probability of a hit.')),
+  ),
+  seed: v.optional(wholeNumber('Makes chance repeatable. The default is a random one.', 0, MAX_SEED)),
+  error: v.optional(name("Answers with this error, by Kafka's name.")),
+  delayMs: v.optional(wholeNumber('Delays the request, or its answer.')),
+  disconnect: v.optional(flag('Closes the connection instead of an answer.')),
+  silence: v.optional(flag('Gives no answer, and keeps the connection open.')),
+  when: v.optional(oneOf('With after, the request has its effect, and only its answer is hit.', ['before', 'after'])),
+};
+
+function refuse(problem: string): never {
+  throw new KafkaError('INVALID_REQUEST', problem);
+}
+
+/** Throws KafkaError INVALID_REQUEST for a choice that no request of a client can fit. */
+export function checkChoice({ api, topic, partition, group, clientId, user }: RequestChoice): void {
+  if (partition !== undefined && topic === undefined) refuse('partition needs a topic');
+  if (clientId !== undefined && isOwnClientId(clientId))
+    refuse(`the client id ${shown(clientId)} is one of ottla's own, whose requests are neither hit nor recorded`);
+  if (api === undefined) return;
+  if (NODE_APIS.has(api)) refuse(`${api} is a request of nodes, which are neither hit nor recorded`);
+  checkKnownName('API', api, Object.keys(ApiKey));
+  for (const [kind, value] of Object.entries({ topic, partition, group })) {
+    if (value !== undefined && !isAbout(api, `${kind as 'topic' | 'partition' | 'group'}s`))
+      refuse(`a ${api} request is not about a ${kind}, so none would fit; choose it by clientId or user instead`);
+  }
+  if (user !== undefined && BEFORE_LOGIN.includes(api))
+    refuse(`a client sends ${api} before it has a user; choose it by clientId instead`);
+}
+
+/** The rule as brokers keep it. Throws KafkaError INVALID_REQUEST for fields that do not go together. */
+export function completeRule(rule: FaultRule): FaultRule {
+  checkChoice(rule);
+  const { error, delayMs, disconnect, silence, chance, seed, when } = rule;
+  const isGiven = ([, value]: [string, unknown]): boolean => value !== undefined && value !== false;
+  const actions = Object.entries({ error, delayMs, disconnect, silence })
+    .filter(isGiven)
+    .map(([action]) => action);
+  if (actions.length > 1) refuse(`a fault does one thing, received ${actions.join(' and ')}; add a fault for each`);
+  if (actions.length === 0 && when === 'after') refuse('when needs one of error, delayMs, disconnect and silence');
+  if (error !== undefined) checkKnownName('error', error, Object.keys(ErrorCode));
+  if (error === 'NONE') refuse('NONE is no error; a fault without an action only counts');
+  if (seed !== undefined && chance === undefined) refuse('seed needs a chance');
+  const random = chance !== undefined && { seed: seed ?? systemRandom.int(MAX_SEED) };
+  return Object.fromEntries(Object.entries({ ...rule, ...random }).filter(isGiven));
+}
+
+/** Reads the values of `--fault`. Throws KafkaError INVALID_REQUEST. */
+export function parseRules(texts: readonly string[]): FaultRule[] {
+  return texts.map((text) => {
+    try {
+      return completeRule(checkFields('a fault', RULE_FIELDS, JSON.parse(text)));
+    } catch (error) {
+      const example = 'it must be JSON, such as {"api":"Produce","delayMs":2000}';
+      return refuse(`--fault ${shown(text)}: ${error instanceof SyntaxError ? example : messageOf(error)}`);
+    }
+  });
+}

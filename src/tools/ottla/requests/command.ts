@@ -1,0 +1,46 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import type { RecordedRequest } from '../../../control/faults/faults.ts';
+import { withChoiceOptions } from '../../shared/control/choice-options.ts';
+import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
+import { printJson } from '../../shared/json-output.ts';
+import { type Example, ottlaProgram, runAction, wholeNumber } from '../../shared/options/ottla-command.ts';
+import type { Tool, ToolIo } from '../../shared/tool.ts';
+
+const COMMAND = 'ottla requests';
+const EXAMPLES: readonly Example[] = [
+  { does: 'show the commits of a group', line: 'ottla requests --api OffsetCommit --group billing' },
+  { does: 'show what a client has done last', line: 'ottla requests --client-id billing --last 20' },
+];
+
+function lineOf(request: RecordedRequest): string {
+  const { timestamp, node, api, version, clientId, user, groups, topics, partitions, faults } = request;
+  const places = partitions.map(
+    ({ topic, partition, committedOffset }) =>
+      `${topic}-${partition}${committedOffset === undefined ? '' : `@${committedOffset}`}`,
+  );
+  const lists = { user: user === 'ANONYMOUS' ? [] : [user], group: groups, fault: faults };
+  return [
+    `${new Date(timestamp).toISOString()} node=${node} ${api} v${version} client=${clientId}`,
+    ...Object.entries(lists).flatMap(([name, values]) => (values.length === 0 ? [] : `${name}=${values.join()}`)),
+    ...(places.length > 0 ? places : topics),
+  ].join(' ');
+}
+
+async function run(argv: readonly string[], io: ToolIo): Promise<number> {
+  const description = 'Lists the requests that clients have sent since the last clear, a line each.';
+  const program = withChoiceOptions(ottlaProgram(COMMAND, description, EXAMPLES, io));
+  program.option('--last <n>', 'only this many of the newest', wholeNumber(1, 0x7fffffff));
+  withControlOptions(program).addHelpText(
+    'after',
+    '\nA broker that keeps its data records nothing, unless it was started with --allow-control.\n',
+  );
+  return runAction(program, argv, async (options: ControlOptions) => {
+    const { sendCall } = await import('../../shared/control/send-call.ts');
+    const result = await sendCall(COMMAND, 'requests', fieldsOf(options), options, io);
+    if (options.output === 'json') printJson(io, result);
+    else for (const request of result.requests) io.stdout.write(`${safeLine(lineOf(request))}\n`);
+    return 0;
+  });
+}
+
+export const tool: Tool = { name: 'requests', answersInJson: true, run };
