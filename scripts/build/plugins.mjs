@@ -69,11 +69,12 @@ export const LATE_PARTS = new Map([
   [join(root, 'src/node/http/service.ts'), 'http'],
   [join(root, 'src/node/http/site.ts'), 'site'],
   [join(root, 'src/registry/index.ts'), 'registry'],
+  [join(root, 'src/control/seeds/index.ts'), 'seeds'],
   [join(root, 'src/control/http/owner-server.ts'), 'owner-server'],
 ]);
 
 /** The API loads these parts as files of their own, so that a test runner's `require` sees them. */
-export const PARTS_WITH_FILES = ['http', 'registry'];
+export const PARTS_WITH_FILES = ['http', 'registry', 'seeds'];
 
 /**
  * A dynamic import() of a part in LATE_PARTS loads its bundle.

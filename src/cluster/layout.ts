@@ -9,6 +9,7 @@ import {
   removeDataDir,
   removeOwnFiles,
   SECURITY_FILES,
+  SEEDS_FILES,
 } from '../base/system/files/safe-removal.ts';
 import { defaultFolder, NO_HOME_TEXT } from '../base/system/files/user-folders.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
@@ -128,6 +129,7 @@ const NODE_FILES: OwnFiles = [
 const CLUSTER_FILES: OwnFiles = [
   [/^node-\d+$/, NODE_FILES],
   ...SECURITY_FILES,
+  ...SEEDS_FILES,
   [/^control-consent\.json(\.tmp)?$/],
   [/^fault-rules\.jsonl$/],
   [/^cluster\.json(\.tmp)?$/],

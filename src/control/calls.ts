@@ -5,6 +5,7 @@ import { FAULT_CALLS } from './faults/calls.ts';
 import { FORCE_CALLS } from './force/calls.ts';
 import { NODE_CALLS } from './nodes.ts';
 import { RECORD_CALLS } from './records/calls.ts';
+import { SEED_CALLS } from './seeds/calls.ts';
 import type { Session } from './session.ts';
 import { STATE_CALLS } from './state-calls.ts';
 import { TOPIC_CALLS } from './topics.ts';
@@ -12,6 +13,7 @@ import { TOPIC_CALLS } from './topics.ts';
 export const CALLS = {
   ...TOPIC_CALLS,
   ...RECORD_CALLS,
+  ...SEED_CALLS,
   ...STATE_CALLS,
   ...FAULT_CALLS,
   ...NODE_CALLS,

@@ -1,20 +1,26 @@
-import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
+import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../client/admin/configs.ts';
+import { AlterConfigOpType, ConfigResourceType, ConfigSource, describeConfigs } from '../client/admin/configs.ts';
 import { deleteGroups } from '../client/admin/groups/group-changes.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
-import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { deleteRecords } from '../client/admin/topics/offsets.ts';
-import { deleteTopics } from '../client/admin/topics/topic-changes.ts';
-import { fenceProducers } from '../client/admin/transactions.ts';
+import { describeTransactions, fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { succeeded } from '../client/results.ts';
 import { partitionName, type Results, type TopicPartition } from '../client/types.ts';
 import { transactionalIds } from '../inspect/transactions.ts';
-import { checkOptions } from './options.ts';
+import { checkOptions, shown } from './options.ts';
 import type { Session } from './session.ts';
+import type { Target } from './target.ts';
+import { alterEverywhere, deleteEverywhere } from './topic-changes.ts';
+import { ownGroups, ownTopics } from './use/ownership.ts';
+import { notWithRealKafka } from './use/refusal.ts';
 
 const UP_TO_THE_END = -1;
+const POLICY = 'cleanup.policy';
+/** A cluster needs up to 9 s to notice a killed broker, and then its partitions and groups move. */
+const PATIENTLY = { timeoutMs: 30_000 };
 /** Errors that mean that there is nothing left to remove. */
 const GONE = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND', 'NON_EMPTY_GROUP']);
 
@@ -25,48 +31,66 @@ export interface ClearOptions {
    * created again. The default is false.
    */
   readonly schemas?: boolean;
+  /** True to write the seeds again afterwards, and the first records of the option `topics`. The default is false. */
+  readonly reseed?: boolean;
 }
 
 /** Throws KafkaError INVALID_REQUEST for wrong arguments of `clear`. */
 export function checkClear(options: ClearOptions): void {
   if (typeof options !== 'object') {
-    const problem = `clear affects all topics and takes only { schemas }, received ${JSON.stringify(options)}`;
+    const problem = `clear affects all topics and takes only { schemas, reseed }, received ${JSON.stringify(options)}`;
     throw new KafkaError('INVALID_REQUEST', problem);
   }
-  checkOptions('clear', options, ['schemas']);
+  checkOptions('clear', options, ['schemas', 'reseed']);
+  if (typeof (options.reseed ?? false) !== 'boolean')
+    throw new KafkaError('INVALID_REQUEST', `reseed must be true or false, received ${shown(options.reseed)}`);
 }
 
 /**
  * Removes the faults, the records of all topics except Kafka's internal ones, and all groups without members. By default the
- * schemas stay, because serializers remember their ids.
+ * schemas stay, because serializers remember their ids. With OTTLA_USE it touches only what the run owns.
  */
-export async function clear(session: Session, { schemas = false }: ClearOptions): Promise<void> {
+export async function clear(session: Session, options: ClearOptions): Promise<void> {
   session.checkOpen();
+  const { use } = session.target;
+  if (use !== undefined && options.schemas) throw notWithRealKafka(use, 'clearing the schemas');
+  if (options.reseed) await (await import('./seeds/front.ts')).reseed(session, options);
+  else await session.withClient((client) => clearWith(session, client, options));
+}
+
+/** The work of {@link clear} without a reseed. */
+export async function clearWith({ target }: Session, client: KafkaClient, { schemas }: ClearOptions): Promise<void> {
   // A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any.
-  await Promise.allSettled(session.target.brokers().map(({ steering }) => steering.forget()));
-  await session.withClient(async (client) => {
-    await abortTransactions(client);
-    await Promise.all([clearTopics(client), clearGroups(client), schemas ? clearSchemas(client) : undefined]);
-  });
+  if (target.use === undefined) await Promise.allSettled(target.brokers().map(({ steering }) => steering.forget()));
+  // This asks every broker, so it also waits until the cluster has noticed a killed one.
+  await abortTransactions(client, target);
+  // A registry notices that its topic is a new one, and starts again without schemas.
+  const clearSchemas = deleteEverywhere(client, schemas ? [SCHEMAS_TOPIC] : []);
+  await Promise.all([clearTopics(client, target), clearGroups(client, target), clearSchemas]);
 }
 
-// A transaction that a test has left open would hide all records of the next test from read_committed consumers.
-async function abortTransactions(client: KafkaClient): Promise<void> {
-  const openIds = await transactionalIds(client, { states: ['Ongoing'] });
-  if (openIds.length > 0) throwFirst([...(await fenceProducers(client, openIds)).values()]);
+/** A transaction that a test has left open would hide all records of the next test from read_committed consumers. */
+export async function abortTransactions(client: KafkaClient, target: Target): Promise<void> {
+  const own = ownTopics(target);
+  if (own?.size === 0) return;
+  let ids = await transactionalIds(client, { states: ['Ongoing'], ...PATIENTLY });
+  if (own !== undefined && ids.length > 0) {
+    ids = [...succeeded(await describeTransactions(client, ids))].flatMap(([id, { topicPartitions }]) => {
+      const topics = topicPartitions.map(({ topic }) => topic).filter((topic) => !INTERNAL_TOPICS.has(topic));
+      return topics.length > 0 && topics.every((topic) => own.has(topic)) ? id : [];
+    });
+  }
+  if (ids.length > 0) throwFirst([...(await fenceProducers(client, ids)).values()]);
 }
 
-// A registry notices that the topic is a new one, and starts again without schemas.
-async function clearSchemas(client: KafkaClient): Promise<void> {
-  throwFirst([...(await deleteTopics(client, [SCHEMAS_TOPIC])).values()]);
-}
-
-async function clearTopics(client: KafkaClient): Promise<void> {
-  const names = (await listTopics(client)).map(({ name }) => name).filter((name) => name !== SCHEMAS_TOPIC);
-  const descriptions = await describeTopics(client, names);
-  const partitions = [...descriptions.values()].flatMap((topic) =>
-    topic instanceof KafkaError ? [] : topic.partitions.map(({ partition }) => ({ topic: topic.name, partition })),
-  );
+async function clearTopics(client: KafkaClient, target: Target): Promise<void> {
+  const own = ownTopics(target);
+  const names = (await listTopics(client)).map(({ name }) => name);
+  const partitions = names
+    .filter((name) => own?.has(name) ?? name !== SCHEMAS_TOPIC)
+    .flatMap((topic) =>
+      (client.metadata.topics.get(topic)?.partitions ?? []).map((_, partition) => ({ topic, partition })),
+    );
   const results = await deleteAll(client, partitions);
   const compacted = partitions.filter(({ topic, partition }) =>
     isPolicyViolation(results.get(partitionName(topic, partition))),
@@ -89,28 +113,38 @@ function isPolicyViolation(result: unknown): boolean {
 // Kafka does not delete records of topics that are only compacted, so `delete` is added to their policy for a moment.
 async function clearCompacted(client: KafkaClient, partitions: readonly TopicPartition[]): Promise<void> {
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
-  const alter = (op: number): Promise<(KafkaError | undefined)[]> =>
-    incrementalAlterConfigs(
+  const resources = topics.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
+  const described = await describeConfigs(client, resources, { names: [POLICY] });
+  throwFirst(described.map(({ error }) => error));
+  const restorations = described.map(({ resource, entries: [policy] }) => {
+    const isOwn = policy?.source === ConfigSource.DYNAMIC_TOPIC_CONFIG;
+    const op = isOwn
+      ? { op: AlterConfigOpType.SET, value: policy.value }
+      : { op: AlterConfigOpType.DELETE, value: null };
+    return { topic: resource.name, ops: [{ name: POLICY, ...op }] };
+  });
+  const ops = [{ name: POLICY, op: AlterConfigOpType.SET, value: 'compact,delete' }];
+  try {
+    await alterEverywhere(
       client,
-      topics.map((name) => ({
-        resource: { type: ConfigResourceType.TOPIC, name },
-        ops: [{ name: 'cleanup.policy', op, value: 'delete' }],
-      })),
+      topics.map((topic) => ({ topic, ops })),
     );
-  throwFirst(await alter(AlterConfigOpType.APPEND));
-  const results = await deleteAll(client, partitions);
-  throwFirst(await alter(AlterConfigOpType.SUBTRACT));
-  throwFirst([...results.values()]);
+    throwFirst([...(await deleteAll(client, partitions)).values()]);
+  } finally {
+    await alterEverywhere(client, restorations);
+  }
 }
 
-async function clearGroups(client: KafkaClient): Promise<void> {
-  const { groups } = await listGroups(client, { states: ['Empty'] });
-  if (groups.length === 0) return;
-  const results = await deleteGroups(
+/** Deletes the groups without members. */
+export async function clearGroups(client: KafkaClient, target: Target): Promise<void> {
+  const { groups, errors } = await listGroups(client, { states: ['Empty'], ...PATIENTLY });
+  throwFirst(errors);
+  const ids = await ownGroups(
     client,
+    target,
     groups.map(({ groupId }) => groupId),
   );
-  throwFirst([...results.values()]);
+  if (ids.length > 0) throwFirst([...(await deleteGroups(client, ids)).values()]);
 }
 
 function throwFirst(results: readonly unknown[]): void {

@@ -32,6 +32,7 @@ export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
     nodes,
     forClients: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
     clientProperties: properties,
+    folder: () => cluster.layout.directory,
     brokers() {
       const { key } = readConsent(cluster.layout) ?? {};
       return running().map(({ id, host, port = 0 }) => {

@@ -78,7 +78,10 @@ export const STATE_CALLS = {
     method: 'POST',
     path: '/clear',
     disturbs: true,
-    fields: { schemas: v.optional(flag('Also removes the schemas of the registry.'), false) },
+    fields: {
+      schemas: v.optional(flag('Also removes the schemas of the registry.'), false),
+      reseed: v.optional(flag('Writes the remembered seeds again afterwards.'), false),
+    },
     output: nothing,
     run: (session, options) => clear(session, options).then(() => ({})),
   }),

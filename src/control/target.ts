@@ -20,6 +20,17 @@ export interface SteeredBroker {
   findings(): Promise<readonly Finding[]>;
 }
 
+/** The Kafka of OTTLA_USE, in which a run of tests is a guest. */
+export interface RealKafka {
+  readonly address: string;
+  /** The value of the config that marks the topics of this run. */
+  readonly mark: string;
+  /** A temporary folder for the run's notes. */
+  readonly folder: string;
+  /** The SASL mechanism of its login, if it has one. */
+  readonly mechanism: string | undefined;
+}
+
 export interface Target {
   readonly kind: 'broker' | 'cluster';
   /** The address and the logins for the user's own clients. It names all brokers, also those that are down now. */
@@ -27,10 +38,14 @@ export interface Target {
   /** The settings of the calls' Kafka clients, with `bootstrap.servers`. They are read for each call, because brokers come and go. */
   clientProperties(): Iterable<readonly [string, string]>;
   readonly clientEnvironment?: Partial<ClientEnvironment>;
-  /** The brokers that can answer now. The one that serves the call comes first. */
+  /** The brokers that can answer now. The one that serves the call comes first. With OTTLA_USE it throws KafkaError. */
   brokers(): readonly SteeredBroker[];
   /** Replaces the doctors of the {@link brokers}, for a Kafka whose brokers cannot be asked one by one. */
   examine?(): Promise<readonly Finding[]>;
+  /** The folder in which the broker, or the whole cluster, remembers its seeds. */
+  readonly folder?: () => string;
+  /** Undefined for brokers that ottla has started. */
+  readonly use?: RealKafka | undefined;
   /** The processes of a local cluster; undefined for anything else. */
   readonly nodes?: NodeControl | undefined;
 }

@@ -8,6 +8,8 @@ import type { KafkaClient } from '../client/index.ts';
 import { allSucceeded } from '../client/results.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { flag, mapOf, name, wholeNumber } from './fields.ts';
+import type { Target } from './target.ts';
+import { claimTopics, noteOwnTopics, withRunMark } from './use/ownership.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** JSON cannot hold a larger whole number exactly. */
@@ -33,14 +35,15 @@ type Topic = InputOf<typeof TOPIC_FIELDS>;
  * Creates a topic, and waits until every broker knows it. Returns false when it exists as it is described. Throws KafkaError
  * TOPIC_ALREADY_EXISTS when it exists in another shape.
  */
-async function createTopic(client: KafkaClient, topic: Topic): Promise<boolean> {
+async function createTopic(client: KafkaClient, target: Target, topic: Topic): Promise<boolean> {
   const { partitions: numPartitions, replicationFactor } = topic;
   const configs = new Map(Object.entries(topic.configs ?? {}).map(([config, value]) => [config, String(value)]));
-  const result = (await createTopics(client, [{ name: topic.name, numPartitions, replicationFactor, configs }])).get(
-    topic.name,
-  );
+  await claimTopics(client, target, [topic.name]);
+  const marked = { name: topic.name, numPartitions, replicationFactor, configs: withRunMark(target, configs) };
+  const result = (await createTopics(client, [marked])).get(topic.name);
   const isRefused = result instanceof KafkaError;
   if (isRefused && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
+  if (!isRefused) noteOwnTopics(target, [topic.name]);
   await waitUntilTopicsKnown(client, [topic.name]);
   if (!isRefused) return true;
   const [difference] = await differences(client, topic, configs);
@@ -71,6 +74,7 @@ export const TOPIC_CALLS = {
     disturbs: false,
     fields: TOPIC_FIELDS,
     output: v.object({ created: flag('False when the topic existed.') }),
-    run: (session, topic) => session.withClient(async (client) => ({ created: await createTopic(client, topic) })),
+    run: (session, topic) =>
+      session.withClient(async (client) => ({ created: await createTopic(client, session.target, topic) })),
   }),
 };

@@ -9,6 +9,7 @@ import type { BrokerSteering } from '../broker/steering.ts';
 import { readConsent } from '../cluster/control-consent.ts';
 import { ClusterLayout } from '../cluster/layout.ts';
 import { quickGroupDefaults } from '../configs/quick-groups.ts';
+import type { Target } from '../control/target.ts';
 import type { Finding } from '../doctor/types.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { EphemeralData } from './ephemeral-data.ts';
@@ -30,7 +31,9 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   /** True when the timers and sockets of the node must not keep the process running. */
   readonly isInBackground?: boolean;
   /** Called when the folder and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
-  readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'cutOffFrom'>) => void;
+  readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'cutOffFrom' | 'clusterId'>) => void;
+  /** Writes the first data, when the node serves clients and before it is announced. A failure ends the start. */
+  readonly prepare?: ((target: Target) => Promise<void>) | undefined;
   /** Tells the user that the node is ready. A failure ends the start. */
   readonly announce?: (node: StartedNode) => Promise<void>;
 }
@@ -113,6 +116,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     await http?.openRegistryPorts();
     const findings = async () => (await http?.findings()) ?? [];
     const node = { broker, steering, findings, http: options.http && http, access: secured?.accessOf(server), close };
+    await options.prepare?.((await import('./own-target.ts')).ownTarget(server, clock));
     await options.announce?.(node);
     // The warning comes last, where the user looks.
     const warning = protectionWarning(broker, secured);

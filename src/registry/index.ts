@@ -9,6 +9,7 @@ import { Call, PlainText, type RegistryRequest, type Target } from './rest/call.
 import { findRoute, type ReadingRoute, type WritingRoute } from './rest/routes.ts';
 import { RecordDecoder } from './serde/record-decoder.ts';
 import { Steps } from './steps.ts';
+import { DraftTopic } from './store/draft-topic.ts';
 import { ParsedSchemas } from './store/parsed-schemas.ts';
 import { type Batch, safeBatch } from './store/safe-batch.ts';
 import { SchemasTopic } from './store/schemas-topic.ts';
@@ -33,6 +34,8 @@ export interface RegistryOptions {
   /** The id of the broker in this process. Without it the registry writes by itself, whoever leads the topic. */
   readonly nodeId: number | undefined;
   readonly logger: Logger;
+  /** True for a registry that only tries changes: it starts with the present schemas, and writes nothing. */
+  readonly isDraft?: boolean;
   /** Sends a request to the registry of another node. */
   passOn?(nodeId: number, request: RegistryRequest): Promise<RegistryResponse>;
 }
@@ -73,7 +76,7 @@ export class SchemaRegistry {
     this.#options = options;
     this.#clock = environment.clock;
     this.#steps = new Steps(environment.clock);
-    this.#topic = new SchemasTopic({ properties, environment });
+    this.#topic = new (options.isDraft ? DraftTopic : SchemasTopic)({ properties, environment });
     this.#schemas = new ParsedSchemas(() => this.#topic.state);
     this.decoder = new RecordDecoder(this.#topic, this.#schemas, () => this.#clock.monotonicMs());
   }

@@ -16,13 +16,14 @@ import { type NodeOptions, type StartedNode, startNode } from '../node/start-nod
 import { NO_SECURITY } from '../security/setup/choice.ts';
 import { clientProperties, OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
+import { type SeedOptions, seedOf, writeFirstState } from './first-state.ts';
 import { type FaultOptions, reviewOptions, warnProcess } from './options.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
-import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
+import { type TopicDefinition, topicDefinitions } from './topics.ts';
 
 /** Options of {@link startBroker}. All of them have a default. */
-export interface StartBrokerOptions extends SecurityOptions {
+export interface StartBrokerOptions extends SecurityOptions, SeedOptions {
   /** The port to listen on; the default 0 takes a free one. */
   readonly port?: number;
   /**
@@ -88,6 +89,7 @@ const OPTION_NAMES: readonly (keyof StartBrokerOptions)[] = [
   'clusterId',
   'config',
   'topics',
+  'seed',
   'users',
   'noUsers',
   'tls',
@@ -146,14 +148,15 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
 async function start(options: StartBrokerOptions): Promise<Broker> {
   const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
+  const seed = await seedOf(options);
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);
   const node = await startNode(nodeOptions(options, properties));
   try {
     const hold = new ProcessHold();
-    const broker = embeddedBroker(node, hold);
+    const { broker, session } = embeddedBroker(node, hold);
     await createRules(broker, options.acls);
-    await writeFirstRecords(broker, options.topics);
+    await writeFirstState(session, options.topics, seed);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
     return broker;
   } catch (error) {
@@ -238,7 +241,7 @@ class ProcessHold {
   }
 }
 
-function embeddedBroker(started: StartedNode, hold: ProcessHold): Broker {
+function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Broker; session: Session } {
   const { bootstrapServers, node, clusterId, port } = started.broker;
   const { access = OPEN_ACCESS } = started;
   const findings = () => keepingProcess(started.findings());
@@ -247,6 +250,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): Broker {
   const session = new Session({
     kind: 'broker',
     forClients: () => ({ bootstrapServers, access }),
+    folder: () => node.logDirs[0] ?? '',
     // A test must end without closing its broker.
     clientProperties() {
       hold.end();
@@ -287,7 +291,8 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): Broker {
     throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
   };
   // These are not enumerable, so that printing or copying a broker does not touch them.
-  return Object.defineProperties(broker, { url: { get: url }, [STEERED]: { value: steered } }) as Broker;
+  const hidden = { url: { get: url }, [STEERED]: { value: steered } };
+  return { broker: Object.defineProperties(broker, hidden) as Broker, session };
 }
 
 function brokerProperties(options: StartBrokerOptions): Map<string, string> {

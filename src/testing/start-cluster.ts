@@ -1,17 +1,19 @@
 import { resolve } from 'node:path';
+import { KafkaError } from '../base/kafka-error.ts';
 import { ClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, type LaunchOptions, launchCluster } from '../cluster/running-cluster.ts';
 import { clusterTarget } from '../control/cluster-target.ts';
 import { Session } from '../control/session.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 import { createRules } from './acl-rules.ts';
+import { type SeedOptions, seedOf, writeFirstState } from './first-state.ts';
 import { reviewOptions } from './options.ts';
 import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
-import { type TopicDefinition, topicDefinitions, writeFirstRecords } from './topics.ts';
+import { type TopicDefinition, topicDefinitions } from './topics.ts';
 
 /** Options of {@link startCluster}. All of them have a default. */
-export interface StartClusterOptions extends Omit<LaunchOptions, 'topics'>, SecurityOptions {
+export interface StartClusterOptions extends Omit<LaunchOptions, 'topics'>, SecurityOptions, SeedOptions {
   /** Topics, with their first records, to create before the cluster is ready; existing topics are not changed. */
   readonly topics?: readonly (TopicDefinition | string)[];
 }
@@ -28,6 +30,7 @@ const OPTION_NAMES: readonly (keyof StartClusterOptions)[] = [
   'replicationFactor',
   'config',
   'topics',
+  'seed',
   'port',
   'dataDir',
   'ephemeral',
@@ -53,6 +56,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
     if (typeof (options[name] ?? false) !== 'boolean')
       throw new ClusterError(`${name} must be true or false, received ${JSON.stringify(options[name])}`);
   }
+  const seed = await seedOf(options).catch(asClusterError);
   const launch = { ...options, topics: topicDefinitions(options.topics) };
   const { running, cluster } = await launchAlone(launch, choiceOf(options));
   const closeNodes = running.close.bind(running);
@@ -65,12 +69,16 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const whole = Object.assign(running, { ...helpers, close, [Symbol.asyncDispose]: close });
   try {
     await createRules(whole, options.acls);
-    await writeFirstRecords(whole, options.topics);
+    await writeFirstState(session, options.topics, seed).catch(seed ? asClusterError : undefined);
   } catch (error) {
     await close();
     throw error;
   }
   return whole;
+}
+
+function asClusterError(error: unknown): never {
+  throw error instanceof KafkaError ? new ClusterError(error.message, { cause: error }) : error;
 }
 
 /** The latest start in each folder. */

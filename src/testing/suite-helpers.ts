@@ -11,6 +11,8 @@ import { checkOptions } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
 import { readRecords, waitForRecords } from '../control/records/read.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from '../control/records/records.ts';
+import { loadSeed, seed } from '../control/seeds/front.ts';
+import type { Seed, SeedResult } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
 import { timeoutOf, type WaitOptions } from '../control/waiting.ts';
 import type { Finding } from '../doctor/types.ts';
@@ -50,6 +52,11 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
   refusals(): Promise<string[]>;
   /** Returns the findings of the doctor, who says in words why something is stuck. */
   doctor(): Promise<Finding[]>;
+  /**
+   * Writes topics, schemas, records and group offsets: those of a YAML or JSON file, or the same content as an object. All of it is
+   * checked first. `clear({ reseed: true })` writes it again.
+   */
+  seed(seed: string | Seed): Promise<SeedResult>;
   /**
    * Removes all records, and all groups without members. Topics and client connections stay; offsets are not reset. Clients
    * continue with the next new records. The schemas of the registry stay, too, unless `schemas` is true. Open
@@ -99,6 +106,7 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
       await waitForGroup(session, groupId, expected, timeoutOf(expected));
     },
+    seed: async (given) => seed(session, await loadSeed(given, process.cwd())),
     refusals: () => refusals(session),
     doctor: () => findings(session),
     async clear(options = {}) {

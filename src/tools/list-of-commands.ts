@@ -27,6 +27,7 @@ export const COMMAND_GROUPS: readonly {
     title: 'Steer a broker from a test',
     commands: {
       wait: 'wait for records in a topic, for a group, or for a fault',
+      seed: 'write the topics, schemas, records and offsets of a file',
       clear: 'remove all records, faults and idle groups',
       force: 'rebalance, compact, expire or move a leader now',
       fault: 'fail, delay, disconnect or count chosen requests',

@@ -99,6 +99,8 @@ interface DescribeConfigsOptions extends CallOptions {
   readonly includeDocumentation?: boolean;
   /** The names of the requested configs; default: all. */
   readonly names?: readonly string[];
+  /** The broker to ask for the configs of topics; default: any. */
+  readonly node?: number;
 }
 
 /** Describes configs, in the order of `resources`. Asks each broker for its own configs, and any broker for the rest. */
@@ -108,7 +110,7 @@ export async function describeConfigs(
   options: DescribeConfigsOptions = {},
 ): Promise<DescribedConfigs[]> {
   const described = new Map<string, DescribedConfigs>();
-  const groups = [...byNode(resources, nodeFor)];
+  const groups = [...byNode(resources, (resource) => options.node ?? nodeFor(resource))];
   await Promise.all(
     groups.map(async ([node, group]) => {
       try {

@@ -14,6 +14,7 @@ const STATUS_OF: Readonly<Record<string, number>> = {
   RESOURCE_NOT_FOUND: 404,
   REQUEST_TIMED_OUT: 408,
   TOPIC_ALREADY_EXISTS: 409,
+  NON_EMPTY_GROUP: 409,
   BROKER_NOT_AVAILABLE: 503,
 };
 const NAME_OF: Readonly<Record<number, string>> = { 403: 'POLICY_VIOLATION', 413: 'MESSAGE_TOO_LARGE' };

@@ -33,7 +33,7 @@ const headerBytes = listOf(
   }),
 );
 
-const recordFields = objectOf({
+export const recordFields = objectOf({
   key: v.optional(content('The key.')),
   value: v.optional(content('The value.')),
   headers: v.optional(

@@ -1,13 +1,16 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { Producer } from '../../client/producer/producer.ts';
+import { Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { API_TIMEOUT_MS, type Session } from '../session.ts';
 import type { Target } from '../target.ts';
+import { ensureOwnTopic } from '../use/ownership.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import type { RecordToProduce } from './records.ts';
 import { encodeRecords } from './schemas.ts';
 
 /** The broker decides how large a record may be; this is the largest request that it reads. */
 const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
+/** Kafka's default. */
+const BATCH_BYTES = 16_384;
 
 /** The timestamp of the last record that got one here, by the address of its brokers. */
 const lastTimestamps = new Map<string, number>();
@@ -33,10 +36,25 @@ function needsIdempotence({ kind, nodes }: Target): boolean {
 /** Writes records, and resolves when they are in the topic. Nothing is written when one does not fit its schema or has no partition. */
 export async function produce(session: Session, topic: string, records: readonly RecordToProduce[]): Promise<void> {
   const all = await encodeRecords(session, topic, withTimestamps(session, records));
+  if (session.target.use !== undefined)
+    await session.withClient((client) => ensureOwnTopic(client, session.target, topic));
+  await writeRecords(session, new Map([[topic, all]]));
+}
+
+/**
+ * Writes the records of several topics with one producer.
+ * @param maxBatchBytes the smallest `max.message.bytes` of the topics
+ */
+export async function writeRecords(
+  session: Session,
+  byTopic: ReadonlyMap<string, readonly ProducerRecord[]>,
+  maxBatchBytes = BATCH_BYTES,
+): Promise<void> {
   let failure: KafkaError | undefined;
   const properties = new Map([
     ...session.clientProperties,
     ['linger.ms', '0'],
+    ['batch.size', String(Math.min(BATCH_BYTES, maxBatchBytes))],
     ['max.request.size', String(MAX_REQUEST_BYTES)],
     ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
     ['enable.idempotence', String(needsIdempotence(session.target))],
@@ -49,12 +67,17 @@ export async function produce(session: Session, topic: string, records: readonly
       failure ??= error;
     },
   });
-  const send = async (): Promise<void> => {
+  const checkPartitions = async (topic: string, records: readonly ProducerRecord[]): Promise<void> => {
     const partitions = await producer.connectTopic(topic);
-    const astray = all.find(({ partition = 0 }) => partition >= partitions);
+    const astray = records.find(({ partition = 0 }) => partition >= partitions);
     if (astray !== undefined)
       throw new KafkaError('INVALID_RECORD', `${topic} has ${partitions} partitions, received ${astray.partition}`);
-    for (const record of all) if (!producer.send(topic, record)) await producer.drained();
+  };
+  const send = async (): Promise<void> => {
+    await Promise.all(Array.from(byTopic, ([topic, records]) => checkPartitions(topic, records)));
+    for (const [topic, records] of byTopic) {
+      for (const record of records) if (!producer.send(topic, record)) await producer.drained();
+    }
     await producer.flush();
     if (failure !== undefined) throw failure;
   };

@@ -75,6 +75,7 @@ function targetFromInside(context: PageContext, broker: BrokerView, request: Rou
     forClients: () => forClients(context, broker),
     clientProperties: () => context.clientProperties,
     clientEnvironment: context.clientEnvironment,
+    folder: () => context.clusterDirectory ?? node.logDirs[0] ?? '',
     brokers() {
       // The metadata learn later that a node has stopped.
       const states = new Map(nodes?.nodes.map(({ id, state }) => [id, state]));

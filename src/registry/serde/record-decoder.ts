@@ -76,6 +76,20 @@ export class RecordDecoder {
     return context === this.#context ? this : new RecordDecoder(this.#topic, this.#schemas, this.#monotonicMs, context);
   }
 
+  /**
+   * Finds the ids of a subject's versions, the newest last, or checks one id. Empty when there is no such schema. Rejects with
+   * KafkaError when the topic cannot be read.
+   */
+  async idsOf(schema: string): Promise<number[]> {
+    await this.#topic.catchUp();
+    const { state } = this.#topic;
+    const subject = state.findSubject(schema);
+    const versions = state.versions(subject, false);
+    // Records outlive the deletion of the version that wrote them.
+    const deleted = state.versions(subject, true).filter(({ isDeleted }) => isDeleted);
+    return (versions.length > 0 ? [...deleted, ...versions] : state.withId(Number(schema))).map(({ id }) => id);
+  }
+
   /** True when the last reading of the topic was refused. A schema that is not found may then exist. */
   get isRefused(): boolean {
     return this.#isRefused;
@@ -258,20 +272,6 @@ export class TopicDecoder extends RecordDecoder {
     const topic = new SchemasTopic(options);
     super(topic, new ParsedSchemas(() => topic.state), monotonicMs);
     this.#topic = topic;
-  }
-
-  /**
-   * Finds the ids of a subject's versions, the newest last, or checks one id. Empty when there is no such schema. Rejects with
-   * KafkaError when the topic cannot be read.
-   */
-  async idsOf(schema: string): Promise<number[]> {
-    await this.#topic.catchUp();
-    const { state } = this.#topic;
-    const subject = state.findSubject(schema);
-    const versions = state.versions(subject, false);
-    // Records outlive the deletion of the version that wrote them.
-    const deleted = state.versions(subject, true).filter(({ isDeleted }) => isDeleted);
-    return (versions.length > 0 ? [...deleted, ...versions] : state.withId(Number(schema))).map(({ id }) => id);
   }
 
   close(): void {

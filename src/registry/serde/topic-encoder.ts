@@ -13,7 +13,7 @@ import {
   remarkOnChangedBytes,
   remarkOnReaders,
 } from './line-remarks.ts';
-import type { DecodedRecord, RecordDecoder, TopicDecoder } from './record-decoder.ts';
+import type { DecodedRecord, RecordDecoder } from './record-decoder.ts';
 import { hasSchema, type Part, withSchemaHeader } from './schema-marks.ts';
 
 export interface EncoderOptions {
@@ -62,7 +62,7 @@ export class TopicEncoder {
   /** The versions of the schemas to write with, the newest last; empty when there is no subject. */
   readonly #ids: Readonly<Record<Part, readonly number[]>>;
 
-  private constructor(decoder: TopicDecoder, topic: string, options: EncoderOptions, ids: Record<Part, number[]>) {
+  private constructor(decoder: RecordDecoder, topic: string, options: EncoderOptions, ids: Record<Part, number[]>) {
     this.#decoders = {
       key: decoder.forSubject(`${topic}-key`),
       value: decoder.forSubject(options.schema ?? `${topic}-value`),
@@ -74,7 +74,7 @@ export class TopicEncoder {
   }
 
   /** Finds the schemas of a topic. Throws Error when there are none, or when they lack a named message. */
-  static async create(decoder: TopicDecoder, topic: string, options: EncoderOptions = {}): Promise<TopicEncoder> {
+  static async create(decoder: RecordDecoder, topic: string, options: EncoderOptions = {}): Promise<TopicEncoder> {
     const { schema, isFromJson } = options;
     const ids = { value: await decoder.idsOf(schema ?? `${topic}-value`), key: await decoder.idsOf(`${topic}-key`) };
     if (ids.value.length === 0 && schema !== undefined) {

@@ -55,18 +55,22 @@ interface BrokerFacts {
 }
 type Answer = BrokerFacts | { readonly error: string; readonly errorName: string | undefined };
 
+const SEED = Symbol.for('ottla.suite-seed');
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
 const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
 const SUITE_URL = 'OTTLA_SUITE_URL';
+const DATA_DIR = 'OTTLA_SUITE_DATA_DIR';
 const CA_FILE = 'OTTLA_SUITE_CA_FILE';
 const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
 const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_BOOTSTRAP_SERVERS'];
 
 /** Keeps the options until the run starts. Runners load their configuration earlier, in the same process. */
-export function rememberOptions(options: RunOptions): void {
+export function rememberOptions({ seed, ...options }: RunOptions): void {
   process.env[OPTIONS] = JSON.stringify(options);
+  // A seed may be larger than a variable, and JSON would change its bytes.
+  Reflect.set(globalThis, SEED, seed);
 }
 
 /** The brokers of a run by worker; with `run` all workers share one. */
@@ -137,7 +141,7 @@ interface WatchedProject {
 
 /** Starts the host of a run. Returns the function that ends the run. */
 export async function startRun(project: WatchedProject = {}): Promise<() => Promise<void>> {
-  const host = new RunHost(JSON.parse(process.env[OPTIONS] ?? '{}'));
+  const host = new RunHost({ ...JSON.parse(process.env[OPTIONS] ?? '{}'), seed: Reflect.get(globalThis, SEED) });
   project.onTestsRerun?.(() => host.close());
   const serve = async (socket: Socket): Promise<void> => {
     socket.on('error', () => {});
@@ -182,6 +186,7 @@ export async function prepareFile(): Promise<void> {
   const { bootstrapServers, url, caFile = '', dataDir } = await requestBroker({ what: 'start', worker: worker() });
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
   process.env[CA_FILE] = caFile;
+  process.env[DATA_DIR] = dataDir;
   for (const [name, value] of Object.entries(clientVariables(accessOfRun(), dataDir))) {
     if (value !== undefined) process.env[name] = value;
   }
@@ -212,6 +217,7 @@ const session = new Session({
   clientProperties: () =>
     Object.entries({ 'bootstrap.servers': variableOfRun(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
   brokers: () => [steered],
+  folder: () => variableOfRun(DATA_DIR),
 });
 
 /** The broker of the importing test file. */

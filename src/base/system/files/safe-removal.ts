@@ -29,6 +29,10 @@ export const SECURITY_FILES: OwnFiles = [
   [/^(client\.properties|kcat\.conf)(\.tmp)?$/],
 ];
 
+/** The file in which a broker or cluster remembers its seeds. */
+export const SEEDS_FILE_NAME = 'ottla-seeds.json';
+export const SEEDS_FILES: OwnFiles = [[/^ottla-seeds\.json(\.tmp)?$/]];
+
 /** The first words of ottla's files that have a common name. A file of that name without them is somebody else's. */
 export const OWN_FILE_MARK = '# Written by ottla';
 
@@ -44,6 +48,7 @@ const FILES_BESIDE_LOCK: OwnFiles = [
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES],
   [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint(\.tmp)?$/],
   ...SECURITY_FILES,
+  ...SEEDS_FILES,
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
 ];
 

@@ -6,12 +6,14 @@ import type { Tool, ToolIo } from '../../shared/tool.ts';
 const COMMAND = 'ottla clear';
 const EXAMPLES: readonly Example[] = [
   { does: 'empty the broker between two tests', line: 'ottla clear' },
+  { does: 'and bring its seed back', line: 'ottla clear --reseed' },
   { does: 'also forget the schemas', line: 'ottla clear --schemas' },
 ];
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const description = 'Removes all records, faults and groups without members. Topics and clients stay.';
   const program = ottlaProgram(COMMAND, description, EXAMPLES, io);
+  program.option('--reseed', 'then write the seeds again');
   program.option('--schemas', 'also remove the schemas of the registry');
   withControlOptions(program).addHelpText(
     'after',

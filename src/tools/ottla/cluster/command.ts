@@ -132,7 +132,8 @@ class ClusterProgram {
         'replication factor of new topics (default: 3, or the number of brokers)',
         wholeNumber(1, 100),
       )
-      .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {});
+      .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {})
+      .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write once', notEmpty);
     addSecurityOptions(start);
     addOpeningOptions(start);
     start
@@ -151,6 +152,8 @@ class ClusterProgram {
             throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
           if (start.getOptionValueSource('fault') === 'cli')
             throw new ClusterError('--fault is for the whole cluster; name no node, or use ottla fault add');
+          if (start.getOptionValue('seed') !== undefined)
+            throw new ClusterError('--seed is for the whole cluster; name no node');
           return verbs.startNode(context, nodeId(node));
         }),
       );

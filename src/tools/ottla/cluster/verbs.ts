@@ -6,10 +6,17 @@ import { leftAlone } from '../../../base/system/files/safe-removal.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
 import { recoveryAdvice } from '../../../cluster/faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout } from '../../../cluster/layout.ts';
+import { ClusterNodes } from '../../../cluster/node-control.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
+import { launcherProperties, launcherServers } from '../../../cluster/security/access.ts';
 import type { ClusterPlan } from '../../../cluster/spec/plan.ts';
 import { clusterStatus } from '../../../cluster/status.ts';
+import { clusterTarget } from '../../../control/cluster-target.ts';
+import { loadSeed } from '../../../control/seeds/front.ts';
+import type { SeedSource } from '../../../control/seeds/memory.ts';
 import { passwordResetText, type SecurityChoice } from '../../../security/setup/choice.ts';
+import { writeStartSeed } from '../../shared/control/start-seed.ts';
+import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { type SecurityOptions, usersOf } from '../../shared/options/security-options.ts';
 import { LiveView } from '../../shared/terminal/live-view.ts';
@@ -31,6 +38,7 @@ interface StartOptions extends SecurityOptions {
   readonly likeKafka?: boolean;
   readonly detach?: boolean;
   readonly allowControl?: boolean;
+  readonly seed?: string;
   readonly fault?: readonly string[];
 }
 
@@ -61,22 +69,27 @@ export async function start(context: VerbContext, options: StartOptions): Promis
 async function findOrCreate(
   { io, directory, environment }: VerbContext,
   plan: ClusterPlan,
-  { allowControl, fault }: StartOptions,
+  { allowControl, fault, seed: seedFile }: StartOptions,
   isCancelled: () => boolean,
 ): Promise<{ cluster: Cluster; runningBefore: number }> {
-  const rules = await faultRulesOf(fault).catch((error: KafkaError) => Promise.reject(new ClusterError(error.message)));
+  const rules = await faultRulesOf(fault).catch(asClusterError);
+  const seed = seedFile === undefined ? undefined : await loadSeed(seedFile, io.cwd).catch(asClusterError);
   const found = Cluster.find(directory, environment);
   for (const change of (await found?.change(plan)) ?? []) io.stderr.write(`ottla cluster: ${change}\n`);
   const cluster = found ?? (await Cluster.create(directory, plan, environment));
   const runningBefore = cluster.runningIds().length;
   cluster.allowsControl = allowControl === true;
   cluster.firstRules.push(...rules);
+  const endSeeding = seed && noteSeeding(cluster.spec.clusterId, io.env);
   try {
     for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
+    if (seed !== undefined) await seedCluster(cluster, seed, runningBefore > 0, io);
   } catch (error) {
     // A new cluster that failed to start holds no data. Its wrong options must not affect the next attempt.
     if (found === undefined) await cluster.purge();
     throw error;
+  } finally {
+    endSeeding?.();
   }
   if (runningBefore < cluster.nodes.length) printWarnings(cluster, io);
   const hint = recoveryAdvice(cluster);
@@ -84,6 +97,28 @@ async function findOrCreate(
   // These lines go out first. Otherwise they would take later lines of stderr along, before the ready line.
   await sleep(io.clock, 0);
   return { cluster, runningBefore };
+}
+
+function asClusterError(error: unknown): never {
+  throw error instanceof KafkaError ? new ClusterError(error.message) : error;
+}
+
+/** A seed that fails stops the nodes, unless they belong to another command. */
+async function seedCluster(cluster: Cluster, seed: SeedSource, wasRunning: boolean, io: ToolIo): Promise<void> {
+  const target = {
+    ...clusterTarget(cluster, new ClusterNodes(cluster, false)),
+    // The launcher has its own login, so a start needs no password of a user.
+    clientProperties: () => [
+      ['bootstrap.servers', launcherServers(cluster.spec)] as const,
+      ...launcherProperties(cluster),
+    ],
+  };
+  try {
+    await writeStartSeed('ottla cluster', target, seed, io);
+  } catch (error) {
+    if (!wasRunning) await cluster.stop();
+    asClusterError(error);
+  }
 }
 
 /** Prints warnings about unknown broker properties. Each node reports the same warnings, so duplicates are removed. */
@@ -106,7 +141,7 @@ async function securityOf(options: StartOptions, io: ToolIo): Promise<Partial<Se
       ...(acls === undefined ? {} : { acls }),
     };
   } catch (error) {
-    throw error instanceof KafkaError ? new ClusterError(error.message) : error;
+    return asClusterError(error);
   }
 }
 

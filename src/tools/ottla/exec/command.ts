@@ -3,6 +3,7 @@ import {
   collect,
   collectPairs,
   type Example,
+  notEmpty,
   ottlaProgram,
   runAction,
   wholeNumber,
@@ -23,6 +24,7 @@ export interface ExecOptions extends SecurityOptions {
   readonly likeKafka?: boolean;
   readonly fault?: readonly string[];
   readonly untilStdinEnds?: boolean;
+  readonly seed?: string;
   readonly topic: readonly string[];
   readonly override: Readonly<Record<string, string>>;
 }
@@ -33,6 +35,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .usage('[options] -- <command> [arguments]')
     .argument('[command...]', 'the command to run')
     .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
+    .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write first', notEmpty)
     .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
     .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
     .addOption(faultOption())

@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { startCommand } from '../../../base/system/processes/user-command.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
+import { loadSeed } from '../../../control/seeds/front.ts';
 import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
 import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
@@ -60,8 +61,9 @@ export async function execute(command: readonly string[], options: ExecOptions, 
     const topics = options.topic.map(parseTopicSpec);
     const faults = await faultRulesOf(options.fault);
     const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
+    const seed = options.seed === undefined ? undefined : await loadSeed(options.seed, io.cwd);
     const cluster = await startPrivateCluster(
-      { ...options, topics, faults, security },
+      { ...options, topics, faults, security, seed },
       io,
       () => interrupted !== undefined,
     );

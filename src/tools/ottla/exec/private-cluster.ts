@@ -10,8 +10,10 @@ import { brokerUrl, createMissingTopics, makeClusterFolder } from '../../../clus
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
 import { clusterTarget } from '../../../control/cluster-target.ts';
+import type { SeedSource } from '../../../control/seeds/memory.ts';
 import type { SecurityChoice } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
+import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { TopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -26,6 +28,7 @@ export interface PrivateClusterOptions {
   readonly topics: readonly TopicSpec[];
   readonly faults: readonly FirstRule[];
   readonly security: SecurityChoice;
+  readonly seed: SeedSource | undefined;
 }
 
 /** Brokers on free ports with a temporary data folder. */
@@ -41,10 +44,11 @@ export interface PrivateCluster {
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
 export async function startPrivateCluster(
-  { brokers, likeKafka, override, topics, faults, security }: PrivateClusterOptions,
-  { clock, random, stderr }: ToolIo,
+  { brokers, likeKafka, override, topics, faults, security, seed }: PrivateClusterOptions,
+  io: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
+  const { clock, random, stderr } = io;
   checkOverrides(override, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
   const command = ottlaCommand();
   const environment = { fileSystem: nodeFileSystem, clock, random, command, endsWithUs: true };
@@ -62,10 +66,12 @@ export async function startPrivateCluster(
     try {
       await cluster.start(isCancelled);
       await createMissingTopics(cluster, topics);
+      const target = clusterTarget(cluster, nodes);
+      if (seed !== undefined && !isCancelled()) await writeStartSeed('ottla exec', target, seed, io);
       control = await openControlPort({
         clock,
         logger: { ...silentLogger, error: (message, cause) => stderr.write(`ottla exec: ${message}: ${cause}\n`) },
-        target: clusterTarget(cluster, nodes),
+        target,
         security,
         keyStore: security.tls ? nodeFileSystem.readFile(join(folder, SECURITY_FILE_NAMES.keyStore)) : undefined,
         brokerUrl: () => brokerUrl(nodes, security.tls),

@@ -9,6 +9,7 @@ import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { defaultAddress } from '../../shared/connection/default-address.ts';
 import { isListening } from '../../shared/local-nodes/local-broker.ts';
+import { isSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { failedLoginText } from '../../shared/refusals/failed-login.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
@@ -18,8 +19,9 @@ const POLL_MS = 100;
 /** The time limit for an answer. A broker that accepts connections but does not answer is not ready. */
 const ANSWER_MS = 2000;
 
-async function topicProblem(admin: KafkaClient, topics: readonly string[]): Promise<string | undefined> {
+async function topicProblem(admin: KafkaClient, topics: readonly string[], io: ToolIo): Promise<string | undefined> {
   const names = (await listTopics(admin, { timeoutMs: ANSWER_MS })).map(({ name }) => name);
+  if (isSeeding(admin.metadata.clusterId ?? '', io.env)) return 'its seed is being written';
   const missing = topics.filter((topic) => !names.includes(topic));
   if (missing.length > 0) return `there is no topic ${missing.join(', ')}`;
   if (topics.length === 0) return undefined;
@@ -51,7 +53,7 @@ async function problemOf(
   try {
     const { clock, random } = io;
     admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
-    return await topicProblem(admin, topics);
+    return await topicProblem(admin, topics, io);
   } catch (error) {
     if (error instanceof KafkaError && failedLoginText(addresses, error) !== undefined) throw error;
     const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';

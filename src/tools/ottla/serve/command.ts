@@ -46,7 +46,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'a topic to create before ready; repeatable',
       collect,
       [],
-    );
+    )
+    .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write once', notEmpty);
   addSecurityOptions(program);
   addOpeningOptions(program);
   program

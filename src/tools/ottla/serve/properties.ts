@@ -22,6 +22,7 @@ export interface ServeOptions extends SecurityOptions {
   readonly likeKafka?: boolean;
   readonly config?: string;
   readonly override: Readonly<Record<string, string>>;
+  readonly seed?: string;
   readonly topic: readonly string[];
   readonly clusterId?: string;
   readonly directoryId?: string;

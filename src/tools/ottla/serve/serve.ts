@@ -8,8 +8,11 @@ import { TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
 import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
+import { loadSeed } from '../../../control/seeds/front.ts';
 import { type NodeOptions, startNode } from '../../../node/start-node.ts';
 import { announceFlagsChange } from '../../flags-change.ts';
+import { writeStartSeed } from '../../shared/control/start-seed.ts';
+import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { announce } from './announcement.ts';
@@ -69,6 +72,9 @@ export async function serve(options: ServeOptions, io: ToolIo): Promise<number> 
 
 async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
   const translated = await nodeOptions(options, brokerLogger(options, io), io);
+  const seed = options.seed === undefined ? undefined : await loadSeed(options.seed, io.cwd);
+  if (seed !== undefined && translated.properties.get('process.roles')?.includes('broker') === false)
+    throw new KafkaError('INVALID_CONFIG', '--seed needs a broker, and this node is only a controller');
   if (options.exitWithParent === true) stopWithParent(io.clock);
   let exitCode = 0;
   let finish = (): void => {};
@@ -81,7 +87,10 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
   };
   let faults: { stop(): void } | undefined;
   let opened: { close(): Promise<void> } | undefined;
+  let endSeeding = (): void => {};
+  let isStopping = false;
   const stop = (): void => {
+    isStopping = true;
     finish();
     // A broker that is still starting may wait for a quorum forever.
     void opened?.close();
@@ -92,6 +101,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
   if (options.untilStdinEnds === true) io.stdin.once('end', stop).once('close', stop).resume();
   const onOpened: NodeOptions['onOpened'] = (node) => {
     opened = node;
+    if (seed !== undefined) endSeeding = noteSeeding(node.clusterId, io.env);
     const { faults: path } = options;
     if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
   };
@@ -100,6 +110,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
       ...translated,
       onFatal: fatal,
       onOpened,
+      prepare: seed && ((target) => writeStartSeed('ottla', target, seed, io, finished).then(endSeeding)),
       announce: (ready) => announce(ready, options, io),
     });
     compileSooner();
@@ -108,8 +119,9 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
     // A new line is needed, because the terminal shows ^C on the present one.
     if (options.output === 'text') io.stderr.write(`${io.terminal.stderr ? '\n' : ''}ottla: the broker has stopped\n`);
   } catch (error) {
-    if (!(error instanceof KafkaError) || error.errorName !== 'SHUTDOWN_IN_PROGRESS') throw error;
+    if (!(error instanceof KafkaError) || (error.errorName !== 'SHUTDOWN_IN_PROGRESS' && !isStopping)) throw error;
   } finally {
+    endSeeding();
     unhook();
     endStopRequests();
     faults?.stop();

@@ -1,0 +1,38 @@
+import * as v from 'valibot';
+import { jsonMembers } from '../../base/text/json-members.ts';
+import { defineCall } from '../call.ts';
+import { name, objectOf, wholeNumber } from '../fields.ts';
+import { SEED } from './fields.ts';
+import { seed } from './front.ts';
+
+const text = v.string('a text');
+
+const source = objectOf({
+  text: v.pipe(text, v.description('The content of a seed file, in YAML or JSON.')),
+  name: v.optional(name('The name of that file, for errors.')),
+  path: v.optional(name('A later seed with the same path replaces this one in reseeds. The broker never opens it.')),
+  files: v.optional(v.pipe(v.record(v.string(), text, 'an object'), v.description('The texts of the named files.'))),
+});
+
+export const SEED_CALLS = {
+  seed: defineCall({
+    summary: 'Creates topics, schemas, records and group offsets, and remembers them for reseeds. It reads no file.',
+    method: 'POST',
+    path: '/seed',
+    disturbs: false,
+    fields: { ...SEED.entries, source: v.optional(v.pipe(source, v.description('Replaces the other fields.'))) },
+    output: v.object({
+      topics: wholeNumber('The number of topics in the seed.'),
+      schemas: wholeNumber('The number of schemas in the seed.'),
+      records: wholeNumber('The number of written records.'),
+      groups: wholeNumber('The number of groups in the seed.'),
+    }),
+    // The reader of seeds checks the body as text, as it does a file.
+    exactFields(body) {
+      const names = Array.from(jsonMembers(body), (member) => member.name);
+      if (names.length === 1 && names[0] === 'source') return {};
+      return { topics: undefined, schemas: undefined, groups: undefined, source: { text: body } };
+    },
+    run: (session, { source, ...parts }) => seed(session, source ?? { text: JSON.stringify(parts) }),
+  }),
+};

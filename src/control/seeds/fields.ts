@@ -1,0 +1,53 @@
+/** The fields of a seed. They describe it in openapi.json, and tell the reader the known names. */
+import * as v from 'valibot';
+import { flag, listOf, name, objectOf, oneOf, wholeNumber } from '../fields.ts';
+import { recordFields } from '../records/json.ts';
+import { TOPIC_FIELDS } from '../topics.ts';
+
+export const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON'] as const;
+
+export const RECORD = objectOf({
+  ...recordFields.entries,
+  timestamp: v.optional(
+    v.pipe(v.union([v.number(), v.string()]), v.description('Milliseconds since 1970, a date, -2h or 8d ago.')),
+  ),
+});
+
+export const TOPIC = objectOf({
+  ...TOPIC_FIELDS,
+  records: v.optional(listOf('The records, in their order. A text is a value.', v.union([v.string(), RECORD]))),
+  recordsFile: v.optional(name('A file of JSON lines among source.files.')),
+  schema: v.optional(flag('Encodes all records with the schemas of the subjects TOPIC-value and TOPIC-key.')),
+  message: v.optional(name('The Protobuf message of the values.')),
+});
+
+export const REFERENCE = objectOf({
+  name: name('The name by which the schema uses the other one.'),
+  subject: name('The subject of the other schema.'),
+  version: v.optional(wholeNumber('The default is the version that the seed has registered last, or the newest.', 1)),
+});
+
+export const SCHEMA = objectOf({
+  subject: name('The subject.'),
+  file: v.optional(name('A file among source.files, in place of schema.')),
+  schema: v.optional(v.pipe(v.unknown(), v.description('The text of the schema, or its JSON.'))),
+  type: v.optional(oneOf('By default the name of the file or the text decides.', SCHEMA_TYPES)),
+  references: v.optional(listOf('The schemas that this one uses.', REFERENCE)),
+  compatibility: v.optional(name('The compatibility level of the subject.')),
+});
+
+const offset = v.union([v.number(), v.picklist(['earliest', 'latest'])]);
+
+export const GROUP = objectOf({
+  id: name('The id of the consumer group.'),
+  offsets: v.pipe(
+    v.record(v.string(), v.union([offset, v.record(v.string(), offset)])),
+    v.description("By topic, and maybe by partition: the number of the seed's records that the group has read."),
+  ),
+});
+
+export const SEED = objectOf({
+  topics: v.optional(listOf('The topics. A text is a name.', v.union([v.string(), TOPIC]))),
+  schemas: v.optional(listOf('The schemas, in the order of their registration.', SCHEMA)),
+  groups: v.optional(listOf('The consumer groups.', GROUP)),
+});

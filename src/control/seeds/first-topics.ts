@@ -1,0 +1,37 @@
+/** Remembers the library's option `topics` as the first seed. It does not need the bundle for seeds. */
+import { type RecordToWrite, recordToProduce } from '../records/records.ts';
+import type { Target } from '../target.ts';
+import { changeMemory, type RememberedSeed, readMemory, type SeedMemory } from './memory.ts';
+import type { SeedTopic } from './types.ts';
+
+type FirstTopic = Pick<SeedTopic, 'name' | 'partitions' | 'replicationFactor' | 'configs'> & {
+  readonly records?: readonly (string | RecordToWrite)[];
+};
+
+/** The bytes are those that `produce` has written. */
+function seedRecord(record: string | RecordToWrite): object {
+  const { key, value, headers, partition, timestampMs: timestamp, needsSchema: schema } = recordToProduce(record);
+  const headerBytes = headers.map((header) => ({ name: header.key, value: header.value?.toString('base64') }));
+  return {
+    keyBytes: key?.toString('base64'),
+    valueBytes: value?.toString('base64'),
+    headerBytes,
+    partition,
+    timestamp,
+    schema,
+  };
+}
+
+export function rememberTopics(target: Target, definitions: readonly FirstTopic[]): void {
+  // The option may name a topic twice; then its first definition counts.
+  const distinct = definitions.filter(({ name }, i) => definitions.findIndex((other) => other.name === name) === i);
+  const topics = distinct.map(({ name, partitions, replicationFactor, configs = {}, records }) => ({
+    ...{ name, partitions, replicationFactor, records: records?.map(seedRecord) },
+    configs: Object.fromEntries(Object.entries(configs).map(([config, value]) => [config, String(value)])),
+  }));
+  const first: RememberedSeed = { origin: 'topics', source: { text: JSON.stringify({ topics }) } };
+  const others = ({ seeds }: SeedMemory): RememberedSeed[] => seeds.filter(({ origin }) => origin !== 'topics');
+  // Each start gives the option again, so alone it needs no sync.
+  const isSynced = others(readMemory(target)).length > 0;
+  changeMemory(target, (memory) => ({ ...memory, seeds: [first, ...others(memory)] }), isSynced);
+}

@@ -1,0 +1,73 @@
+/** A seed as the library takes it. docs/seeds.md describes the same content as a file. */
+import type { Content } from '../records/records.ts';
+
+/** The state with which tests begin. */
+export interface Seed {
+  readonly topics?: readonly (SeedTopic | string)[];
+  /** The schemas, in the order of their registration. */
+  readonly schemas?: readonly SeedSchema[];
+  readonly groups?: readonly SeedGroup[];
+}
+
+/** A topic of a seed. */
+export interface SeedTopic {
+  readonly name: string;
+  /** The default is the broker's `num.partitions`. */
+  readonly partitions?: number;
+  /** The default is the broker's `default.replication.factor`. */
+  readonly replicationFactor?: number;
+  /** Topic configs by Kafka's names. */
+  readonly configs?: Readonly<Record<string, string | number | boolean>>;
+  readonly records?: readonly (SeedRecord | string)[];
+  /** A file of JSON lines, such as the output of `ottla consume --output json`. Its records come before `records`. */
+  readonly recordsFile?: string;
+  /** True to encode all records with the schemas of the subjects `TOPIC-value` and `TOPIC-key`. */
+  readonly schema?: boolean;
+  /** The Protobuf message of the values. The default is the first one of the schema. */
+  readonly message?: string;
+}
+
+/** A record of a seed. */
+export interface SeedRecord {
+  readonly key?: Content | number | boolean;
+  readonly value?: Content | number | boolean;
+  readonly headers?: Readonly<Record<string, Content | number | boolean>>;
+  /** By default the key decides. Records without a key take the partitions in turn. */
+  readonly partition?: number;
+  /** Milliseconds since 1970, a date, or a time that counts from the seeding, such as `-2h` or `8d ago`. */
+  readonly timestamp?: number | string | Date;
+  /** Replaces `schema` of the topic for this record. */
+  readonly schema?: boolean;
+}
+
+/** A version of a subject in the schema registry. It needs either `file` or `schema`. */
+export interface SeedSchema {
+  readonly subject: string;
+  readonly file?: string;
+  /** The text of the schema, or its JSON as an object. */
+  readonly schema?: string | object;
+  /** By default the name of the file or the text decides. */
+  readonly type?: 'AVRO' | 'PROTOBUF' | 'JSON';
+  /** The schemas that this one uses. The default version is the one that the seed has registered last, or else the newest. */
+  readonly references?: readonly { readonly name: string; readonly subject: string; readonly version?: number }[];
+  /** The compatibility level of the subject, such as `NONE` or `FULL`. */
+  readonly compatibility?: string;
+}
+
+/** A number counts the seed's records in a partition that a group has read. */
+type SeedOffset = number | 'earliest' | 'latest';
+
+/** A consumer group with committed offsets. */
+export interface SeedGroup {
+  readonly id: string;
+  /** For each topic one offset for all partitions, or offsets by partition. */
+  readonly offsets: Readonly<Record<string, SeedOffset | Readonly<Record<number, SeedOffset>>>>;
+}
+
+/** The numbers of the parts that a seed has. `records` counts only those that were written. */
+export interface SeedResult {
+  readonly topics: number;
+  readonly schemas: number;
+  readonly records: number;
+  readonly groups: number;
+}

@@ -1,0 +1,69 @@
+/** Checks and commits the group offsets of a seed. */
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { counted } from '../../../base/text/counts.ts';
+import { alterConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
+import { listGroups } from '../../../client/admin/groups/list-groups.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { allSucceeded } from '../../../client/results.ts';
+import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import { hintFor } from '../reading/field.ts';
+import { checkPartitions, type ParsedGroup } from '../reading/parse.ts';
+import { seedError } from '../reading/tree.ts';
+import type { KnownTopic } from './topics.ts';
+
+/** The offsets that a seed's numbers refer to: those of its own records, or of the present ones when it writes none. */
+export interface OffsetRange {
+  readonly first: number;
+  readonly end: number;
+}
+
+export interface GroupCommit {
+  readonly group: ParsedGroup;
+  readonly offsets: readonly (TopicPartition & { readonly offset: number })[];
+}
+
+/** Throws KafkaError NON_EMPTY_GROUP: Kafka takes offsets from outside only while a group has no members. */
+export async function checkNoMembers(client: KafkaClient, groups: readonly ParsedGroup[]): Promise<void> {
+  if (groups.length === 0) return;
+  const listed = new Map((await listGroups(client)).groups.map((group) => [group.groupId, group]));
+  for (const { id, place } of groups) {
+    const { groupState = 'Empty', groupType = '' } = listed.get(id) ?? {};
+    if (groupType.toLowerCase() === 'share') throw seedError(place, `: ${id} is a share group, not a consumer group`);
+    if (groupState === 'Empty' || groupState === 'Dead') continue;
+    const problem = `: the group ${id} has members, and Kafka lets only them commit; close its consumers first`;
+    throw seedError(place, problem, 'NON_EMPTY_GROUP');
+  }
+}
+
+/** Turns the offsets of a group into real ones. Throws for an unknown topic or partition, and for an offset after the end. */
+export function resolveOffsets(
+  group: ParsedGroup,
+  topics: ReadonlyMap<string, KnownTopic>,
+  ranges: ReadonlyMap<string, OffsetRange>,
+): GroupCommit {
+  const offsets = group.offsets.flatMap((given) => {
+    const { place, topic, offset } = given;
+    const known = topics.get(topic);
+    if (known === undefined)
+      throw seedError(place, `: there is no topic ${topic}${hintFor(topic, [...topics.keys()])}`);
+    checkPartitions(topic, [given], known.partitions);
+    const partitions = given.partition === undefined ? [...Array(known.partitions).keys()] : [given.partition];
+    return partitions.map((partition) => {
+      const { first = 0, end = 0 } = ranges.get(partitionName(topic, partition)) ?? {};
+      const real = offset === 'latest' ? end : first + (offset === 'earliest' ? 0 : offset);
+      if (real <= end) return { topic, partition, offset: real };
+      const has = counted(end - first, 'record');
+      throw seedError(place, `: the partition ${partition} of ${topic} has ${has}, received the offset ${offset}`);
+    });
+  });
+  return { group, offsets };
+}
+
+export async function commitOffsets(client: KafkaClient, { group, offsets }: GroupCommit): Promise<void> {
+  try {
+    allSucceeded(await alterConsumerGroupOffsets(client, group.id, offsets));
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    throw seedError(group.place, `: the offsets of ${group.id} cannot be set: ${error.message}`, error.errorName);
+  }
+}

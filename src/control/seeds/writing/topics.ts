@@ -1,0 +1,194 @@
+/** Finds, checks, creates and restores the topics of a seed. */
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { AlterConfigOpType, ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
+import { requestOfController } from '../../../client/admin/controller-call.ts';
+import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { waitUntilTopicsKnown } from '../../../client/admin/topics/known-topics.ts';
+import { listTopics } from '../../../client/admin/topics/list-topics.ts';
+import { createPartitions, createTopics } from '../../../client/admin/topics/topic-changes.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { allSucceeded } from '../../../client/results.ts';
+import { parseConfig } from '../../../configs/config-definition.ts';
+import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
+import { errorOf } from '../../../network/errors.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
+import type { Target } from '../../target.ts';
+import { alterEverywhere, deleteEverywhere, untilPartitionsKnown } from '../../topic-changes.ts';
+import { noteOwnTopics, withRunMark } from '../../use/ownership.ts';
+import type { TopicShape } from '../memory.ts';
+import type { ParsedTopic } from '../reading/parse.ts';
+import { seedError } from '../reading/tree.ts';
+
+const MAX_ROUNDS = 5;
+
+/** A topic as it is, or as it will be when it is created. */
+export interface KnownTopic extends TopicShape {
+  readonly exists: boolean;
+  /** All configs, also the broker's defaults. */
+  readonly effective: ReadonlyMap<string, string | null>;
+}
+
+/** The topics among the names that exist. */
+export async function findTopics(client: KafkaClient, names: readonly string[]): Promise<Map<string, KnownTopic>> {
+  const wanted = new Set(names);
+  const present = (await listTopics(client)).map(({ name }) => name).filter((name) => wanted.has(name));
+  if (present.length === 0) return new Map();
+  const resources = present.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
+  await waitUntilTopicsKnown(client, present);
+  const [descriptions, described] = await Promise.all([
+    describeTopics(client, present).then(allSucceeded),
+    describeConfigs(client, resources),
+  ]);
+  const topics = described.map(({ resource: { name }, error, entries }): KnownTopic => {
+    if (error !== undefined) throw error;
+    const { partitions = [] } = descriptions.get(name) ?? {};
+    const own = entries.filter(({ source }) => source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+    return {
+      ...{ name, exists: true, partitions: partitions.length, replicationFactor: partitions[0]?.replicas.length ?? 1 },
+      configs: Object.fromEntries(own.map((entry) => [entry.name, entry.value ?? ''])),
+      effective: new Map(entries.map((entry) => [entry.name, entry.value])),
+    };
+  });
+  return new Map(topics.map((topic) => [topic.name, topic]));
+}
+
+/** Compares meanings: a broker writes `0.50` as `0.5`. */
+function isSameConfig(name: string, wanted: string, found: string | null | undefined): boolean {
+  const type = TOPIC_TABLE.get(name)?.type;
+  if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;
+  return type !== 'LONG' && String(parseConfig(name, wanted, type)) === String(parseConfig(name, found, type));
+}
+
+/** Throws KafkaError TOPIC_ALREADY_EXISTS for a topic that exists in another shape. */
+export function checkShape(topic: ParsedTopic, found: KnownTopic): void {
+  const counts = (['partitions', 'replicationFactor'] as const).flatMap((name) =>
+    (topic[name] ?? found[name]) === found[name] ? [] : `${name} ${found[name]}, and the seed has ${topic[name]}`,
+  );
+  const configs = Object.entries(topic.configs).flatMap(([name, value]) => {
+    const present = found.effective.get(name);
+    return isSameConfig(name, value, present) ? [] : `${name} ${present}, and the seed has ${value}`;
+  });
+  const [difference] = [...counts, ...configs];
+  if (difference !== undefined)
+    throw seedError(topic.place, `: the topic ${topic.name} exists with ${difference}`, 'TOPIC_ALREADY_EXISTS');
+}
+
+/** Asks the controller how it would create topics, and creates none. Throws its refusal with the place in the seed. */
+export async function tryTopics(client: KafkaClient, topics: readonly ParsedTopic[]): Promise<KnownTopic[]> {
+  if (topics.length === 0) return [];
+  const creatable = topics.map(({ name, partitions = -1, replicationFactor = -1, configs }) => ({
+    ...{ name, numPartitions: partitions, replicationFactor, assignments: [] },
+    configs: Object.entries(configs).map(([config, value]) => ({ name: config, value })),
+  }));
+  const response = await requestOfController(client, {
+    name: 'createTopics',
+    request: createTopicsRequest,
+    response: createTopicsResponse,
+    body: (timeoutMs) => ({ topics: creatable, timeoutMs, validateOnly: true }),
+    errorCodes: (answer) => answer.topics.map(({ errorCode }) => errorCode),
+  });
+  const answers = new Map(response.topics.map((answer) => [answer.name, answer]));
+  return topics.map(({ name, place, partitions, replicationFactor, configs }) => {
+    const answer = answers.get(name);
+    const error = errorOf(answer?.errorCode ?? 0, answer?.errorMessage);
+    if (error !== undefined) throw seedError(place, `: ${name} cannot be created: ${error.message}`, error.errorName);
+    const defaults = (answer?.configs ?? []).map((config) => [config.name, config.value] as const);
+    return {
+      ...{ name, configs, exists: false, effective: new Map([...defaults, ...Object.entries(configs)]) },
+      partitions: partitions ?? Math.max(1, answer?.numPartitions ?? 1),
+      replicationFactor: replicationFactor ?? answer?.replicationFactor ?? -1,
+    };
+  });
+}
+
+/** Creates topics, and waits until every broker knows them. `created` gets the names, also when another topic fails. */
+export async function createShapes(
+  client: KafkaClient,
+  target: Target,
+  shapes: readonly TopicShape[],
+  created: string[] = [],
+): Promise<void> {
+  if (shapes.length === 0) return;
+  const results = await createTopics(
+    client,
+    shapes.map(({ name, partitions: numPartitions, replicationFactor, configs }) => ({
+      ...{ name, numPartitions, replicationFactor },
+      configs: withRunMark(target, new Map(Object.entries(configs))),
+    })),
+  );
+  const names = [...results].flatMap(([name, result]) => (result instanceof KafkaError ? [] : name));
+  created.push(...names);
+  noteOwnTopics(target, names);
+  allSucceeded(results);
+  await waitUntilTopicsKnown(client, names);
+}
+
+/** Adds partitions, and waits until their leaders serve them. */
+async function grow(client: KafkaClient, shapes: readonly TopicShape[]): Promise<void> {
+  if (shapes.length === 0) return;
+  const counts = new Map(shapes.map(({ name, partitions }) => [name, { totalCount: partitions }]));
+  allSucceeded(await createPartitions(client, counts));
+  await untilPartitionsKnown(client, shapes);
+}
+
+/**
+ * Gives topics their numbers of partitions and replicas. Kafka cannot take partitions away, so such a topic is created again. A
+ * connected client may be faster and cause one with the defaults; the next round grows it. Returns the topics that were not created.
+ */
+async function restoreCounts(
+  client: KafkaClient,
+  target: Target,
+  shapes: readonly TopicShape[],
+): Promise<Map<string, KnownTopic>> {
+  const names = shapes.map(({ name }) => name);
+  for (let round = 1; ; round++) {
+    const found = await findTopics(client, names);
+    const tooLarge = shapes.flatMap(({ name, partitions, replicationFactor }) => {
+      const topic = found.get(name);
+      const hasOtherReplicas =
+        round === 1 && replicationFactor !== -1 && replicationFactor !== topic?.replicationFactor;
+      return topic !== undefined && (topic.partitions > partitions || hasOtherReplicas) ? name : [];
+    });
+    await deleteEverywhere(client, tooLarge);
+    for (const name of tooLarge) found.delete(name);
+    await grow(
+      client,
+      shapes.filter(({ name, partitions }) => (found.get(name)?.partitions ?? partitions) < partitions),
+    );
+    try {
+      await createShapes(
+        client,
+        target,
+        shapes.filter(({ name }) => !found.has(name)),
+      );
+      return found;
+    } catch (error) {
+      const isOvertaken = error instanceof KafkaError && error.errorName === 'TOPIC_ALREADY_EXISTS';
+      if (!isOvertaken || round === MAX_ROUNDS) throw error;
+      await client.sleep(client.config.retryBackoffMs);
+    }
+  }
+}
+
+/** Brings topics back into their shapes. */
+export async function restoreShapes(client: KafkaClient, target: Target, shapes: readonly TopicShape[]): Promise<void> {
+  const found = await restoreCounts(client, target, shapes);
+  const changes = shapes
+    .filter(({ name }) => found.has(name))
+    .map(({ name: topic, configs }) => {
+      const present = found.get(topic)?.configs ?? {};
+      const wanted = withRunMark(target, new Map(Object.entries(configs)));
+      const removed = Object.keys(present).filter((name) => !wanted.has(name));
+      const changed = [...wanted].filter(([name, value]) => !isSameConfig(name, value, present[name]));
+      const ops = [
+        ...removed.map((name) => ({ name, op: AlterConfigOpType.DELETE, value: null })),
+        ...changed.map(([name, value]) => ({ name, op: AlterConfigOpType.SET, value })),
+      ];
+      return { topic, ops };
+    });
+  await alterEverywhere(
+    client,
+    changes.filter(({ ops }) => ops.length > 0),
+    isSameConfig,
+  );
+}

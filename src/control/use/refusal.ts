@@ -1,0 +1,8 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { RealKafka } from '../target.ts';
+
+/** The error for a call or an option that only a broker of ottla can serve. */
+export function notWithRealKafka({ address }: Pick<RealKafka, 'address'>, what: string): KafkaError {
+  const problem = `${what} needs a broker of ottla, and OTTLA_USE sends the tests to the Kafka at ${address}`;
+  return new KafkaError('UNSUPPORTED_VERSION', problem);
+}

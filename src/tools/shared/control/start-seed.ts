@@ -1,0 +1,22 @@
+/** The option `--seed` of the commands that start brokers. */
+import { safeLine } from '../../../base/text/escape.ts';
+import { seedAtStart } from '../../../control/seeds/front.ts';
+import type { SeedSource } from '../../../control/seeds/memory.ts';
+import { Session } from '../../../control/session.ts';
+import type { Target } from '../../../control/target.ts';
+import type { ToolIo } from '../tool.ts';
+
+/** Writes the seed, unless an earlier start has. Ctrl-C and `stopped` end it; the next start goes on. Throws KafkaError. */
+export async function writeStartSeed(
+  command: string,
+  target: Target,
+  seed: SeedSource,
+  io: ToolIo,
+  stopped?: Promise<void>,
+): Promise<void> {
+  const session = new Session(target);
+  const unhook = io.onInterrupt(session.end);
+  void stopped?.then(session.end);
+  const remark = await seedAtStart(session, seed).finally(unhook);
+  if (remark !== undefined) io.stderr.write(`${command}: ${safeLine(remark)}\n`);
+}

@@ -1,0 +1,117 @@
+/** Goal: a folder gets the seed of its start once, whatever happens to it, and a reseed brings the state back. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
+import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';
+import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
+import { findTopics } from '../../../src/control/seeds/writing/topics.ts';
+import { alterEverywhere, deleteEverywhere } from '../../../src/control/topic-changes.ts';
+import { type Broker, KafkaError, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
+import { committed, folderWith, seedFile, valuesOf, withAdmin } from './harness.ts';
+
+const config = { 'offsets.topic.num.partitions': 1 };
+const SEED = `
+topics:
+  - { name: orders, records: [a, b, { value: c, timestamp: -1h }] }
+  - { name: users, partitions: 2, configs: { cleanup.policy: compact }, records: [{ key: k, value: v }] }
+groups:
+  - { id: billing, offsets: { orders: 2 } }
+`;
+
+async function started(options: StartBrokerOptions): Promise<Broker> {
+  const broker = await startBroker({ config, ...options });
+  onTestFinished(() => broker.close());
+  return broker;
+}
+
+test('a restart does not seed twice, also when the topic was emptied; the folder can be removed', async () => {
+  const options = { seed: seedFile(SEED), dataDir: join(folderWith(), 'data') };
+  const first = await started(options);
+  await withAdmin(first, (client) => deleteRecords(client, [{ topic: 'orders', partition: 0, beforeOffset: -1 }]));
+  await first.close();
+  const second = await started({ ...options, ephemeral: true });
+  expect([await valuesOf(second, 'orders'), await valuesOf(second, 'users')]).toEqual([[], ['v']]);
+  await second.close();
+  expect(existsSync(options.dataDir)).toBe(false);
+});
+
+test('a changed seed adds its new topics, names the changed ones, and is what a reseed writes', async () => {
+  const options = { seed: seedFile(SEED), dataDir: folderWith() };
+  await (await started(options)).close();
+  writeFileSync(
+    options.seed,
+    SEED.replace('[a, b,', '[x, b,').replace('topics:', 'topics:\n  - { name: new, records: [n] }'),
+  );
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const broker = await started(options);
+  expect(warn.mock.calls[0]?.[0]).toContain('has changed, and the data of orders stays as it is');
+  expect([await valuesOf(broker, 'orders'), await valuesOf(broker, 'new')]).toEqual([['a', 'b', 'c'], ['n']]);
+  await broker.clear({ reseed: true });
+  expect(await valuesOf(broker, 'orders')).toEqual(['x', 'b', 'c']);
+});
+
+test('a start goes on where a killed one has stopped', async () => {
+  const dataDir = folderWith();
+  await (await started({ dataDir, seed: { topics: [{ name: 'orders', records: ['a'] }] } })).close();
+  // This is the folder after a kill that came after the first record.
+  const path = join(dataDir, 'ottla-seeds.json');
+  const unfinished = { topics: ['orders', 'users'], groups: ['billing'], ends: {} };
+  writeFileSync(path, JSON.stringify({ seeds: [{ origin: 'start', source: { text: SEED }, unfinished }], shapes: [] }));
+  const broker = await started({ dataDir, seed: seedFile(SEED) });
+  expect([await valuesOf(broker, 'orders'), await valuesOf(broker, 'users')]).toEqual([['a', 'b', 'c'], ['v']]);
+  expect(await committed(broker, 'billing')).toEqual({ 'orders-0': 2 });
+  expect(readFileSync(path, 'utf8')).not.toContain('unfinished');
+});
+
+test('a wrong seed stops the start, and the mended one is written whole', async () => {
+  const options = { seed: seedFile(SEED.replace('orders: 2', 'orders: 4')), dataDir: folderWith() };
+  const error = await startBroker(options).catch((failure: unknown) => failure);
+  expect(error).toBeInstanceOf(KafkaError);
+  expect(error).toMatchObject({ errorName: 'INVALID_CONFIG', message: expect.stringContaining('kafka.yaml:6:') });
+  writeFileSync(options.seed, SEED);
+  expect(await valuesOf(await started(options), 'orders')).toEqual(['a', 'b', 'c']);
+});
+
+test('a reseed brings back records, configs, partitions, topics and offsets', async () => {
+  const broker = await started({
+    seed: seedFile(SEED),
+    topics: ['empty', { name: 'first', records: [{ value: { a: 1 } }] }],
+  });
+  await broker.seed({ topics: [{ name: 'later', records: ['l'] }] });
+  const names = ['orders', 'users', 'empty', 'first', 'later'];
+  const shapes = () => withAdmin(broker, (client) => findTopics(client, names));
+  const before = await shapes();
+  await broker.produce('orders', ['more']);
+  await withAdmin(broker, async (client) => {
+    await deleteEverywhere(client, ['later', 'empty']);
+    await createPartitions(client, new Map([['first', { totalCount: 3 }]]));
+    await alterEverywhere(client, [
+      { topic: 'orders', ops: [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }] },
+      { topic: 'users', ops: [{ name: 'cleanup.policy', op: AlterConfigOpType.DELETE, value: null }] },
+    ]);
+  });
+  const reseededMs = Date.now();
+  await broker.clear({ reseed: true });
+  expect(await shapes()).toEqual(before);
+  const values = await Promise.all(names.map((name) => valuesOf(broker, name)));
+  expect(values).toEqual([['a', 'b', 'c'], ['v'], [], ['{"a":1}'], ['l']]);
+  const last = (await broker.records('orders')).at(-1);
+  expect(last?.timestamp).toBeGreaterThanOrEqual(reseededMs - 3_600_000);
+  expect(await committed(broker, 'billing')).toEqual({ 'orders-0': last?.offset });
+});
+
+test('a reseed with schemas: true registers the schemas again', async () => {
+  const schemas = [{ subject: 'typed-value', schema: '"long"' }];
+  const broker = await started({ seed: { schemas, topics: [{ name: 'typed', schema: true, records: ['7'] }] } });
+  await broker.clear({ reseed: true, schemas: true });
+  expect(await valuesOf(broker, 'typed')).toEqual(['7']);
+});
+
+test('without a seed, a reseed is an error and clears nothing', async () => {
+  const broker = await started({ topics: ['orders'] });
+  await broker.produce('orders', ['a']);
+  await expect(broker.clear({ reseed: true })).rejects.toThrow('there is no seed to bring back');
+  expect(await valuesOf(broker, 'orders')).toEqual(['a']);
+});
