@@ -13,6 +13,7 @@ export const SLOW = [
   'test/behaviour/crash/logins.test.ts',
   'test/broker/{partitions/{disk-reserve,full-disk},small-files}.test.ts',
   'test/cluster/{compose/project,compose/security,everyday,like-kafka,lost-quorum,static-quorum,verbs}.test.ts',
+  'test/control/force/cluster.test.ts',
   'test/log/damage.test.ts',
   'test/page/lost-majority.test.ts',
   'test/raft/chaos.test.ts',

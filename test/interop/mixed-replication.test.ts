@@ -6,6 +6,11 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startCluster } from '../../src/index.ts';
+import { ErrorCode } from '../../src/protocol/error-codes.ts';
+import type { ProduceResponse } from '../../src/protocol/messages/00-produce.ts';
+import type { MetadataResponse } from '../../src/protocol/messages/03-metadata.ts';
+import { batchOf } from '../support/batches.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -19,7 +24,7 @@ import {
 } from '../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
 import { untilSettled } from '../support/settled.ts';
-import { untilAnswered } from '../support/side-by-side.ts';
+import { answer, type Case, untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
 const INTERNAL_TOPICS = ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'];
@@ -225,6 +230,33 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
     }
     const { stdout } = await run('kcat', ['-C', '-b', bootstrap, '-t', 'moved', '-o', 'beginning', '-e', '-q']);
     expect(stdout.length).toBe(sizeBytes);
+  }, 120_000);
+
+  test("moveLeader looks to clients like Kafka's reassignment and election", async () => {
+    await using cluster = await startCluster({ brokers: 2 });
+    const partitions = [{ partitionIndex: 0, replicas: [2, 1] }];
+    const seenAround = async (oldLeader: string, move: () => Promise<unknown>) => {
+      const assignments = [{ partitionIndex: 0, brokerIds: [1, 2] }];
+      const topic = { name: 'handed', numPartitions: -1, replicationFactor: -1, assignments };
+      const topicData = [{ name: 'handed', partitionData: [{ index: 0, records: batchOf(['a'], {}, Date.now()) }] }];
+      const write: Case = [0, 12, { acks: -1, timeoutMs: 30_000, topicData }];
+      await untilAnswered(oldLeader, [19, 7, { topics: [topic], timeoutMs: 30_000 }]);
+      await untilAnswered(oldLeader, write);
+      await move();
+      const { topics } = (await answer(oldLeader, [3, 12, { topics: [{ name: 'handed' }] }])) as MetadataResponse;
+      const { responses } = (await answer(oldLeader, write)) as ProduceResponse;
+      const { errorCode, currentLeader } = responses[0]?.partitionResponses[0] ?? {};
+      return { partitions: topics[0]?.partitions, errorCode, currentLeader };
+    };
+    const theirs = await seenAround(bootstrap, async () => {
+      await untilAnswered(bootstrap, [45, 0, { topics: [{ name: 'handed', partitions }], timeoutMs: 30_000 }]);
+      await untilAnswered(bootstrap, [43, 2, { topicPartitions: [{ topic: 'handed', partitions: [0] }] }]);
+      await untilState('handed', /Leader: 2\b/);
+      await settle();
+    });
+    const [first = ''] = cluster.bootstrapServers.split(',');
+    expect(await seenAround(first, () => cluster.moveLeader('handed', 0))).toEqual(theirs);
+    expect(theirs).toMatchObject({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, currentLeader: { leaderId: 2 } });
   }, 120_000);
 
   test("a controlled shutdown first moves ottla's partitions to Kafka", async () => {

@@ -12,9 +12,11 @@ export async function linesOf(command: string, args: string[]): Promise<string[]
   return stdout.trim().split('\n');
 }
 
+/** The options of `java` for a program with the libraries of Apache Kafka. They are there once its script has run. */
+export const WITH_KAFKA_LIBRARIES = ['-XX:TieredStopAtLevel=1', '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
+
 /** Runs a Java source file with the libraries of Apache Kafka. */
 export async function runJava(path: string, ...args: string[]): Promise<string[]> {
   await linesOf(apacheKafka, ['kafka-topics', '--version']);
-  const options = ['-XX:TieredStopAtLevel=1', '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
-  return linesOf('java', [...options, path, ...args]);
+  return linesOf('java', [...WITH_KAFKA_LIBRARIES, path, ...args]);
 }

@@ -86,9 +86,9 @@ describe('compact', () => {
 
   test('finishes a log whose keys do not fit into the buffer, and the result lasts through a restart', async () => {
     const dataDir = temporaryFolder();
-    const options = { dataDir, config: { 'log.cleaner.dedupe.buffer.size': 1 << 20 } };
+    const options = { dataDir, config: { 'log.cleaner.dedupe.buffer.size': 2 << 20 } };
     const round = (value: number) =>
-      Array.from({ length: 300 }, (_, i) => `${String(i).padEnd(8000, 'k')}=${value}`).join(' ');
+      Array.from({ length: 300 }, (_, i) => `${String(i).padEnd(10_000, 'k')}=${value}`).join(' ');
     await using first = await startBroker({ ...options, topics: [{ name: 't', configs: COMPACTED }] });
     for (const value of [1, 2, 3]) await first.produce('t', keyed(round(value)));
     expect((await first.compact('t')).removedRecords).toBe(600);

@@ -1,0 +1,122 @@
+/** Goal: in a cluster with logins and without kindnesses, a forced action finds its broker, and has its effect on all of them. */
+import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { type RunningCluster, startCluster } from '../../../src/index.ts';
+import { PATIENT, until } from '../../support/wait.ts';
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
+
+let cluster: RunningCluster;
+let kafka: Kafka;
+
+beforeAll(async () => {
+  cluster = await startCluster({
+    likeKafka: true,
+    users: { admin: 'secret' },
+    acls: true,
+    config: {
+      'group.initial.rebalance.delay.ms': 0,
+      'offsets.topic.num.partitions': 3,
+      'transaction.state.log.num.partitions': 3,
+    },
+    topics: [{ name: 'both', partitions: 3, configs: { 'cleanup.policy': 'compact,delete' } }, 'pay'],
+  });
+  kafka = new Kafka({ ...cluster.clientOptions().kafkajs, logLevel: logLevel.NOTHING, retry: { retries: 20 } });
+});
+afterAll(() => cluster?.close());
+
+/** Gives the call to a broker, which must reach the others by itself. */
+async function post(path: string, fields: object = {}): Promise<unknown> {
+  const headers = { authorization: `Basic ${btoa('admin:secret')}` };
+  const response = await fetch(`${cluster.url}/ottla/v1${path}`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(fields),
+  });
+  return response.json();
+}
+
+/** The values of the topic `both`, as each node serves them when it leads all partitions. */
+async function valuesAtEachNode(): Promise<string[]> {
+  const found: string[] = [];
+  for (const node of [1, 2, 3]) {
+    for (const partition of [0, 1, 2]) await cluster.moveLeader('both', partition, node);
+    found.push(
+      (await cluster.records('both'))
+        .map(({ value }) => value)
+        .sort()
+        .join(''),
+    );
+  }
+  return found;
+}
+
+test('compaction and retention reach every replica, also right after a write', async () => {
+  const write = (value: string, key: string, timestamp: number) =>
+    cluster.produce(
+      'both',
+      [0, 1, 2].map((partition) => ({ partition, key, value, timestamp })),
+    );
+  const [earlier, now] = [Date.now() - 3 * 86_400_000, Date.now()];
+  await write('a', 'x', earlier);
+  await write('b', 'y', earlier);
+  await write('c', 'x', now);
+  expect(await post('/topics/both/compact')).toMatchObject({ removedRecords: 3 });
+  expect(await valuesAtEachNode()).toEqual(['bbbccc', 'bbbccc', 'bbbccc']);
+  expect(await cluster.applyRetention('both', { after: '5d' })).toEqual({
+    removedRecords: 3,
+    partitions: [0, 1, 2].map((partition) => ({ partition, removedRecords: 1, logStartOffset: 2 })),
+  });
+  expect(await valuesAtEachNode()).toEqual(['ccc', 'ccc', 'ccc']);
+});
+
+test('a consumer joins again after a rebalance, and as a new member after its expiry', async () => {
+  const consumer = kafka.consumer({
+    groupId: 'billing',
+    heartbeatInterval: 100,
+    sessionTimeout: 120_000,
+    maxWaitTimeInMs: 100,
+  });
+  onTestFinished(() => consumer.disconnect());
+  const joins: string[] = [];
+  consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => joins.push(payload.memberId));
+  await consumer.subscribe({ topic: 'pay' });
+  await consumer.run({ eachMessage: async () => {} });
+  await cluster.waitForGroup('billing', PATIENT);
+  const [memberId] = await until('the consumer has joined', () => joins.length > 0 && joins.splice(0));
+  expect(await post('/groups/billing/rebalance')).toMatchObject({ members: [{ memberId }] });
+  expect(await until('it has joined again', () => joins.shift())).toBe(memberId);
+  expect(await cluster.expireMember('billing', { clientId: 'kafkajs' })).toMatchObject({ memberId });
+  expect(await until('it has joined anew', () => joins.shift())).not.toBe(memberId);
+});
+
+test('an expired transaction hides no later record, and cannot commit', async () => {
+  const producer = kafka.producer({
+    transactionalId: 'pay',
+    transactionTimeout: 600_000,
+    createPartitioner: Partitioners.DefaultPartitioner,
+  });
+  onTestFinished(() => producer.disconnect());
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: 'pay', messages: [{ value: 'lost' }] });
+  await cluster.produce('pay', ['behind']);
+  expect(await post('/transactions/pay/expire')).toEqual({ partitions: [{ topic: 'pay', partition: 0 }] });
+  expect(await cluster.records('pay')).toMatchObject([{ value: 'behind' }]);
+  await expect(transaction.commit()).rejects.toThrow(/epoch/);
+});
+
+test('moves visit all replicas, and leave out one that is down', async () => {
+  const leaders: number[] = [];
+  for (const _ of [1, 2, 3]) {
+    const { leader, replicas } = await cluster.moveLeader('pay', 0);
+    expect(replicas[0], 'the leader is the preferred one').toBe(leader);
+    leaders.push(leader);
+  }
+  expect(leaders.sort()).toEqual([1, 2, 3]);
+  await cluster.moveLeader('pay', 0, 1);
+  await cluster.kill(3);
+  await expect(cluster.moveLeader('pay', 0, 3)).rejects.toMatchObject({ errorName: 'ELIGIBLE_LEADERS_NOT_AVAILABLE' });
+  expect(await post('/topics/pay/partitions/0/move-leader')).toMatchObject({ leader: 2, previousLeader: 1 });
+  expect((await cluster.applyRetention('both', { after: '8d' })).removedRecords).toBe(3);
+});
