@@ -2,12 +2,12 @@
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { PartitionView, TopicView } from '../../broker/steering.ts';
-import { API_TIMEOUT_MS, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 import type { Steering } from '../target.ts';
 
 const POLL_MS = 10;
 /** Longer than the 9 s after which Kafka's defaults replace a dead leader. */
-const TIMEOUT_MS = 2 * API_TIMEOUT_MS;
+const TIMEOUT_MS = 30_000;
 const ORDER_TIMEOUT_MS = 60_000;
 /** A frozen broker does not answer; the cluster soon goes on without it. */
 const VIEW_TIMEOUT_MS = 2500;

@@ -1,10 +1,8 @@
 /** Goal: in a cluster with logins and without kindnesses, a forced action finds its broker, and has its effect on all of them. */
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../src/index.ts';
 import { PATIENT, until } from '../../support/wait.ts';
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 let cluster: RunningCluster;
 let kafka: Kafka;
@@ -115,7 +113,7 @@ test('moves visit all replicas, and leave out one that is down', async () => {
   }
   expect(leaders.sort()).toEqual([1, 2, 3]);
   await cluster.moveLeader('pay', 0, 1);
-  await cluster.kill(3);
+  await cluster.stop(3);
   await expect(cluster.moveLeader('pay', 0, 3)).rejects.toMatchObject({ errorName: 'ELIGIBLE_LEADERS_NOT_AVAILABLE' });
   expect(await post('/topics/pay/partitions/0/move-leader')).toMatchObject({ leader: 2, previousLeader: 1 });
   expect((await cluster.applyRetention('both', { after: '8d' })).removedRecords).toBe(3);
