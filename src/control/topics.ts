@@ -1,15 +1,18 @@
 import * as v from 'valibot';
+import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
+import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { createTopics } from '../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { allSucceeded } from '../client/results.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { flag, mapOf, name, wholeNumber } from './fields.ts';
 import type { Target } from './target.ts';
-import { claimTopics, noteOwnTopics, withRunMark } from './use/ownership.ts';
+import { deleteEverywhere } from './topic-changes.ts';
+import { claimTopics, noteOwnTopics, ownTopics, withRunMark } from './use/ownership.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** JSON cannot hold a larger whole number exactly. */
@@ -66,6 +69,20 @@ async function differences(client: KafkaClient, topic: Topic, configs: ReadonlyM
   );
 }
 
+/** The topics that belong to the tests. In the Kafka of OTTLA_USE these are only the topics of this run. */
+async function topicsOfTests(client: KafkaClient, target: Target): Promise<string[]> {
+  const own = ownTopics(target);
+  const names = (await listTopics(client)).map((topic) => topic.name);
+  return names.filter((topic) => own?.has(topic) ?? topic !== SCHEMAS_TOPIC).sort();
+}
+
+/** Returns false when the topic does not exist. Throws KafkaError INVALID_REQUEST for one that does not belong to the tests. */
+async function deleteTopic(client: KafkaClient, target: Target, topic: string): Promise<boolean> {
+  if ((await topicsOfTests(client, target)).includes(topic)) return deleteEverywhere(client, [topic]).then(() => true);
+  if ((await listTopics(client, { listInternal: true })).every((found) => found.name !== topic)) return false;
+  throw new KafkaError('INVALID_REQUEST', `no test has created the topic ${topic}, so it is left alone`);
+}
+
 export const TOPIC_CALLS = {
   createTopic: defineCall({
     summary: 'Creates a topic, and answers when every broker knows it. A topic that exists in this shape is no error.',
@@ -76,5 +93,26 @@ export const TOPIC_CALLS = {
     output: v.object({ created: flag('False when the topic existed.') }),
     run: (session, topic) =>
       session.withClient(async (client) => ({ created: await createTopic(client, session.target, topic) })),
+  }),
+
+  topics: defineCall({
+    summary: "Returns the names of the topics, without Kafka's internal ones and that of the schemas.",
+    method: 'GET',
+    path: '/topics',
+    disturbs: false,
+    fields: {},
+    output: v.object({ topics: v.array(v.string()) }),
+    run: (session) => session.withClient(async (client) => ({ topics: await topicsOfTests(client, session.target) })),
+  }),
+
+  deleteTopic: defineCall({
+    summary: 'Deletes a topic, and answers when no broker knows it. A topic that does not exist is no error.',
+    method: 'DELETE',
+    path: '/topics/:topic',
+    disturbs: true,
+    fields: { topic: TOPIC_FIELDS.name },
+    output: v.object({ deleted: flag('False when the topic did not exist.') }),
+    run: (session, { topic }) =>
+      session.withClient(async (client) => ({ deleted: await deleteTopic(client, session.target, topic) })),
   }),
 };

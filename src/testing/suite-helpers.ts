@@ -32,6 +32,10 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
    * it gets the records only when it has none.
    */
   createTopic(topic: TopicDefinition | string): Promise<void>;
+  /** Returns the names of the topics, without Kafka's internal ones and that of the schemas. */
+  topics(): Promise<string[]>;
+  /** Deletes a topic, and resolves when no broker knows it. A topic that does not exist is no error. */
+  deleteTopic(topic: string): Promise<void>;
   /** Writes records, each a text or `{ key, value, headers, partition, timestamp, schema }`. Resolves when they are in the topic. */
   produce(topic: string, records: readonly (string | RecordToWrite)[]): Promise<void>;
   /** Returns all present records of a topic by time; records of one partition stay in the order of their offsets. */
@@ -88,6 +92,10 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       await call(session, 'createTopic', definition);
       if (first.length > 0 && (await readRecords(session, definition.name)).length === 0)
         await produce(session, definition.name, first);
+    },
+    topics: async () => (await call(session, 'topics', {})).topics,
+    async deleteTopic(topic) {
+      await call(session, 'deleteTopic', { topic });
     },
     produce: async (topic, records) => produce(session, topic, recordsToProduce(records)),
     async records(topic, ...surplus: unknown[]) {

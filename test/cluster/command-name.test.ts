@@ -67,3 +67,8 @@ test('a clone is called as bin/ottla or by its full path, even if another ottla 
   expect(commandName({ PATH }, join(folder, 'clone'), launcher)).toBe(IS_WINDOWS ? 'node bin/ottla' : 'bin/ottla');
   expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
 });
+
+test('the command of the package for Python is used as it is named', () => {
+  expect(commandName({ OTTLA_COMMAND_NAME: 'ottla' }, '/', '/site-packages/ottla/program/bin/ottla')).toBe('ottla');
+  expect(commandName({ OTTLA_COMMAND_NAME: '/my env/bin/ottla' }, '/', '')).toMatch(/^["']\/my env\/bin\/ottla["']$/);
+});

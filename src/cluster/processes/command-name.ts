@@ -25,6 +25,8 @@ export function commandName(
   cwd: string,
   launcher = ottlaCommand().args[0] ?? '',
 ): string {
+  // The package for Python has a command of its own, because its users have no Node in PATH.
+  if (env['OTTLA_COMMAND_NAME']) return shellWord(env['OTTLA_COMMAND_NAME']);
   // npm adds node_modules folders to PATH that other terminals do not have.
   const folders = (env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.includes('node_modules'));
   // A global command is a link to the launcher; on Windows it is a script beside npm's node_modules.
