@@ -14,6 +14,7 @@ export const SLOW = [
   'test/broker/{partitions/{disk-reserve,full-disk},small-files}.test.ts',
   'test/cluster/{compose/project,compose/security,everyday,like-kafka,lost-quorum,static-quorum,verbs}.test.ts',
   'test/control/force/cluster.test.ts',
+  'test/control/{nodes,scenarios}.test.ts',
   'test/log/damage.test.ts',
   'test/page/lost-majority.test.ts',
   'test/raft/chaos.test.ts',
