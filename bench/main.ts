@@ -15,6 +15,7 @@ import { rebalances } from './coordinators/rebalances.ts';
 import { shareGroup } from './coordinators/share-group.ts';
 import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
 import { failoverTimes } from './failover.ts';
+import { costOfFaults } from './faults.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
@@ -36,6 +37,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   cpu: cpuPerGigabyte,
   tls: cpuPerGigabyteOverTls,
   acls: costOfAcls,
+  faults: costOfFaults,
   throughput: clientThroughput,
   console: consoleTools,
   latency: endToEndLatency,

@@ -184,7 +184,7 @@ export class BrokerServer {
     this.view = brokerView(this.#context, this.#parts);
     this.gateway = httpGateway(this.#context, this.#parts);
     const dispatcher = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS);
-    this.#faults = new Faults(this.#context, dispatcher, options.faults ?? {});
+    this.#faults = new Faults(this.#context, dispatcher, this.#parts.replicaManager.purgatory, options.faults ?? {});
     this.steering = brokerSteering(this.#context, this.#parts, this.#faults);
     listeners.handleFrame = dispatcher.handleFrame;
   }

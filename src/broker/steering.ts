@@ -11,15 +11,6 @@ import { type LogOrders, logOrders } from './force/log-orders.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 
-export type {
-  FaultRule,
-  FaultState,
-  RecordedRequest,
-  RequestChoice,
-  RequestFilter,
-  RequestReport,
-} from './faults/types.ts';
-
 export type { CleanedPartition, PartitionView, TopicView } from './force/log-orders.ts';
 
 export interface BrokerSteering extends CoordinatorOrders, LogOrders, FaultOrders {

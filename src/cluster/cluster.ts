@@ -301,6 +301,7 @@ export class Cluster {
     await settleAll(byRole(false));
     await settleAll(byRole(true));
     this.#cuts.forget(this.#ids);
+    this.layout.fileSystem.remove(this.layout.faultRulesPath);
   }
 
   /** Stops a node cleanly and starts it again. */

@@ -12,6 +12,7 @@ import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from '
 import { GroupProgress } from './progress.ts';
 import { CLIENT_RULES, clientFindings, kindnessFindings } from './rules/clients.ts';
 import * as clusterRules from './rules/cluster.ts';
+import { faultFindings } from './rules/faults.ts';
 import * as groupRules from './rules/groups.ts';
 import { crashingMembers, membersThatDoNotFetch, slowGroups } from './rules/progress.ts';
 import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rules/share-groups.ts';
@@ -141,7 +142,7 @@ export class Doctor {
       if (found.length > 0) untrue.add(healthy);
       return found;
     });
-    for (const finding of [...clientFindings(facts), ...kindnessFindings(facts)]) {
+    for (const finding of [...faultFindings(facts), ...clientFindings(facts), ...kindnessFindings(facts)]) {
       findings.push(finding);
       untrue.add(CLIENT_RULES[finding.rule] ?? '');
     }

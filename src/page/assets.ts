@@ -21,6 +21,7 @@ export const SCREENS: ReadonlySet<string> = new Set([
   'topics',
   'cluster',
   'schema-registry',
+  'faults',
   'doctor',
 ]);
 

@@ -181,6 +181,7 @@ function insideFacts(broker: BrokerView, context: PageContext): InsideFacts {
       return lost;
     },
     clientProblems,
+    faults: () => context.own?.steering.faults() ?? [],
     deliveries: broker.shareDeliveries,
   };
 }

@@ -195,6 +195,7 @@ test('an application that crashed until it was mended', async () => {
     lostMembers: () => new Map([['billing', { count: 4, lastMs: facts.nowMs }]]),
     clientProblems: () => [],
     deliveries: () => [],
+    faults: () => [],
   };
   const findings = (laterMs: number) => [...crashingMembers(group, { ...facts, inside, nowMs: facts.nowMs + laterMs })];
   expect(findings(1000).map(({ rule }) => rule)).toEqual(['member-crashes']);

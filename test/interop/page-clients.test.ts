@@ -4,6 +4,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
+import { connectTo, produceBatch } from '../support/raw-client.ts';
 
 const PATIENCE_MS = 60_000;
 
@@ -54,6 +55,31 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
       await producer.disconnect();
       await page.getByText('The connection is closed.').waitFor();
+      expect(page.errors).toEqual([]);
+    }, 180_000);
+
+    test('a person adds a fault, sees its mark on every screen and its hits, and removes it', async () => {
+      await broker.clear();
+      const page = await openPage(browser, `${broker.url}/faults`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      await page.getByText('There are no faults').waitFor();
+      await page.getByRole('button', { name: 'New fault' }).click();
+      await page.getByLabel('Requests').fill('Produce');
+      await page.getByLabel('Topic').fill('orders');
+      await page.locator('input[name=error]').fill('NOT_ENOUGH_REPLICAS');
+      await page.getByRole('button', { name: 'Add' }).click();
+      const row = page.getByRole('row', { name: /answers Produce requests for the topic "orders"/ });
+      await row.waitFor();
+
+      const connection = await connectTo(broker.bootstrapServers);
+      await expect(produceBatch(connection, 'orders', 0, ['tea'])).rejects.toThrow('failed with 19');
+      await page.getByRole('link', { name: 'Topics' }).click();
+      await page.getByRole('link', { name: '1 active fault' }).click();
+      await page.getByRole('row', { name: /active 1 Remove/ }).waitFor();
+      await row.getByRole('button').click();
+      await page.getByText('There are no faults').waitFor();
+      await produceBatch(connection, 'orders', 0, ['tea']);
+      connection.close();
       expect(page.errors).toEqual([]);
     }, 180_000);
   },

@@ -22,14 +22,14 @@ function brokerFilesOf(folder: string): string[] {
 }
 
 test.each([
-  ['doctor', ['broker-view.ts']],
+  ['doctor', ['broker-view.ts', 'faults/types.ts']],
   ['metrics', ['broker-view.ts']],
-  ['control', ['broker-view.ts', 'steering.ts']],
-  ['page', ['broker-view.ts', 'steering.ts']],
-  ['testing', []],
+  ['control', ['broker-view.ts', 'faults/types.ts', 'steering.ts']],
+  ['page', ['broker-view.ts', 'faults/types.ts', 'steering.ts']],
+  ['testing', ['faults/types.ts']],
   ['http', ['broker-view.ts', 'http-gateway.ts']],
   ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts', 'steering.ts']],
-  ['tools/ottla', []],
+  ['tools/ottla', ['faults/types.ts']],
 ])('of the broker, %s imports only %j', (folder, allowed) => {
   expect(brokerFilesOf(folder)).toEqual(allowed);
 });

@@ -17,6 +17,7 @@ export interface ClientRequest {
   readonly parts: readonly Part[];
 }
 
+const APIS_WITH_PARTITIONS = new Set([...API_PARTS.keys()].filter((api) => isAbout(api, 'partitions')));
 const GROUP_KEY = 0;
 /** AddPartitionsToTxn is a request of brokers from this version on. */
 const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
@@ -32,13 +33,10 @@ export function isFromNode(api: string, version: number, body: Struct): boolean 
 export function fitsSender(choice: RequestChoice, request: ClientRequest, nodeId: number): boolean {
   const { api = request.api, clientId = request.clientId, user = request.user, node = nodeId, partition } = choice;
   if (api !== request.api || clientId !== request.clientId || node !== nodeId) return false;
-  return (user === request.user || user === `User:${request.user}`) && (partition === undefined || hasPartitions(api));
-}
-
-const APIS_WITH_PARTITIONS = new Set([...API_PARTS.keys()].filter((api) => isAbout(api, 'partitions')));
-
-function hasPartitions(api: string): boolean {
-  return APIS_WITH_PARTITIONS.has(api);
+  return (
+    (user === request.user || user === `User:${request.user}`) &&
+    (partition === undefined || APIS_WITH_PARTITIONS.has(api))
+  );
 }
 
 export function fits(choice: RequestChoice, request: ClientRequest, nodeId: number): boolean {

@@ -1,8 +1,9 @@
-import type { Timer } from '../../base/clock.ts';
+import { soon, type Timer } from '../../base/clock.ts';
 import { CONTROL_CLIENT_ID, isOwnClientId } from '../../base/own-clients.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import type { FromNode } from '../config/node-context.ts';
+import type { Purgatory } from '../partitions/purgatory.ts';
 import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import { type ClientRequest, clientRequestOf, fitsSender, isFromNode } from './client-request.ts';
@@ -31,6 +32,10 @@ export interface FaultsOptions {
   readonly rules?: readonly FaultRule[] | undefined;
 }
 
+function mayHurtFetches({ fields: { api = 'Fetch' }, disturbs, isOfFail }: Rule): boolean {
+  return disturbs && !isOfFail && (api === 'Fetch' || api === 'ShareFetch');
+}
+
 /** Stands between the dispatcher and the handlers, but only while there is a rule or requests are recorded. */
 export class Faults {
   readonly book: RuleBook;
@@ -50,6 +55,7 @@ export class Faults {
   constructor(
     context: FromNode<'nodeId' | 'clock' | 'logger' | 'image'>,
     dispatcher: Dispatcher,
+    purgatory: Purgatory,
     { recordsRequests, journalPath, rules = [] }: FaultsOptions,
   ) {
     const { nodeId, logger } = context;
@@ -63,7 +69,11 @@ export class Faults {
       this.#placeGate();
     };
     this.book = new RuleBook(this.#journal, nodeId, {
-      added,
+      added: (rule) => {
+        added(rule);
+        // A fetch that waits already would get the next records past the rule.
+        if (mayHurtFetches(rule)) soon(() => purgatory.completeAll(({ isClientFetch }) => isClientFetch === true));
+      },
       removed: (rule) => {
         logger.warn(`fault ${rule.id} is removed`);
         for (const release of rule.releases) release();
@@ -146,7 +156,7 @@ export class Faults {
     const wantsAnswer = body['acks'] !== 0;
     const hits = this.book.rules.size === 0 ? NO_RULES : this.#hitsOf(handler, request, isClient, wantsAnswer);
     if (isClient) this.#record(request, hits);
-    if (hits !== NO_RULES && hits.some(({ spoils, fields }) => spoils || fields.delayMs !== undefined)) {
+    if (hits !== NO_RULES && hits.some(({ disturbs }) => disturbs)) {
       new HitRequest({ handler, services, context, sink, frame, request, wantsAnswer }, hits).run();
     } else if (handler.isPassedOn) serveRequest(handler, services, new Reader(frame, position), context, sink);
     else decoded.handle(services, sink);

@@ -34,6 +34,11 @@ export class Rule {
     return error !== undefined || disconnect === true || silence === true;
   }
 
+  /** False when the rule only counts. */
+  get disturbs(): boolean {
+    return this.spoils || this.fields.delayMs !== undefined;
+  }
+
   get isAfter(): boolean {
     return this.fields.when === 'after';
   }

@@ -190,6 +190,7 @@ export class FetchCall {
     this.#context.meter?.pause();
     replicaManager.purgatory.waitOrComplete(
       {
+        isClientFetch: !this.#isFollower,
         isReady: (touched) => arrivals.isEnough(touched),
         complete: () => this.#respond(this.#readAll(false)),
       },

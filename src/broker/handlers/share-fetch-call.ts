@@ -51,6 +51,7 @@ const RECORD_LIMIT = 1;
  * responding are one step. So a member that has gone gets no locks, and no records wait outside the network's memory.
  */
 export class ShareFetchCall implements WaitingRequest {
+  readonly isClientFetch = true;
   readonly #options: ShareFetchOptions;
   readonly #nextEpoch: number;
   readonly #sources: Source[] = [];

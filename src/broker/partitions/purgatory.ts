@@ -11,6 +11,8 @@ export interface WaitingRequest {
    * changed; undefined at the first check.
    */
   isReady(touched?: object): boolean;
+  /** True for the fetch of a client, which may be answered at any time. */
+  readonly isClientFetch?: boolean;
   /** Sends the response. Called once: when the request is ready, or when its time is over. */
   complete(isExpired: boolean): void;
 }
@@ -107,10 +109,10 @@ export class Purgatory {
     return true;
   }
 
-  /** Answers all waiting requests as if their time was over. */
-  completeAll(): void {
+  /** Answers all waiting requests, or the chosen ones, as if their time was over. */
+  completeAll(isChosen: (request: WaitingRequest) => boolean = () => true): void {
     for (const entries of [...this.#watched.values()]) {
-      for (const entry of [...entries]) this.#finish(entry, true);
+      for (const entry of [...entries]) if (isChosen(entry.request)) this.#finish(entry, true);
     }
   }
 

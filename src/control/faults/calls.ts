@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import type { FaultState } from '../../broker/steering.ts';
+import type { FaultState } from '../../broker/faults/types.ts';
 import { defineCall } from '../call.ts';
 import { flag, listOf, name, timeoutMs, wholeNumber } from '../fields.ts';
 import { addFault, listFaults, removeFaults, waitForHits } from './faults.ts';

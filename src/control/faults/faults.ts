@@ -1,12 +1,10 @@
 /** Adds, lists and removes the rules of a broker or a cluster. Any broker of a local cluster knows them all. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
-import type { FaultRule, FaultState } from '../../broker/steering.ts';
+import type { FaultRule, FaultState } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
 import type { SteeredBroker, Steering } from '../target.ts';
 import { waitUntil } from '../waiting.ts';
-
-export type { FaultRule, FaultState, RecordedRequest, RequestFilter } from '../../broker/steering.ts';
 
 /** A broker answers a wait after this time at the latest, so that another one takes over soon when it dies. */
 const MAX_ORDER_MS = 250;

@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { RecordedRequest, RequestFilter, RequestReport } from '../../broker/steering.ts';
+import type { RecordedRequest, RequestFilter, RequestReport } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
 import { steeredBrokers } from './faults.ts';
 

@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { isOwnClientId } from '../../base/own-clients.ts';
 import { systemRandom } from '../../base/random.ts';
-import type { FaultRule, RequestChoice } from '../../broker/steering.ts';
+import type { FaultRule, RequestChoice } from '../../broker/faults/types.ts';
 import { ApiKey } from '../../protocol/api-keys.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { checkKnownName } from '../../protocol/known-names.ts';

@@ -30,6 +30,7 @@ function containerCommand({ command }: Terminal): string {
 
 /** Rules that need the broker's own memory, with their healthy state. */
 export const CLIENT_RULES: Readonly<Record<string, string>> = {
+  fault: 'no fault is active',
   'tls-client': 'clients and listeners agree on TLS',
   'old-client': 'no client is too old for Kafka 4',
   'missing-login': 'clients log in where they must',

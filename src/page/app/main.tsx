@@ -7,6 +7,7 @@ import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { Dialog } from './parts/basics.tsx';
 import { useDialog } from './parts/hooks.ts';
 import { followLinks, go, parts } from './route.ts';
+import { FaultMark } from './screens/faults.tsx';
 import { SCREENS, screenPath } from './screens.ts';
 import { otherPages, request } from './server.ts';
 
@@ -90,6 +91,7 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
             </a>
           ))}
         </nav>
+        {hello.isInside && <FaultMark />}
         <p class="where">{hello.bootstrapServers}</p>
       </header>
       <main>

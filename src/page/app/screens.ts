@@ -3,6 +3,7 @@ import type { Hello } from '../api.ts';
 import { Clients } from './screens/clients/clients.tsx';
 import { Cluster } from './screens/cluster/cluster.tsx';
 import { Doctor } from './screens/doctor.tsx';
+import { Faults } from './screens/faults.tsx';
 import { Groups } from './screens/groups/groups.tsx';
 import { Records } from './screens/records/records.tsx';
 import { Schemas } from './screens/schemas/schemas.tsx';
@@ -31,6 +32,7 @@ export const SCREENS: readonly Screen[] = [
     component: Schemas,
     isShown: ({ hasSchemas }) => hasSchemas,
   },
+  { path: 'faults', title: 'Faults', key: 'f', component: Faults, isShown: ({ isInside }) => isInside },
   { path: 'doctor', title: 'Doctor', key: 'd', component: Doctor, isShown: () => true },
 ];
 

@@ -1,0 +1,212 @@
+import { signal, useSignal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { messageOf } from '../../../base/errors.ts';
+import { count, counted } from '../../../base/text/counts.ts';
+import type { FaultState } from '../../api.ts';
+import { useKeys } from '../keys.ts';
+import { Failed, Loading } from '../parts/basics.tsx';
+import { FormDialog } from '../parts/form-dialog.tsx';
+import { useAction, useDialog } from '../parts/hooks.ts';
+import { TablePanel } from '../parts/table.tsx';
+import { request } from '../server.ts';
+
+const PATH = '/ottla/v1/faults';
+const LOOK_MS = 2000;
+/** Suggestions; the fields take all of Kafka's names. */
+const APIS = [
+  ...['Produce', 'Fetch', 'Metadata', 'ListOffsets', 'OffsetCommit', 'OffsetFetch', 'FindCoordinator', 'JoinGroup'],
+  ...['SyncGroup', 'Heartbeat', 'ConsumerGroupHeartbeat', 'InitProducerId', 'EndTxn', 'ShareFetch', 'ShareAcknowledge'],
+];
+const ERRORS = [
+  ...['NOT_ENOUGH_REPLICAS', 'NOT_LEADER_OR_FOLLOWER', 'REQUEST_TIMED_OUT', 'MESSAGE_TOO_LARGE', 'KAFKA_STORAGE_ERROR'],
+  ...['OFFSET_OUT_OF_RANGE', 'TOPIC_AUTHORIZATION_FAILED', 'NOT_COORDINATOR', 'REBALANCE_IN_PROGRESS'],
+];
+const ACTIONS = {
+  error: 'Answer with an error',
+  delay: 'Delay them',
+  disconnect: 'Close the connection',
+  silence: 'Give no answer',
+  count: 'Only count them',
+};
+const TEXT_FIELDS = ['api', 'topic', 'group', 'clientId', 'user', 'error', 'when'];
+const NUMBER_FIELDS = ['partition', 'node', 'skip', 'times', 'chance', 'seed', 'delayMs'];
+
+/** The faults of the broker or cluster; undefined before the first answer. */
+const faults = signal<readonly FaultState[] | undefined>(undefined);
+const loadProblem = signal<string | undefined>(undefined);
+
+async function load(): Promise<void> {
+  try {
+    faults.value = (await request<{ faults: FaultState[] }>('GET', PATH)).faults;
+    loadProblem.value = undefined;
+  } catch (error) {
+    loadProblem.value = messageOf(error);
+  }
+}
+
+/** The mark in the bar of every screen while a fault is active. It keeps the list up to date. */
+export function FaultMark(): JSX.Element | null {
+  useEffect(() => {
+    const look = (): void => void (document.hidden || load());
+    // The first screen comes before the mark.
+    const first = setTimeout(look, 300);
+    const timer = setInterval(look, LOOK_MS);
+    return () => {
+      clearTimeout(first);
+      clearInterval(timer);
+    };
+  }, []);
+  const activeCount = faults.value?.filter(({ isActive }) => isActive).length ?? 0;
+  if (activeCount === 0) return null;
+  return (
+    <a class="badge fault-mark" href="/faults">
+      {counted(activeCount, 'active fault')}
+    </a>
+  );
+}
+
+/** The rules that hurt chosen requests on purpose. */
+export function Faults(): JSX.Element {
+  const dialog = useDialog<'new'>();
+  const { run, problem } = useAction();
+  useKeys([{ keys: 'n', does: 'a new fault', run: dialog.opener('new') }]);
+  useEffect(() => void load(), []);
+  const remove = (path: string) => () => run(() => request('DELETE', path).finally(load));
+  const row = ({ id, description, hits, isActive }: FaultState): JSX.Element => (
+    <tr key={id} class={isActive ? undefined : 'faint'}>
+      <td>{id}</td>
+      <td class="fault-rule">{description}</td>
+      <td>{isActive ? 'active' : 'used up'}</td>
+      <td class="number">{count(hits)}</td>
+      <td>
+        <button type="button" class="quiet" aria-label={`Remove fault ${id}`} onClick={remove(`${PATH}/${id}`)}>
+          Remove
+        </button>
+      </td>
+    </tr>
+  );
+  const all = faults.value;
+  const failure = problem || loadProblem.value;
+  return (
+    <>
+      {failure && <Failed problem={failure} />}
+      <div class="tools">
+        <button type="button" onClick={dialog.opener('new')}>
+          New fault
+        </button>
+        {all !== undefined && all.length > 1 && (
+          <button type="button" class="quiet" onClick={remove(PATH)}>
+            Remove all
+          </button>
+        )}
+      </div>
+      {all === undefined && !failure && <Loading />}
+      {all?.length === 0 && (
+        <div class="empty">
+          <h1>There are no faults</h1>
+          <p>A fault fails, delays or disconnects chosen requests, so that you see how your clients get on.</p>
+        </div>
+      )}
+      {all !== undefined && all.length > 0 && (
+        <TablePanel
+          class="panel faults"
+          label="Faults"
+          columns={['Id', 'Rule', 'State', ['Hits', 'number'], '']}
+          items={all}
+          row={row}
+        />
+      )}
+      {dialog.name === 'new' && <NewFaultDialog onClose={dialog.close} />}
+    </>
+  );
+}
+
+/** The rule of a form; empty fields are left out. */
+function ruleOf(form: FormData): Record<string, unknown> {
+  const rule: Record<string, unknown> = {};
+  for (const name of [...TEXT_FIELDS, ...NUMBER_FIELDS]) {
+    const text = String(form.get(name) ?? '').trim();
+    if (text !== '') rule[name] = NUMBER_FIELDS.includes(name) ? Number(text) : text;
+  }
+  const action = String(form.get('action'));
+  return action === 'disconnect' || action === 'silence' ? { ...rule, [action]: true } : rule;
+}
+
+function Field(props: {
+  readonly label: string;
+  readonly name: string;
+  /** The meaning of an empty field. A field without one must be filled. */
+  readonly empty?: string;
+  readonly suggestions?: readonly string[];
+}): JSX.Element {
+  const { label, name, empty, suggestions } = props;
+  const common = { name, placeholder: empty, required: empty === undefined, autocomplete: 'off' };
+  const kind = NUMBER_FIELDS.includes(name)
+    ? ({ inputMode: 'decimal', pattern: '[0-9]*[.]?[0-9]+' } as const)
+    : { spellcheck: false };
+  return (
+    <label>
+      {label}
+      <input {...common} {...kind} list={suggestions && `fault-${name}`} />
+      {suggestions && (
+        <datalist id={`fault-${name}`}>
+          {suggestions.map((value) => (
+            <option key={value} value={value} />
+          ))}
+        </datalist>
+      )}
+    </label>
+  );
+}
+
+function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Element {
+  const action = useSignal('error');
+  const choose = ({ currentTarget }: { readonly currentTarget: HTMLSelectElement }): void => {
+    action.value = currentTarget.value;
+  };
+  const submit = (form: FormData): Promise<void> => request('POST', PATH, ruleOf(form)).then(load);
+  return (
+    <FormDialog title="New fault" action="Add" onSubmit={submit} onClose={onClose}>
+      <div class="pairs">
+        <Field label="Requests" name="api" empty="all" suggestions={APIS} />
+        <Field label="Topic" name="topic" empty="any" />
+        <label>
+          Action
+          <select name="action" value={action.value} onChange={choose}>
+            {Object.entries(ACTIONS).map(([value, text]) => (
+              <option key={value} value={value}>
+                {text}
+              </option>
+            ))}
+          </select>
+        </label>
+        {action.value === 'error' && <Field label="Error" name="error" suggestions={ERRORS} />}
+        {action.value === 'delay' && <Field label="Milliseconds" name="delayMs" />}
+        {action.value !== 'count' && (
+          <label>
+            When
+            <select name="when">
+              <option value="">Before their effect</option>
+              <option value="after">After their effect</option>
+            </select>
+          </label>
+        )}
+        <Field label="Times" name="times" empty="until it is removed" />
+      </div>
+      <details>
+        <summary>Aim more closely</summary>
+        <div class="pairs">
+          <Field label="Partition" name="partition" empty="any" />
+          <Field label="Group" name="group" empty="any" />
+          <Field label="Client id" name="clientId" empty="any" />
+          <Field label="User" name="user" empty="any" />
+          <Field label="Node" name="node" empty="any" />
+          <Field label="Skip the first" name="skip" empty="0" />
+          <Field label="Chance, from 0 to 1" name="chance" empty="1" />
+          <Field label="Seed of the chance" name="seed" empty="random" />
+        </div>
+      </details>
+    </FormDialog>
+  );
+}
