@@ -1,5 +1,6 @@
 /** A rebalance and the end of a session, on request of a test. Both take the steps that a real cause takes. */
 import { KafkaError } from '../base/kafka-error.ts';
+import { safeLine } from '../base/text/escape.ts';
 import type { CoordinatorRecord, CoordinatorWrite, Done } from '../coordinator/types.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import { expireMember, prepareRebalanceOrCompleteJoin } from './classic/rebalance.ts';
@@ -28,7 +29,7 @@ export function findGroup({ groups }: ShardContext, groupId: string): AnyGroup {
   const group = groups.get(groupId);
   const isModern = group instanceof ConsumerGroup || group instanceof ShareGroup || group instanceof StreamsGroup;
   if (isModern || group instanceof ClassicGroup) return group;
-  throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`);
+  throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
 }
 
 export function membersOf(group: AnyGroup): Member[] {

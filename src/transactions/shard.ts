@@ -1,4 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { safeLine } from '../base/text/escape.ts';
 import { coordinatorErrorCode } from '../coordinator/errors.ts';
 import type { ShardServices } from '../coordinator/shard.ts';
 import { TimerSlot } from '../coordinator/timer-slot.ts';
@@ -211,9 +212,9 @@ export class TransactionShard implements CoordinatorState {
   expire(transactionalId: string, reply: Reply<Outcome>): void {
     const open = this.#entries.get(transactionalId)?.latest;
     if (open === undefined)
-      throw new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${transactionalId}`);
+      throw new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${safeLine(transactionalId)}`);
     if (open.state !== 'Ongoing') {
-      const problem = `${transactionalId} has no open transaction; its state is ${open.state}`;
+      const problem = `${safeLine(transactionalId)} has no open transaction; its state is ${open.state}`;
       throw new KafkaError('INVALID_TXN_STATE', `${problem}. A transaction opens with its first record or offset`);
     }
     this.decide(transactionalId, (situation) => abortAndFence(situation, open), reply);

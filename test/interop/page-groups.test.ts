@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../src/protocol/messages/13-leave-group.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
+import { joinAlone } from '../support/joined-group.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { busyQueue } from '../support/share-queue.ts';
 
@@ -92,6 +93,28 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await see(page, /--group first-group$/);
       expect(page.errors).toEqual([]);
     }, 180_000);
+
+    test('buttons rebalance a group, expire a member and compact a topic', async () => {
+      const records = ['old', 'new'].map((value) => ({ key: 'k', value }));
+      await broker.createTopic({ name: 'table', configs: { 'cleanup.policy': 'compact' }, records });
+      const connection = await connectTo(broker.bootstrapServers);
+      await joinAlone(connection, { groupId: 'workers', protocolType: 'connect' });
+      connection.close();
+      const page = await openPage(browser, `${broker.url}/groups/workers`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      const confirm = async (button: string, action: string): Promise<void> => {
+        for (const name of [button, action]) await page.getByRole('button', { name, exact: true }).click();
+        await page.getByRole('dialog').waitFor({ state: 'detached' });
+      };
+      await confirm('Rebalance', 'Start the rebalance');
+      await see(page, /^Rebalancing, 1 member/);
+      await confirm('Expire a member', 'End its session');
+      await see(page, /^No members/);
+      await page.goto(`${broker.url}/topics/table`);
+      await confirm('Compact', 'Compact now');
+      expect(await broker.records('table')).toMatchObject([{ value: 'new' }]);
+      expect(page.errors).toEqual([]);
+    });
 
     test('a share group shows its locks until the member has gone', async () => {
       const queue = await busyQueue(broker.bootstrapServers);

@@ -1,6 +1,7 @@
 /** The orders that let a timer of a group, a transaction or a share partition run out on this broker. */
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import { coordinatorError } from '../../coordinator/errors.ts';
 import type { Done } from '../../coordinator/types.ts';
 import { type AnyGroup, findGroup, forceExpiry, forceRebalance, type Member, membersOf } from '../../groups/forced.ts';
@@ -64,7 +65,7 @@ export function coordinatorOrders(
         }),
       );
       const isComplete = (): boolean => shard().describe(transactionalId)?.state !== 'PrepareAbort';
-      await settled(clock, isComplete, `the transaction of ${transactionalId} is aborted, but lacks markers`);
+      await settled(clock, isComplete, `the transaction of ${safeLine(transactionalId)} is aborted, but lacks markers`);
       return topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, partition })));
     },
     async expireLocks(groupId) {
@@ -79,7 +80,7 @@ export function coordinatorOrders(
       await settled(
         clock,
         () => expired.every(isWritten),
-        `the locks of ${groupId} have ended, but that is not stored`,
+        `the locks of ${safeLine(groupId)} have ended, but that is not stored`,
       );
       return expired.map(({ leader: { partition }, records }) => ({
         topic: partition.topic,
@@ -97,7 +98,7 @@ async function changeGroup<T>(
   change: (shard: GroupShard, group: AnyGroup, done: Done) => T,
 ): Promise<T> {
   const group = findGroup(runtime.stateFor(groupId), groupId);
-  if (group.isEmpty) throw new KafkaError('UNKNOWN_MEMBER_ID', `the group ${groupId} has no members`);
+  if (group.isEmpty) throw new KafkaError('UNKNOWN_MEMBER_ID', `the group ${safeLine(groupId)} has no members`);
   return new Promise<T>((resolve, reject) => {
     let result: T;
     runtime.onKey<KafkaError | undefined>(
@@ -116,18 +117,23 @@ function chooseMember(groupId: string, members: readonly Member[], choice: Choic
   const matching = members.filter((member) => fields.every((field) => member[field] === choice[field]));
   const [first] = matching;
   if (first !== undefined && matching.length === 1) return first;
-  const chosen = fields.map((field, i) => `${i === 0 ? ' with' : ' and'} the ${field} ${choice[field]}`).join('');
+  const chosen = fields
+    .map((field, i) => `${i === 0 ? ' with' : ' and'} the ${field} ${safeLine(choice[field] ?? '')}`)
+    .join('');
   if (first === undefined) {
-    throw new KafkaError('UNKNOWN_MEMBER_ID', `the group ${groupId} has no member${chosen}; it has${listed(members)}`);
+    throw new KafkaError(
+      'UNKNOWN_MEMBER_ID',
+      `the group ${safeLine(groupId)} has no member${chosen}; it has${listed(members)}`,
+    );
   }
-  const problem = `the group ${groupId} has ${matching.length} members${chosen}; choose one of`;
+  const problem = `the group ${safeLine(groupId)} has ${matching.length} members${chosen}; choose one of`;
   throw new KafkaError('INVALID_REQUEST', problem + listed(matching));
 }
 
 function listed(members: readonly Member[]): string {
   const lines = members.slice(0, LISTED_MEMBERS).map(({ memberId, clientId, groupInstanceId }) => {
-    const instance = groupInstanceId === null ? '' : `, groupInstanceId ${groupInstanceId}`;
-    return `\n  clientId ${clientId}, memberId ${memberId}${instance}`;
+    const instance = groupInstanceId === null ? '' : `, groupInstanceId ${safeLine(groupInstanceId)}`;
+    return `\n  clientId ${safeLine(clientId)}, memberId ${safeLine(memberId)}${instance}`;
   });
   return lines.join('') + (members.length > LISTED_MEMBERS ? `\n  and ${members.length - LISTED_MEMBERS} more` : '');
 }

@@ -1,6 +1,7 @@
 /** Finds the brokers that an action needs, and repeats an attempt while leaders and coordinators are on their way. */
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import type { PartitionView, TopicView } from '../../broker/steering.ts';
 import type { Session } from '../session.ts';
 import type { Steering } from '../target.ts';
@@ -99,7 +100,7 @@ async function survey(session: Session, topic: string): Promise<Survey> {
 export async function surveyExisting(session: Session, topic: string): Promise<Survey> {
   const found = await survey(session, topic);
   if (found.partitions.length > 0) return found;
-  throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${topic}`);
+  throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${safeLine(topic)}`);
 }
 
 /** The leader of a partition. Throws LEADER_NOT_AVAILABLE when there is none, and a passing error while it starts. */

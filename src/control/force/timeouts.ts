@@ -1,6 +1,7 @@
 /** The actions on groups and transactions. */
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
 import type { Session } from '../session.ts';
 import type { Steering } from '../target.ts';
 import { answerOf, atCoordinator, type Survey } from './brokers.ts';
@@ -11,12 +12,15 @@ export function atGroupCoordinator<T>(
   groupId: string,
   order: (coordinator: Steering, found: Survey) => Promise<T>,
 ): Promise<T> {
-  const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`);
+  const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
   return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, order);
 }
 
 export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
-  const notFound = new KafkaError('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${transactionalId}`);
+  const notFound = new KafkaError(
+    'TRANSACTIONAL_ID_NOT_FOUND',
+    `there is no transactional id ${safeLine(transactionalId)}`,
+  );
   const place = { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound };
   const partitions = await atCoordinator(session, place, (broker) => broker.expireTransaction(transactionalId));
   return { partitions: sorted(partitions) };
@@ -27,12 +31,12 @@ export async function expireLocks(session: Session, groupId: string): Promise<Ex
   const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, found) => {
     const type = await coordinator.groupType(groupId);
     if (type === 'share') return found;
-    throw new KafkaError('GROUP_ID_NOT_FOUND', `${groupId} is a ${type} group; only share groups have locks`);
+    throw new KafkaError('GROUP_ID_NOT_FOUND', `${safeLine(groupId)} is a ${type} group; only share groups have locks`);
   });
   const expireAt = (broker: Steering) => answerOf(session, () => broker.expireLocks(groupId));
   const partitions = (await Promise.all(Array.from(brokers.values(), expireAt))).flat();
   if (partitions.length === 0)
-    throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${groupId} holds a record`);
+    throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${safeLine(groupId)} holds a record`);
   return { records: partitions.reduce((sum, { records }) => sum + records, 0), partitions: sorted(partitions) };
 }
 

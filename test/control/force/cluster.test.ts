@@ -1,7 +1,9 @@
 /** Goal: in a cluster with logins and without kindnesses, a forced action finds its broker, and has its effect on all of them. */
+import { join } from 'node:path';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../src/index.ts';
+import { ottla, repository, serve } from '../../support/processes.ts';
 import { PATIENT, until } from '../../support/wait.ts';
 
 let cluster: RunningCluster;
@@ -116,5 +118,21 @@ test('moves visit all replicas, and leave out one that is down', async () => {
   await cluster.stop(3);
   await expect(cluster.moveLeader('pay', 0, 3)).rejects.toMatchObject({ errorName: 'ELIGIBLE_LEADERS_NOT_AVAILABLE' });
   expect(await post('/topics/pay/partitions/0/move-leader')).toMatchObject({ leader: 2, previousLeader: 1 });
-  expect((await cluster.applyRetention('both', { after: '8d' })).removedRecords).toBe(3);
+  await cluster.produce('pay', ['last']);
+  await cluster.applyRetention('pay', { after: '8d' });
+  expect(await cluster.records('pay')).toEqual([]);
+});
+
+test('a plain test cluster, `ottla exec` and `ottla serve --ephemeral` have the short heartbeat', async () => {
+  await cluster.close();
+  const describing = ['--describe', '--broker', '1', '--all', '--bootstrap-server'];
+  const configsAt = async (address: string) => (await ottla('kafka-configs', [...describing, address])).stdout;
+  await using plain = await startCluster({ brokers: 1 });
+  const served = await serve();
+  onTestFinished(async () => void (await served.stop()));
+  const script = `require('node:child_process').execFileSync(process.execPath, [...process.argv.slice(1), process.env.KAFKA_BOOTSTRAP_SERVERS], { stdio: 'inherit' })`;
+  const inside = [process.execPath, '-e', script, join(repository, 'bin/ottla'), 'kafka-configs', ...describing];
+  const { stdout } = await ottla('exec', ['--', ...inside]);
+  for (const text of [await configsAt(plain.bootstrapServers), await configsAt(served.bootstrap), stdout])
+    expect(text.match(/^ +group\.\w+\.heartbeat\.interval\.ms=100 /gm)).toHaveLength(3);
 });

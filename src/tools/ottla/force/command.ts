@@ -9,6 +9,7 @@ import { duration } from '../../shared/options/duration.ts';
 import { type Example, notEmpty, ottlaProgram, runProgram, wholeNumber } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
+const COMMAND = 'ottla force';
 const EXAMPLES: readonly Example[] = [
   { does: 'throw a consumer out of its group', line: 'ottla force expire-member billing --client-id worker-1' },
   { does: 'delete what would be gone in eight days', line: 'ottla force retention orders --after 8d' },
@@ -35,7 +36,7 @@ function addVerb<Name extends CallName>(program: Command, io: ToolIo, definition
     for (const [i, argument] of command.registeredArguments.entries())
       input[argument.name()] = command.processedArgs[i];
     const { sendCall } = await import('../../shared/control/send-call.ts');
-    const result = await sendCall(`ottla force ${verb}`, call, input, options, io);
+    const result = await sendCall(COMMAND, call, input, options, io);
     if (options.output === 'json') printJson(io, result);
     else io.stdout.write(`${safeLine(says(result))}\n`);
   });
@@ -115,7 +116,7 @@ function addOtherVerbs(program: Command, io: ToolIo): void {
 function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const description = 'Makes a broker do now what it would do later, and returns when clients can see the effect.';
   // The common options may also stand before the verb.
-  const program = withControlOptions(ottlaProgram('ottla force', description, EXAMPLES, io));
+  const program = withControlOptions(ottlaProgram(COMMAND, description, EXAMPLES, io));
   addGroupVerbs(program, io);
   addOtherVerbs(program, io);
   program.addHelpText(

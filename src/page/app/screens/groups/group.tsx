@@ -18,6 +18,7 @@ import { useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { go, to } from '../../route.ts';
 import { request, useAnswer, useLive } from '../../server.ts';
+import { ForceButtons } from './force-buttons.tsx';
 import { MoveDialog } from './move-dialog.tsx';
 import { SharePartitions } from './share-partitions.tsx';
 import { Timeline } from './timeline.tsx';
@@ -80,6 +81,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       <div class="tools">
         <h1>{groupId}</h1>
         <span class="space" />
+        {hello.isInside && detail != null && detail.members.length > 0 && <ForceButtons group={detail} />}
         {detail != null && <Actions group={detail} />}
       </div>
       {detail === null && <p class="panel">This group was deleted.</p>}

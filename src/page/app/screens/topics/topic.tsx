@@ -23,7 +23,7 @@ export function partitionProblems({ offline, underReplicated }: TopicSummary): s
 }
 
 /** One topic: its partitions, its configs, and all that can be done with it. */
-export function Topic({ name }: { readonly name: string }): JSX.Element {
+export function Topic({ name, isInside }: { readonly name: string; readonly isInside: boolean }): JSX.Element {
   const { latest: detail, connection } = useLatest<TopicDetail | null>(`/_${to('topics', name)}/live`, 'topic');
   if (detail === null) {
     return <Missing title={`There is no topic ${name}`} reason="It was deleted, or never created." screen="topics" />;
@@ -34,6 +34,7 @@ export function Topic({ name }: { readonly name: string }): JSX.Element {
       <div class="tools">
         <h1>{name}</h1>
         <span class="space" />
+        {isInside && detail !== undefined && isCompacted(detail) && <CompactButton name={name} />}
         {detail !== undefined && <Actions topic={detail} />}
       </div>
       {detail !== undefined && (
@@ -68,6 +69,31 @@ function Facts({ topic }: { readonly topic: TopicDetail }): JSX.Element {
         </p>
       ))}
     </section>
+  );
+}
+
+function isCompacted({ configs }: TopicDetail): boolean {
+  return configs.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact'));
+}
+
+function CompactButton({ name }: { readonly name: string }): JSX.Element {
+  const dialog = useDialog<'compact'>();
+  return (
+    <>
+      <button type="button" onClick={dialog.opener('compact')}>
+        Compact
+      </button>
+      {dialog.name === 'compact' && (
+        <FormDialog
+          title={`Compact ${name}`}
+          action="Compact now"
+          onClose={dialog.close}
+          onSubmit={() => request('POST', `/ottla/v1${to('topics', name)}/compact`)}
+        >
+          <p>Only the newest record of each key stays.</p>
+        </FormDialog>
+      )}
+    </>
   );
 }
 

@@ -16,7 +16,7 @@ import { partitionProblems, Topic } from './topic.tsx';
 /** All topics, or one of them. */
 export function Topics({ hello }: { readonly hello: Hello }): JSX.Element {
   const [, name = ''] = parts.value;
-  return name === '' ? <TopicList hello={hello} /> : <Topic key={name} name={name} />;
+  return name === '' ? <TopicList hello={hello} /> : <Topic key={name} name={name} isInside={hello.isInside} />;
 }
 
 /** The orders of the list. The key is the value of `sort` in the address. */
