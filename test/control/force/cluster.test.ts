@@ -132,7 +132,7 @@ test('a plain test cluster, `ottla exec` and `ottla serve --ephemeral` have the 
   onTestFinished(async () => void (await served.stop()));
   const script = `require('node:child_process').execFileSync(process.execPath, [...process.argv.slice(1), process.env.KAFKA_BOOTSTRAP_SERVERS], { stdio: 'inherit' })`;
   const inside = [process.execPath, '-e', script, join(repository, 'bin/ottla'), 'kafka-configs', ...describing];
-  const { stdout } = await ottla('exec', ['--', ...inside]);
+  const { stdout } = await ottla('ottla', ['exec', '--', ...inside]);
   for (const text of [await configsAt(plain.bootstrapServers), await configsAt(served.bootstrap), stdout])
     expect(text.match(/^ +group\.\w+\.heartbeat\.interval\.ms=100 /gm)).toHaveLength(3);
 });
