@@ -43,8 +43,8 @@ test.each([
   ['exec', 'scripts.md', '## ottla exec'],
   ['wait', 'control.md', '### ottla wait'],
   ['clear', 'control.md', '### ottla clear'],
-  ['fault add', 'faults.md', '### ottla fault'],
-  ['requests', 'faults.md', '### ottla requests'],
+  ['fault add', 'faults.md', '## ottla fault'],
+  ['requests', 'faults.md', '## ottla requests'],
   ['cluster start', 'cluster.md', '### Options of start'],
 ])('the options of ottla %s are those in %s', async (command, document, heading) => {
   const [name = '', ...verbs] = command.split(' ');
