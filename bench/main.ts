@@ -18,6 +18,7 @@ import { failoverTimes } from './failover.ts';
 import { costOfFaults } from './faults.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
+import { pytestTimes } from './pytest.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
 import { costOfAcls } from './security/acls.ts';
 import { scramLogins } from './security/logins.ts';
@@ -52,6 +53,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   rebalance: rebalances,
   coordinator: coordinatorFailover,
   page: pageAndFriends,
+  pytest: pytestTimes,
   // These measure parts of ottla alone, and print their own results.
   codec: () => import('./protocol.ts').then(() => []),
   log: () => import('./log.ts').then(() => []),

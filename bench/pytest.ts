@@ -1,0 +1,100 @@
+/** The times of pytest with the package for Python, from its wheel. Each test sends and reads a record with confluent-kafka. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { installWheel } from '../test/interop/pytest/environment.ts';
+import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
+import { median, type Row } from './support.ts';
+
+const TESTS = `
+import pytest
+from confluent_kafka import Producer
+
+def send_and_read(broker):
+    producer = Producer({"bootstrap.servers": broker.bootstrap_servers})
+    producer.produce("orders", "tea")
+    producer.flush()
+    assert [record.value for record in broker.wait_for_records("orders")] == ["tea"]
+
+@pytest.mark.parametrize("number", range(31))
+def test_run(kafka_broker, number):
+    send_and_read(kafka_broker)
+
+@pytest.mark.ottla(topics=["orders"])
+@pytest.mark.parametrize("number", range(31))
+def test_marker(kafka_broker, number):
+    send_and_read(kafka_broker)
+`;
+
+/** Prints the end of each phase of each test, and its duration. */
+const CONFTEST = `
+import json, time
+
+phases = []
+
+def pytest_runtest_logreport(report):
+    phases.append({"endMs": time.time() * 1000, "durationMs": report.duration * 1000})
+
+def pytest_unconfigure():
+    print(json.dumps(phases))
+`;
+/** Setup, call and teardown. */
+const PHASES = 3;
+
+interface Phase {
+  readonly endMs: number;
+  readonly durationMs: number;
+}
+
+export async function pytestTimes(runs: number): Promise<Row[]> {
+  const folder = temporaryFolder();
+  try {
+    const inEnvironment = await installWheel(folder);
+    writeFileSync(join(folder, 'test_times.py'), TESTS);
+    writeFileSync(join(folder, 'conftest.py'), CONFTEST);
+    const measure = async (...args: string[]) => {
+      const startMs = Date.now();
+      const { code, stdout } = await inEnvironment('pytest', ['-q', ...args], folder);
+      if (code !== 0) throw new Error(`pytest has failed: ${stdout}`);
+      const phases: Phase[] = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
+      const ends = phases.filter((_, i) => i % PHASES === PHASES - 1).map(({ endMs }) => endMs);
+      const furtherMs = median(ends.slice(1).map((endMs, i) => endMs - (ends[i] ?? 0)));
+      return { firstMs: (phases[1]?.endMs ?? 0) - startMs, readyMs: phases[0]?.durationMs ?? 0, furtherMs };
+    };
+    const ofRun = () => measure('test_times.py::test_run', '-o', 'ottla_topics=orders');
+    // The first run compiles Python's and ottla's code.
+    await ofRun();
+    const [kept, marked] = [[], []] as [Awaited<ReturnType<typeof measure>>[], Awaited<ReturnType<typeof measure>>[]];
+    for (let i = 0; i < runs; i++) {
+      kept.push(await ofRun());
+      marked.push(await measure('test_times.py::test_marker'));
+    }
+    const row = (name: string, values: number[], goalMs?: number): Row => {
+      const ottla = median(values);
+      const note = goalMs === undefined ? '' : `${ottla <= goalMs ? 'met' : 'MISSED'} (at most ${goalMs})`;
+      return { name: `pytest: ${name}`, unit: 'ms', ottla, note };
+    };
+    return [
+      row(
+        'command to the first passed test',
+        kept.map(({ firstMs }) => firstMs),
+      ),
+      row(
+        'of that, the broker with its topic',
+        kept.map(({ readyMs }) => readyMs),
+        400,
+      ),
+      row(
+        'each further test, topic of the run',
+        kept.map(({ furtherMs }) => furtherMs),
+        30,
+      ),
+      row(
+        'each further test, new topic by the marker',
+        marked.map(({ furtherMs }) => furtherMs),
+        30,
+      ),
+    ];
+  } finally {
+    removeFolder(folder);
+  }
+}

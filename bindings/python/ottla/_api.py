@@ -1,0 +1,27 @@
+"""The public names."""
+
+from ._broker import Broker, Cluster, Fault, start_broker, start_cluster
+from ._records import Content, Record, StoredRecord, Topic
+from ._results import (
+    Cleanup,
+    ClientOptions,
+    ClusterNode,
+    ExpiredLocks,
+    ExpiredTransaction,
+    FaultState,
+    Finding,
+    GroupMember,
+    GroupStatus,
+    KafkaError,
+    LeaderMove,
+    Partition,
+    Rebalance,
+    RecordedRequest,
+    SeedResult,
+)  # fmt: skip
+
+__all__ = [
+    "Broker", "Cleanup", "ClientOptions", "Cluster", "ClusterNode", "Content", "ExpiredLocks", "ExpiredTransaction",
+    "Fault", "FaultState", "Finding", "GroupMember", "GroupStatus", "KafkaError", "LeaderMove", "Partition",
+    "Rebalance", "Record", "RecordedRequest", "SeedResult", "StoredRecord", "Topic", "start_broker", "start_cluster",
+]  # fmt: skip

@@ -1,0 +1,108 @@
+"""Goal: no test sees what an earlier one has left, and a report has the doctor's words."""
+
+import pytest
+
+NEIGHBOURS = """
+import os, urllib.request, pytest, ottla
+from confluent_kafka import Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+def subjects(broker):
+    return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{broker.url}/subjects").read()
+
+@pytest.fixture(scope="module")
+def producer(kafka_broker_session):
+    kafka_broker_session.create_topic("of-the-module")
+    return Producer({"bootstrap.servers": kafka_broker_session.bootstrap_servers, "enable.idempotence": True})
+
+@pytest.fixture
+def address():
+    return os.environ["KAFKA_BOOTSTRAP_SERVERS"]
+
+@pytest.mark.ottla
+def test_the_marker_is_enough(address):
+    assert address.startswith("127.0.0.1:")
+
+def test_variables_are_set_for_a_test(address, kafka_broker):
+    assert address == kafka_broker.bootstrap_servers
+    kafka_broker.close()
+
+def test_and_only_for_it():
+    assert "KAFKA_BOOTSTRAP_SERVERS" not in os.environ
+
+@pytest.mark.ottla(topics=["orders:3", ottla.Topic("first", records=["one"])], seed="own.yaml")
+def test_leaves_much(kafka_broker, producer):
+    assert subjects(kafka_broker) == b'["own-value"]'
+    producer.produce("orders", "tea", partition=0)
+    assert producer.flush(60) == 0
+    admin = AdminClient({"bootstrap.servers": kafka_broker.bootstrap_servers})
+    admin.create_topics([NewTopic("by-admin", 2, 1)])["by-admin"].result(60)
+    kafka_broker.produce("prices", ["late"])
+    kafka_broker.clear(reseed=True)
+    assert [kafka_broker.records(topic)[0].value for topic in ("first", "own", "prices")] == ["one", "mine", "seeded"]
+    kafka_broker.produce("prices", ["late"])
+    kafka_broker.delete_topic("of-the-run")
+    kafka_broker.fault(api="Produce", silence=True)
+
+@pytest.mark.ottla(topics=["orders:1"])
+def test_finds_nothing(kafka_broker, producer):
+    kafka_broker.clear(reseed=True)
+    assert kafka_broker.topics() == ["of-the-module", "of-the-run", "orders", "prices"]
+    assert [record.value for record in kafka_broker.records("prices")] == ["seeded"]
+    assert (kafka_broker.faults(), subjects(kafka_broker)) == ([], b"[]")
+    producer.produce("orders", "coffee", partition=0)
+    assert producer.flush(60) == 0
+    assert [(record.offset, record.value) for record in kafka_broker.records("orders")] == [(0, "coffee")]
+
+@pytest.mark.ottla(topic="orders")
+def test_wrong_marker(kafka_broker):
+    pass
+
+def test_fails(kafka_broker):
+    kafka_broker.seed({"topics": [{"name": "t", "records": ["a"]}], "groups": [{"id": "billing", "offsets": {"t": 0}}]})
+    assert False
+"""
+
+BROKEN_CLUSTER = """
+import time
+
+def test_breaks(kafka_cluster):
+    kafka_cluster.create_topic("of-the-test")
+    kafka_cluster.partition([[1], [2, 3]])
+    kafka_cluster.kill(2)
+    kafka_cluster.pause(3)
+
+def test_is_whole(kafka_cluster):
+    assert [node.state for node in kafka_cluster.nodes] == ["running"] * 3
+    assert kafka_cluster.topics() == ["orders"]
+    deadline = time.monotonic() + 60  # The broker that answers may not know the newest state yet.
+    while kafka_cluster.run("kafka-topics", "--describe", "--under-replicated-partitions"):
+        assert time.monotonic() < deadline
+    kafka_cluster.produce("orders", [{"partition": partition} for partition in range(3)])
+    assert len(kafka_cluster.records("orders")) == 3
+"""
+
+
+def test_neighbours(pytester: pytest.Pytester) -> None:
+    pytester.makeini("[pytest]\nottla_topics = of-the-run:2\nottla_seed = run.yaml")
+    own = "topics: [{name: own, records: [mine]}]\nschemas: [{subject: own-value, schema: '\"string\"'}]"
+    pytester.makefile(".yaml", run="topics: [{name: prices, records: [seeded]}]", own=own)
+    pytester.makepyfile(NEIGHBOURS)
+    result = pytester.runpytest_subprocess("--strict-markers", "-W", "error")
+    result.assert_outcomes(passed=5, failed=1, errors=1)
+    result.stdout.fnmatch_lines(["*pytest.mark.ottla() got an unexpected keyword argument 'topic'*"])
+    result.stdout.fnmatch_lines(["*_ test_fails _*", "*- ottla doctor -*", "*billing*"])
+
+
+def test_a_cluster_is_repaired(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(BROKEN_CLUSTER)
+    pytester.runpytest_subprocess("-o", "ottla_topics=orders:3").assert_outcomes(passed=2)
+
+
+def test_a_run_without_the_fixtures_loads_only_the_plugin(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import sys
+        def test_modules():
+            assert sorted(name for name in sys.modules if "ottla" in name) == ["ottla", "ottla._pytest_plugin"]
+    """)
+    pytester.runpytest_subprocess().assert_outcomes(passed=1)

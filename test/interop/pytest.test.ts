@@ -1,0 +1,55 @@
+/** Goal: the wheel works in a new environment without Node: its own tests pass, and so do the examples of its page. */
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isMissing, removeFolder, repository, temporaryFolder } from '../support/processes.ts';
+import { installWheel, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
+
+const LIMIT_MS = 600_000;
+
+describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS }, () => {
+  let folder: string;
+  let inEnvironment: RunInEnvironment;
+
+  beforeAll(async () => {
+    folder = temporaryFolder();
+    inEnvironment = await installWheel(folder);
+    // In the repository, Python would find the sources beside the tests.
+    cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
+    const page = readFileSync(join(repository, 'docs/python.md'), 'utf8');
+    const examples = [...page.matchAll(/^```\w+\n# (\S+)\n(.*?)^```/gms)];
+    expect(examples.length * 2).toBe(page.match(/^```/gm)?.length);
+    for (const [, name = '', text = ''] of examples) {
+      mkdirSync(dirname(join(folder, 'examples', name)), { recursive: true });
+      writeFileSync(join(folder, 'examples', name), text);
+    }
+  }, LIMIT_MS);
+
+  afterAll(() => removeFolder(folder));
+
+  /** Returns the number of tests, all of which must pass. */
+  async function pytest(where: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<number> {
+    const all = ['-m', 'pytest', '-q', `--basetemp=${join(folder, 'temporary')}`, ...args];
+    const { stdout, stderr, code } = await inEnvironment('python', all, join(folder, where), env);
+    const [, passed] = /^(\d+) passed in /m.exec(stdout) ?? [];
+    if (code !== 0 || passed === undefined) throw new Error(`pytest has ended with ${code}:\n${stdout}${stderr}`);
+    return Number(passed);
+  }
+
+  test.each(['test_calls.py', 'test_fixtures.py', 'test_processes.py'])('%s passes', async (file) => {
+    expect(await pytest('tests', [file])).toBeGreaterThan(0);
+  });
+
+  test('the examples pass with two workers', async () => {
+    expect(await pytest('examples', ['-n', '2', '--ignore=shop'])).toBe(5);
+  });
+
+  test('an application that reads its variables at import finds the broker, also in a worker', async () => {
+    expect(await pytest('examples/shop', ['-n', '1'])).toBe(1);
+  });
+
+  test('the script runs without pytest', async () => {
+    const finished = await inEnvironment('python', ['-W', 'error', 'script.py'], join(folder, 'examples'));
+    expect(finished).toEqual({ code: 0, stdout: "[b'tea', b'\\xff']\n", stderr: '' });
+  });
+});

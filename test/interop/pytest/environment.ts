@@ -1,0 +1,34 @@
+/** A new virtual environment with the built wheel, for the tests and the benchmark of bindings/python. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Finished, repository, run } from '../../support/processes.ts';
+
+/** The Python of .ci/install, which has the packages of .ci/requirements.txt. */
+export const PYTHON = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
+const LIMIT_MS = 600_000;
+
+/** Runs a program of the environment in a folder. PATH has only the environment's programs, and so no Node. */
+export type RunInEnvironment = (
+  program: string,
+  args: readonly string[],
+  cwd: string,
+  env?: NodeJS.ProcessEnv,
+) => Promise<Finished>;
+
+async function outputOf(program: string, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await run(program, args, { timeoutMs: LIMIT_MS });
+  if (code !== 0) throw new Error(`${program} ${args.join(' ')} has ended with ${code}: ${stdout}${stderr}`);
+  return stdout.trim();
+}
+
+/** pip finds the wheel's dependency, pytest and the clients among the packages of {@link PYTHON}, and asks no registry. */
+export async function installWheel(folder: string): Promise<RunInEnvironment> {
+  const wheel = await outputOf(process.execPath, join(repository, 'scripts/build-python.mjs'), folder);
+  const bin = join(folder, 'environment/bin');
+  await outputOf(PYTHON, '-m', 'venv', '--without-pip', join(folder, 'environment'));
+  const packagesOf = (python: string) => outputOf(python, '-c', 'import site; print(site.getsitepackages()[0])');
+  writeFileSync(join(await packagesOf(join(bin, 'python')), 'others.pth'), await packagesOf(PYTHON));
+  await outputOf(join(bin, 'python'), '-m', 'pip', 'install', '--no-index', '--disable-pip-version-check', wheel);
+  return (program, args, cwd, env) =>
+    run(join(bin, program), args, { cwd, env: { PATH: bin, ...env }, timeoutMs: LIMIT_MS });
+}
