@@ -13,13 +13,13 @@
 
 export { KafkaError } from './base/kafka-error.ts';
 export type { Logger } from './base/logger.ts';
-export type { FaultRule, FaultState, RecordedRequest, RequestChoice, RequestFilter } from './broker/faults/types.ts';
 export { ClusterError, type NodeRole } from './cluster/layout.ts';
 export type { ClusterNode } from './cluster/node-control.ts';
 export type { NodeState } from './cluster/processes/node-process.ts';
 export type { ClusterTopic } from './cluster/running-cluster.ts';
 export type { ClearOptions } from './control/clear.ts';
 export type { ClientOptions } from './control/client-options.ts';
+export type { FaultRule, FaultState, RecordedRequest, RequestChoice, RequestFilter } from './control/faults/types.ts';
 export type {
   Cleanup,
   ExpiredLocks,

@@ -6,7 +6,7 @@
 import type { ExplainedDeliveries } from '../doctor/types.ts';
 import type { RecordSummary } from './records/api.ts';
 
-export type { FaultState } from '../broker/faults/types.ts';
+export type { FaultState } from '../control/faults/types.ts';
 export type { Diagnosis, ExplainedDeliveries, Finding } from '../doctor/types.ts';
 export type * from './records/api.ts';
 

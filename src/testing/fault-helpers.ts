@@ -1,7 +1,7 @@
 /** The library's front of the calls in `src/control/faults`. */
 import type { KafkaError } from '../base/kafka-error.ts';
-import type { FaultRule, FaultState, RecordedRequest, RequestFilter } from '../broker/faults/types.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';
+import type { FaultRule, FaultState, RecordedRequest, RequestFilter } from '../control/faults/types.ts';
 import { checkOptions } from '../control/options.ts';
 import type { WaitOptions } from '../control/waiting.ts';
 

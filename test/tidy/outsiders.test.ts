@@ -25,11 +25,11 @@ test.each([
   ['doctor', ['broker-view.ts', 'faults/types.ts']],
   ['metrics', ['broker-view.ts']],
   ['control', ['broker-view.ts', 'faults/types.ts', 'steering.ts']],
-  ['page', ['broker-view.ts', 'faults/types.ts', 'steering.ts']],
-  ['testing', ['faults/types.ts']],
+  ['page', ['broker-view.ts', 'steering.ts']],
+  ['testing', []],
   ['http', ['broker-view.ts', 'http-gateway.ts']],
   ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts', 'steering.ts']],
-  ['tools/ottla', ['faults/types.ts']],
+  ['tools/ottla', []],
 ])('of the broker, %s imports only %j', (folder, allowed) => {
   expect(brokerFilesOf(folder)).toEqual(allowed);
 });

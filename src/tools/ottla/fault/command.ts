@@ -1,8 +1,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { FaultState } from '../../../broker/faults/types.ts';
 import type { CallName, ResultOf } from '../../../control/calls.ts';
+import type { FaultState } from '../../../control/faults/types.ts';
 import { withChoiceOptions } from '../../shared/control/choice-options.ts';
 import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
 import { printJson } from '../../shared/json-output.ts';

@@ -1,5 +1,5 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import type { RecordedRequest } from '../../../broker/faults/types.ts';
+import type { RecordedRequest } from '../../../control/faults/types.ts';
 import { withChoiceOptions } from '../../shared/control/choice-options.ts';
 import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
 import { printJson } from '../../shared/json-output.ts';

@@ -1,6 +1,6 @@
 /** `--fault`, for the commands that start brokers. */
 import { Option } from 'commander';
-import type { FaultRule } from '../../../broker/faults/types.ts';
+import type { FaultRule } from '../../../control/faults/types.ts';
 import { collect } from './ottla-command.ts';
 
 export function faultOption(): Option {

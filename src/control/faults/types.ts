@@ -1,0 +1,10 @@
+/** The types of faults and recorded requests, for the fronts. They see no file of the broker. */
+import type {
+  FaultRule,
+  FaultState,
+  RecordedRequest,
+  RequestChoice,
+  RequestFilter,
+} from '../../broker/faults/types.ts';
+
+export type { FaultRule, FaultState, RecordedRequest, RequestChoice, RequestFilter };
