@@ -26,6 +26,7 @@ import { comparisonOfSecrets } from './security/secrets.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
 import { memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
+import { testCalls } from './test-calls.ts';
 
 // With this variable, Node reads all root certificates at every start. That takes about 70 ms and would distort the
 // results.
@@ -54,6 +55,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   coordinator: coordinatorFailover,
   page: pageAndFriends,
   pytest: pytestTimes,
+  calls: testCalls,
   // These measure parts of ottla alone, and print their own results.
   codec: () => import('./protocol.ts').then(() => []),
   log: () => import('./log.ts').then(() => []),

@@ -16,6 +16,7 @@ export const SLOW = [
   'test/control/force/cluster.test.ts',
   'test/control/{nodes,scenarios}.test.ts',
   'test/control/faults/cluster.test.ts',
+  'test/control/seeds/fronts.test.ts',
   'test/log/damage.test.ts',
   'test/page/lost-majority.test.ts',
   'test/raft/chaos.test.ts',

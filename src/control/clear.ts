@@ -4,7 +4,7 @@ import { AlterConfigOpType, ConfigResourceType, ConfigSource, describeConfigs } 
 import { deleteGroups } from '../client/admin/groups/group-changes.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
-import { deleteRecords } from '../client/admin/topics/offsets.ts';
+import { deleteRecords, listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { describeTransactions, fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
@@ -91,12 +91,16 @@ async function clearTopics(client: KafkaClient, target: Target): Promise<void> {
     .flatMap((topic) =>
       (client.metadata.topics.get(topic)?.partitions ?? []).map((_, partition) => ({ topic, partition })),
     );
-  const results = await deleteAll(client, partitions);
+  // A new leader's high watermark lags at first, and records above it would stay. It names no end until it has caught up.
+  const ends = target.kind === 'cluster' ? await listOffsetsAt(client, partitions, OffsetSpec.LATEST) : undefined;
+  const hasEnd = ({ topic, partition }: TopicPartition) =>
+    !(ends?.get(partitionName(topic, partition)) instanceof KafkaError);
+  const results = await deleteAll(client, partitions.filter(hasEnd));
   const compacted = partitions.filter(({ topic, partition }) =>
     isPolicyViolation(results.get(partitionName(topic, partition))),
   );
   if (compacted.length > 0) await clearCompacted(client, compacted);
-  throwFirst([...results.values()].filter((result) => !isPolicyViolation(result)));
+  throwFirst([...results.values(), ...(ends?.values() ?? [])].filter((result) => !isPolicyViolation(result)));
 }
 
 function deleteAll(client: KafkaClient, partitions: readonly TopicPartition[]): Promise<Results<string, number>> {

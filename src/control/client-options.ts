@@ -34,14 +34,22 @@ export function clientOptionsOf(target: Target, userName?: string): ClientOption
   const own = { ...access, users: user === undefined ? [] : [user] };
   const { caFile, tls } = access;
   const ca = caFile === undefined ? undefined : readFileSync(caFile, 'utf8');
+  // A real Kafka may offer only the mechanism that its settings name.
+  const given = target.use?.properties;
+  const mechanism = given?.get('sasl.mechanism');
+  const kafkajsMechanism = (mechanism?.toLowerCase() ?? 'scram-sha-512') as 'scram-sha-512';
   return {
     kafkajs: {
       brokers: bootstrapServers.split(','),
       ...(tls ? { ssl: ca === undefined ? true : { ca: [ca] } } : {}),
-      ...(user && { sasl: { mechanism: 'scram-sha-512', username: user.name, password: user.password } }),
+      ...(user && { sasl: { mechanism: kafkajsMechanism, username: user.name, password: user.password } }),
     },
-    librdkafka: { 'bootstrap.servers': bootstrapServers, ...librdkafkaProperties(own) },
-    properties: { 'bootstrap.servers': bootstrapServers, ...clientProperties(own) },
+    librdkafka: {
+      'bootstrap.servers': bootstrapServers,
+      ...librdkafkaProperties(own),
+      ...(user && mechanism && { 'sasl.mechanisms': mechanism }),
+    },
+    properties: given ? Object.fromEntries(given) : { 'bootstrap.servers': bootstrapServers, ...clientProperties(own) },
     ca,
     caFile,
   };

@@ -21,8 +21,8 @@ export async function findings(session: Session, patienceMs = PATIENCE_MS): Prom
   const none = new Promise<readonly Finding[]>((resolve) => {
     giveUp = () => resolve([]);
   });
-  const timer = clock.schedule(patienceMs, giveUp);
   const doctors = target.examine === undefined ? target.brokers() : [{ findings: target.examine }];
+  const timer = clock.schedule(patienceMs, giveUp);
   const ask = () => Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => []), none])));
   const found = await session.using({ close: giveUp }, ask).finally(() => timer.cancel());
   return [...new Map(found.flat().map((finding) => [finding.sentence, finding])).values()];

@@ -31,6 +31,8 @@ async function changing(
   change: (control: NodeControl) => unknown,
 ): Promise<v.InferOutput<typeof output>> {
   if (target.nodes === undefined) {
+    // With OTTLA_USE this throws the better error.
+    target.brokers();
     const launchers = 'startCluster, ottla exec, ottla cluster start or ottla compose up';
     throw new KafkaError('UNSUPPORTED_VERSION', `only the nodes of ${launchers} can be listed, stopped and started`);
   }

@@ -27,8 +27,8 @@ export interface RealKafka {
   readonly mark: string;
   /** A temporary folder for the run's notes. */
   readonly folder: string;
-  /** The SASL mechanism of its login, if it has one. */
-  readonly mechanism: string | undefined;
+  /** The settings of its clients, with the login. */
+  readonly properties: ReadonlyMap<string, string>;
 }
 
 export interface Target {

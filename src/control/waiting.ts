@@ -59,6 +59,8 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
 }
 
 async function explanation(session: Session, { timeoutMs, about }: Wait<unknown>): Promise<string> {
+  // A real Kafka has no doctor.
+  if (session.target.use !== undefined) return '';
   const leftMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
   const found = await findings(session, Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, leftMs)));
   const refusals = await refusalsAmong(session, found).catch(() => []);

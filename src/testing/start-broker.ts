@@ -149,6 +149,8 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
   if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
   const seed = await seedOf(options);
+  if (process.env['OTTLA_USE'])
+    return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, seed)) as Broker;
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);
   const node = await startNode(nodeOptions(options, properties));

@@ -57,6 +57,10 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
       throw new ClusterError(`${name} must be true or false, received ${JSON.stringify(options[name])}`);
   }
   const seed = await seedOf(options).catch(asClusterError);
+  if (process.env['OTTLA_USE']) {
+    const { useRealKafka } = await import('./real-kafka.ts');
+    return (await useRealKafka('cluster', options, seed).catch(asClusterError)) as RunningCluster;
+  }
   const launch = { ...options, topics: topicDefinitions(options.topics) };
   const { running, cluster } = await launchAlone(launch, choiceOf(options));
   const closeNodes = running.close.bind(running);

@@ -55,7 +55,7 @@ function membersOf(symbol: TypeScript.Symbol): TypeScript.Symbol[] {
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter(isOwn);
 }
 
-const PAGE = ['library.md', 'calls.md', 'faults.md', 'force.md']
+const PAGE = ['library.md', 'calls.md', 'seeds.md', 'faults.md', 'force.md']
   .map((name) => readFileSync(join(root, 'docs', name), 'utf8'))
   .join('\n');
 const SECTIONS = new Map(PAGE.split(/^#+ /m).map((section) => [section.slice(0, section.indexOf('\n')), section]));

@@ -240,6 +240,7 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   topics: [''],
   wait: ['--group=$IDLE --members 0', '--group=$CLASSIC --members 9 --timeout 1ms', '--topic t --output json'],
   clear: 'it prints no names',
+  seed: 'it prints only numbers, and escapes the names in errors as all commands for tests do',
   fault: ['add --client-id=$NAME --group=$CLASSIC', 'list', 'remove 1'],
   faults: 'another name of fault',
   requests: ['--last 500'],

@@ -11,6 +11,7 @@ import { Router } from '../../http/router.ts';
 import { HttpServer } from '../../http/server.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import type { Target } from '../target.ts';
+import { notWithRealKafka } from '../use/refusal.ts';
 import { isSameSecret } from './consent.ts';
 import { controlRoutes } from './routes.ts';
 
@@ -36,6 +37,7 @@ export class OwnerServer {
     const routes = controlRoutes({ targetOf: () => target, consent: () => ({ isForAll: true, key: '' }) });
     const calls: Mount = { owns: ({ path }) => isControlPath(path), access: 'everybody', handler: new Router(routes) };
     const answer = ({ path, query }: CheckedRequest) => {
+      if (target.use !== undefined) throw new HttpError(404, notWithRealKafka(target.use, 'this address').message);
       const headers = {
         Location: `${brokerUrl()}${path.startsWith('/') ? path : '/'}${query.size === 0 ? '' : `?${query}`}`,
       };

@@ -1,6 +1,7 @@
 /** The HTTP front: a route for each call, and one for the orders of other processes. */
 import type { BrokerSteering } from '../../broker/steering.ts';
 import type { ControlConsent } from '../../cluster/control-consent.ts';
+import { isSecretProperty } from '../../configs/properties.ts';
 import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { credentialsOf } from '../../http/logins.ts';
 import { type Call, invoke } from '../call.ts';
@@ -22,8 +23,13 @@ export interface ControlRoutesOptions {
 function withOwnLogin(target: Target, { headers }: RouteRequest): Target {
   const given = credentialsOf(headers.authorization ?? '');
   const users = given !== undefined && 'user' in given ? [{ name: given.user, password: given.password }] : [];
+  const { use } = target;
+  const shown = [...(use?.properties ?? [])].filter(
+    ([name]) => !isSecretProperty(name) || (name === 'sasl.jaas.config' && target.forClients().access.users.length > 0),
+  );
   return {
     ...target,
+    use: use && { ...use, properties: new Map(shown) },
     forClients() {
       const { bootstrapServers, access } = target.forClients();
       return { bootstrapServers, access: access.users.length === 0 ? access : { ...access, users } };

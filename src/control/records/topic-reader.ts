@@ -2,6 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { Fetcher } from '../../client/consumer/fetcher.ts';
+import type { KafkaClient } from '../../client/index.ts';
 import { allSucceeded } from '../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
@@ -11,7 +12,11 @@ import { openDecoder } from './schemas.ts';
 
 const POLL_MS = 50;
 /** A fetch cannot wait for a topic that does not exist. */
-const TOPIC_POLL_MS = 5;
+const TOPIC_POLL_MS = 2;
+/** A broker answers one request of a connection at a time, so a fetch that waits delays the next one for another partition. */
+const FETCH_WAIT_MS = 5;
+/** The leader of a new topic may not serve it yet. */
+const RETRY_MS = 5;
 
 /** Reads one topic from its start and continues with new records. */
 export class TopicReader {
@@ -23,11 +28,14 @@ export class TopicReader {
   #encoded: ReadRecord[] = [];
   #decoder: Promise<TopicDecoder> | undefined;
   #partitions: TopicPartition[] = [];
+  /** The client for offsets. While a wait fetches, it has its own connections. */
+  #client: KafkaClient;
 
   private constructor(topic: string, fetcher: Fetcher, session: Session) {
     this.#topic = topic;
     this.#session = session;
     this.#fetcher = fetcher;
+    this.#client = fetcher.client;
   }
 
   /** Creates a reader, passes it to `use`, and closes it afterwards. */
@@ -36,6 +44,8 @@ export class TopicReader {
       ...session.clientProperties,
       ['isolation.level', 'read_committed'],
       ['auto.offset.reset', 'earliest'],
+      ['fetch.max.wait.ms', String(FETCH_WAIT_MS)],
+      ['retry.backoff.ms', String(RETRY_MS)],
     ]);
     const fetcher = await Fetcher.create(settings, { environment: session.clientEnvironment });
     const reader = new TopicReader(topic, fetcher, session);
@@ -90,6 +100,11 @@ export class TopicReader {
 
   /** Waits a short time for more records. */
   async waitForMore(): Promise<void> {
+    if (this.#client === this.#fetcher.client) {
+      this.#client = this.#fetcher.client.apart;
+      // It connects now, and not when the record has come.
+      await this.#client.refreshNodes();
+    }
     if (this.#partitions.length === 0) await this.#fetcher.client.sleep(TOPIC_POLL_MS);
     else await this.#poll(POLL_MS);
   }
@@ -115,9 +130,7 @@ export class TopicReader {
   }
 
   async #offsets(timestamp: number) {
-    return allSucceeded(
-      await listOffsetsAt(this.#fetcher.client, this.#partitions, timestamp, { readCommitted: true }),
-    );
+    return allSucceeded(await listOffsetsAt(this.#client, this.#partitions, timestamp, { readCommitted: true }));
   }
 }
 

@@ -31,6 +31,8 @@ export function ottla<S extends OwnSettings>(options: RunOptions = {}, settings?
   rememberOptions(options);
   return {
     ...(settings as S),
+    // The files would share the topics of a real Kafka.
+    ...(process.env['OTTLA_USE'] ? { maxWorkers: 1 } : {}),
     globalSetup: join(__dirname, 'run-start.js'),
     globalTeardown: join(__dirname, 'run-end.js'),
     setupFiles: [join(__dirname, 'jest-file.js'), ...(settings?.setupFiles ?? [])],

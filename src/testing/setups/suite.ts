@@ -11,7 +11,9 @@ import { listenOn } from '../../base/system/listen.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
 import { STEERED, steeringBy } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
-import type { SteeredBroker, Steering } from '../../control/target.ts';
+import type { SteeredBroker, Steering, Target } from '../../control/target.ts';
+import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
+import { notWithRealKafka, RUN_MARK } from '../../control/use/refusal.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
 import type { FaultOptions } from '../options.ts';
@@ -50,6 +52,8 @@ interface BrokerFacts {
   /** Undefined without TLS. */
   readonly caFile?: string | undefined;
   readonly dataDir: string;
+  /** The mark of the run in the Kafka of OTTLA_USE. */
+  readonly mark?: string | undefined;
   /** The result of an order, or the findings. */
   readonly output?: unknown;
 }
@@ -61,6 +65,7 @@ const PORT = 'OTTLA_SUITE_PORT';
 const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
 const SUITE_URL = 'OTTLA_SUITE_URL';
 const DATA_DIR = 'OTTLA_SUITE_DATA_DIR';
+const MARK = 'OTTLA_SUITE_MARK';
 const CA_FILE = 'OTTLA_SUITE_CA_FILE';
 const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
@@ -86,7 +91,8 @@ class RunHost {
 
   async answer(request: Request): Promise<Answer> {
     try {
-      const worker = this.#isShared ? '' : request.worker;
+      // A real Kafka has each topic once, so its files run one after another, and each replaces the run of the last.
+      const worker = this.#isShared || process.env['OTTLA_USE'] ? '' : request.worker;
       const before = this.#brokers.get(worker);
       if (request.what === 'fail') {
         (await before)?.fail(...request.fault);
@@ -100,8 +106,16 @@ class RunHost {
       // The answer has no password, because every user of the machine can reach this port.
       const caFile = broker?.clientOptions().caFile;
       const { bootstrapServers = '', dataDir = '' } = broker ?? {};
-      const output = broker && (await outputOf(Reflect.get(broker, STEERED), request));
-      return { bootstrapServers, url: hasUrl ? broker?.url : undefined, caFile, dataDir, output };
+      const mark: string | undefined = broker && Reflect.get(broker, RUN_MARK);
+      const output = broker && mark === undefined ? await outputOf(Reflect.get(broker, STEERED), request) : undefined;
+      return {
+        bootstrapServers,
+        url: hasUrl && mark === undefined ? broker?.url : undefined,
+        caFile,
+        dataDir,
+        mark,
+        output,
+      };
     } catch (error) {
       return { error: messageOf(error), errorName: (error as Partial<KafkaError>).errorName };
     }
@@ -183,10 +197,20 @@ const worker = (): string => process.env['VITEST_POOL_ID'] ?? process.env['JEST_
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
 export async function prepareFile(): Promise<void> {
-  const { bootstrapServers, url, caFile = '', dataDir } = await requestBroker({ what: 'start', worker: worker() });
+  const {
+    bootstrapServers,
+    url,
+    caFile = '',
+    dataDir,
+    mark,
+  } = await requestBroker({ what: 'start', worker: worker() });
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
   process.env[CA_FILE] = caFile;
   process.env[DATA_DIR] = dataDir;
+  if (mark !== undefined) {
+    process.env[MARK] = mark;
+    return;
+  }
   for (const [name, value] of Object.entries(clientVariables(accessOfRun(), dataDir))) {
     if (value !== undefined) process.env[name] = value;
   }
@@ -211,14 +235,32 @@ const steered: SteeredBroker = {
   ),
   findings: async () => (await requestBroker({ what: 'findings', worker: worker() })).output as Finding[],
 };
-const session = new Session({
+const ownBroker: Target = {
   kind: 'broker',
   forClients: () => ({ bootstrapServers: variableOfRun(SERVERS), access: accessOfRun() }),
   clientProperties: () =>
     Object.entries({ 'bootstrap.servers': variableOfRun(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
   brokers: () => [steered],
   folder: () => variableOfRun(DATA_DIR),
-});
+};
+
+/** The variables change with each test file, and this module may outlast a file. */
+function realKafka(): Target {
+  const run = { mark: variableOfRun(MARK), folder: variableOfRun(DATA_DIR) };
+  return realKafkaTarget(settingsOf(process.env, process.cwd()), run);
+}
+
+const viaRealKafka: Target = {
+  kind: 'cluster',
+  get use() {
+    return realKafka().use;
+  },
+  forClients: () => realKafka().forClients(),
+  clientProperties: () => realKafka().clientProperties(),
+  brokers: () => realKafka().brokers(),
+  folder: () => variableOfRun(DATA_DIR),
+};
+const session = new Session(process.env['OTTLA_USE'] ? viaRealKafka : ownBroker);
 
 /** The broker of the importing test file. */
 export const broker: FileBroker = {
@@ -227,6 +269,7 @@ export const broker: FileBroker = {
     return variableOfRun(SERVERS);
   },
   get url(): string {
+    if (session.target.use !== undefined) throw notWithRealKafka(session.target.use, 'url');
     const url = process.env[SUITE_URL];
     if (url === undefined)
       throw new Error('url needs ottla({ schemaRegistry: true }) in the configuration of the tests');

@@ -21,6 +21,8 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
       test: {
         globalSetup: [join(__dirname, 'run-start.js')],
         setupFiles: [join(__dirname, 'vitest-file.mjs')],
+        // The files would share the topics of a real Kafka.
+        ...(process.env['OTTLA_USE'] ? { fileParallelism: false } : {}),
         // An inlined setup file runs for each test file, even when files share a process.
         server: { deps: { inline: [/vitest-file\.mjs$/] } },
       },

@@ -62,11 +62,8 @@ export async function execute(command: readonly string[], options: ExecOptions, 
     const faults = await faultRulesOf(options.fault);
     const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
     const seed = options.seed === undefined ? undefined : await loadSeed(options.seed, io.cwd);
-    const cluster = await startPrivateCluster(
-      { ...options, topics, faults, security, seed },
-      io,
-      () => interrupted !== undefined,
-    );
+    const start = io.env['OTTLA_USE'] ? (await import('./real-kafka.ts')).useRealKafka : startPrivateCluster;
+    const cluster = await start({ ...options, topics, faults, security, seed }, io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
       if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster.variables, io);

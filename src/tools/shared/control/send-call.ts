@@ -31,6 +31,18 @@ export function controlUrl(command: string, options: ControlOptions, io: ToolIo)
   throw failure(command, `OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${JSON.stringify(text)}`);
 }
 
+/** True when two lists of addresses have one in common. */
+function isAmong(addresses: string, others: string): boolean {
+  const plain = (list: string): string[] =>
+    list.split(',').map((address) =>
+      address
+        .trim()
+        .toLowerCase()
+        .replace(/^(?:127\.0\.0\.1|\[::1\]):/, 'localhost:'),
+    );
+  return plain(addresses).some((address) => plain(others).includes(address));
+}
+
 /** The first broker that answers. A frozen one accepts connections, too. */
 async function targetOf(command: string, options: ControlOptions, io: ToolIo): Promise<HttpTarget> {
   const url = controlUrl(command, options, io);
@@ -39,12 +51,20 @@ async function targetOf(command: string, options: ControlOptions, io: ToolIo): P
     url === undefined
       ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
       : `${url.hostname}:${url.port || (isHttps ? 443 : 80)}`;
+  const used = io.env['OTTLA_USE'];
+  if (used && isAmong(addresses, used)) {
+    const remedy = 'run it inside ottla exec, without --bootstrap-server and --command-config';
+    throw failure(command, `${addresses} is the Kafka of OTTLA_USE, which takes no calls by HTTP; ${remedy}`);
+  }
   await checkReachable(command, addresses, io);
   const properties = new Map([
     ['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'],
     ...readCommandConfig(options.commandConfig, io),
     ['bootstrap.servers', addresses],
   ]);
+  // The settings are those of the real Kafka, and `ottla exec` serves OTTLA_URL with its login but without its TLS.
+  if (used && url !== undefined && !isHttps)
+    properties.set('security.protocol', properties.get('security.protocol')?.replace(/SSL$/i, 'PLAINTEXT') ?? '');
   const client = await KafkaClient.create('admin', properties);
   const route = await routeOf(client).finally(() => client.close());
   const targets = addresses

@@ -1,0 +1,152 @@
+/** OTTLA_USE: the calls for tests go to a Kafka that runs already. `ownership.ts` keeps them to the run's own topics. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { type OwnFiles, removeOwnFiles, SEEDS_FILES } from '../../base/system/files/safe-removal.ts';
+import { abandonedFolders, makeTemporaryFolder } from '../../base/system/files/temporary-folder.ts';
+import { describeCluster } from '../../client/admin/cluster/cluster.ts';
+import { parseHostPort } from '../../client/connections/bootstrap.ts';
+import { readPropertiesFile } from '../../configs/properties.ts';
+import { parseJaasConfig } from '../../security/sasl/jaas.ts';
+import type { Access } from '../../security/setup/client-settings.ts';
+import { abortTransactions, clearGroups } from '../clear.ts';
+import { Session } from '../session.ts';
+import type { RealKafka, Target } from '../target.ts';
+import { deleteEverywhere } from '../topic-changes.ts';
+import { beginRun, claimTopics, endRun, OWN_TOPICS_FILE_NAME, ownTopics } from './ownership.ts';
+import { notWithRealKafka } from './refusal.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const FOLDER_KIND = 'use';
+const RUN_FILES: OwnFiles = [...SEEDS_FILES, [new RegExp(`^${OWN_TOPICS_FILE_NAME}$`)]];
+
+/** The address of OTTLA_USE, and the settings of OTTLA_COMMAND_CONFIG. */
+export interface KafkaSettings {
+  readonly address: string;
+  readonly properties: ReadonlyMap<string, string>;
+}
+
+/** Throws KafkaError INVALID_CONFIG. */
+export function settingsOf(env: Environment, cwd: string): KafkaSettings {
+  const addresses = (env['OTTLA_USE'] ?? '').split(',').map((part) => part.trim());
+  if (addresses.some((part) => part.includes('/') || parseHostPort(part) === undefined)) {
+    const problem = `OTTLA_USE must be host:port, or several with commas; received ${JSON.stringify(env['OTTLA_USE'])}`;
+    throw new KafkaError('INVALID_CONFIG', problem);
+  }
+  const [address, path] = [addresses.join(), env['OTTLA_COMMAND_CONFIG']];
+  try {
+    const given = path ? readPropertiesFile(path, cwd) : [];
+    return { address, properties: new Map([...given, ['bootstrap.servers', address]]) };
+  } catch (error) {
+    throw new KafkaError('INVALID_CONFIG', `OTTLA_USE cannot read OTTLA_COMMAND_CONFIG: ${messageOf(error)}`);
+  }
+}
+
+/** The parts of the settings that other kinds of clients can take: a name with a password, and an authority in PEM. */
+function accessOf({ properties }: KafkaSettings): Access {
+  const protocol = properties.get('security.protocol')?.toUpperCase() ?? '';
+  const jaas = protocol.startsWith('SASL') ? properties.get('sasl.jaas.config') : undefined;
+  const login = jaas === undefined ? undefined : parseJaasConfig(jaas).options;
+  const [name, password] = [login?.get('username'), login?.get('password')];
+  const isPem = properties.get('ssl.truststore.type')?.toUpperCase() === 'PEM';
+  return {
+    users: name === undefined || password === undefined ? [] : [{ name, password }],
+    tls: protocol.endsWith('SSL'),
+    caFile: isPem ? properties.get('ssl.truststore.location') : undefined,
+  };
+}
+
+/** The target of a run, also for another process of that run. */
+export function realKafkaTarget(settings: KafkaSettings, run: Pick<RealKafka, 'mark' | 'folder'>): Target {
+  const use = { ...run, ...settings };
+  return {
+    kind: 'cluster',
+    use,
+    forClients: () => ({ bootstrapServers: settings.address, access: accessOf(settings) }),
+    clientProperties: () => settings.properties,
+    folder: () => run.folder,
+    // Every call that needs more than Kafka's protocol asks for the brokers first.
+    brokers() {
+      throw notWithRealKafka(use, 'this call');
+    },
+  };
+}
+
+/** A run of tests in a real Kafka. */
+export interface GuestRun {
+  readonly use: RealKafka;
+  readonly session: Session;
+  readonly clusterId: string;
+  /** The id of one of the brokers. */
+  readonly nodeId: number;
+  /** Ends the calls, and removes the run's transactions, groups and topics. Repeated calls are allowed. */
+  close(): Promise<void>;
+}
+
+function makeRunFolder(): string {
+  for (const folder of abandonedFolders(FOLDER_KIND, OWN_TOPICS_FILE_NAME)) {
+    try {
+      removeOwnFiles(nodeFileSystem, folder, RUN_FILES);
+    } catch {
+      // It belongs to another user, or another process is removing it.
+    }
+  }
+  const folder = makeTemporaryFolder(FOLDER_KIND);
+  writeFileSync(join(folder, OWN_TOPICS_FILE_NAME), '');
+  return folder;
+}
+
+async function removeOwn(target: Target): Promise<void> {
+  const topics = [...(ownTopics(target) ?? [])];
+  if (topics.length === 0) return;
+  await new Session(target).withClient(async (client) => {
+    try {
+      // The topics go last, because they tell which transactions and groups are the run's.
+      await abortTransactions(client, target);
+      await clearGroups(client, target);
+    } finally {
+      await deleteEverywhere(client, topics);
+    }
+  });
+}
+
+/**
+ * Begins a run, and checks that the names of its first topics are free. Throws KafkaError.
+ * @param onOpened gets the function that ends a wait for the Kafka
+ */
+export async function joinRealKafka(
+  settings: KafkaSettings,
+  topicNames: readonly string[],
+  onOpened: (end: () => void) => void = () => {},
+): Promise<GuestRun> {
+  const use = { ...settings, mark: beginRun(), folder: makeRunFolder() };
+  const target = realKafkaTarget(settings, use);
+  const session = new Session(target);
+  onOpened(session.end);
+  const leave = (): void => {
+    process.off('exit', leave);
+    endRun(use.mark);
+    removeOwnFiles(nodeFileSystem, use.folder, RUN_FILES);
+  };
+  process.on('exit', leave);
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    session.end();
+    closing ??= removeOwn(target).finally(leave);
+    return closing;
+  };
+  try {
+    const { clusterId, controller } = await session.withClient(describeCluster).catch((error: KafkaError) => {
+      const problem = `the Kafka of OTTLA_USE at ${settings.address} cannot be used: ${error.message}`;
+      throw new KafkaError(error.errorName ?? 'INVALID_CONFIG', problem);
+    });
+    await session.withClient((client) => claimTopics(client, target, topicNames));
+    return { use, session, clusterId: clusterId ?? '', nodeId: controller?.id ?? -1, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}

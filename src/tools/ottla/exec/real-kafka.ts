@@ -1,0 +1,68 @@
+/** `ottla exec` with OTTLA_USE: the command and the calls at OTTLA_URL go to a real Kafka. */
+import { silentLogger } from '../../../base/logger.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { runCall } from '../../../control/calls.ts';
+import { joinRealKafka, settingsOf } from '../../../control/use/real-kafka.ts';
+import { notWithRealKafka } from '../../../control/use/refusal.ts';
+import { writeStartSeed } from '../../shared/control/start-seed.ts';
+import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { openControlPort } from './control-port.ts';
+import type { PrivateCluster, PrivateClusterOptions } from './private-cluster.ts';
+import { addressVariables, REGISTRY_VARIABLES } from './variables.ts';
+
+/** Throws KafkaError. Closing removes the topics and groups of the run. */
+export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): Promise<PrivateCluster> {
+  const { topics, seed, security } = options;
+  const settings = settingsOf(io.env, io.cwd);
+  const [impossible] = Object.entries({
+    '--override': Object.keys(options.override).length > 0,
+    '--fault': options.faults.length > 0,
+    '--user': security.users.length > 0,
+    '--tls': security.tls,
+    '--acls': security.acls,
+  }).filter(([, isGiven]) => isGiven);
+  if (impossible !== undefined) throw notWithRealKafka(settings, impossible[0]);
+  const report = (text: string): void => io.stderr.write(`ottla exec: ${safeLine(text)}\n`);
+  if (options.brokers !== 1) report('--brokers is ignored, because OTTLA_USE names a running Kafka');
+  let unhook = (): void => {};
+  const names = topics.map(({ name }) => name);
+  const run = await joinRealKafka(settings, names, (end) => {
+    unhook = io.onInterrupt(end);
+  }).catch((error: unknown) => {
+    unhook();
+    throw error;
+  });
+  const { target } = run.session;
+  // The exit code stays the command's; the next run deletes what is left.
+  const leave = () => run.close().catch((error: Error) => report(`the run's topics are not removed: ${error.message}`));
+  try {
+    for (const topic of topics) await runCall(run.session, 'createTopic', topic);
+    if (seed !== undefined) await writeStartSeed('ottla exec', target, seed, io);
+    const control = await openControlPort({
+      clock: io.clock,
+      logger: { ...silentLogger, error: (message, cause) => report(`${message}: ${cause}`) },
+      target,
+      // The calls work with the login of OTTLA_COMMAND_CONFIG, so a caller must know it.
+      security: { users: target.forClients().access.users, tls: false, acls: false },
+      keyStore: undefined,
+      brokerUrl: () => '',
+    });
+    // The variables of a registry stay as the user has set them.
+    const addresses = Object.entries(addressVariables(settings.address, false)).filter(
+      ([name]) => !REGISTRY_VARIABLES.some((other) => other === name),
+    );
+    return {
+      variables: { ...Object.fromEntries(addresses), OTTLA_URL: control.url, [EXEC_CLUSTER_VARIABLE]: undefined },
+      close() {
+        control.close();
+        return leave();
+      },
+    };
+  } catch (error) {
+    await leave();
+    throw error;
+  } finally {
+    unhook();
+  }
+}
