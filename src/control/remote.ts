@@ -23,7 +23,7 @@ export function steeringBy(send: (order: string, input: unknown) => Promise<unkn
 }
 
 /** The orders of a broker in this process. Its errors may be of another bundle's class, so they are made again. */
-export function localSteering(steering: BrokerSteering): Steering {
+export function localSteering(steering: BrokerSteering | Steering): Steering {
   return steeringBy(async (order, input) => {
     try {
       return await Reflect.apply(steering[order as keyof BrokerSteering], steering, [input]);
