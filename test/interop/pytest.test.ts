@@ -6,6 +6,7 @@ import { isMissing, removeFolder, repository, temporaryFolder } from '../support
 import { installWheel, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
 
 const LIMIT_MS = 600_000;
+const SCENARIOS = join(repository, 'test/control/scenarios.json');
 
 describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS }, () => {
   let folder: string;
@@ -16,6 +17,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     inEnvironment = await installWheel(folder);
     // In the repository, Python would find the sources beside the tests.
     cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
+    cpSync(SCENARIOS, join(folder, 'tests/scenarios.json'));
     const page = readFileSync(join(repository, 'docs/python.md'), 'utf8');
     const examples = [...page.matchAll(/^```\w+\n# (\S+)\n(.*?)^```/gms)];
     expect(examples.length * 2).toBe(page.match(/^```/gm)?.length);
@@ -28,9 +30,9 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
   afterAll(() => removeFolder(folder));
 
   /** Returns the number of tests, all of which must pass. */
-  async function pytest(where: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<number> {
+  async function pytest(where: string, args: readonly string[]): Promise<number> {
     const all = ['-m', 'pytest', '-q', `--basetemp=${join(folder, 'temporary')}`, ...args];
-    const { stdout, stderr, code } = await inEnvironment('python', all, join(folder, where), env);
+    const { stdout, stderr, code } = await inEnvironment('python', all, join(folder, where));
     const [, passed] = /^(\d+) passed in /m.exec(stdout) ?? [];
     if (code !== 0 || passed === undefined) throw new Error(`pytest has ended with ${code}:\n${stdout}${stderr}`);
     return Number(passed);
@@ -38,6 +40,14 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
 
   test.each(['test_calls.py', 'test_fixtures.py', 'test_processes.py'])('%s passes', async (file) => {
     expect(await pytest('tests', [file])).toBeGreaterThan(0);
+  });
+
+  test('every scenario passes on one broker and on three', async () => {
+    const { scenarios }: { scenarios: { brokers?: number }[] } = JSON.parse(readFileSync(SCENARIOS, 'utf8'));
+    const count = scenarios.length + scenarios.filter(({ brokers = 1 }) => brokers === 1).length;
+    // A busy machine must not cost a broker its session.
+    const patient = 'ottla_config=broker.session.timeout.ms=6000';
+    expect(await pytest('tests', ['test_scenarios.py', '-o', patient])).toBe(count);
   });
 
   test('the examples pass with two workers', async () => {

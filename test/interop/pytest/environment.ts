@@ -8,12 +8,7 @@ export const PYTHON = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modu
 const LIMIT_MS = 600_000;
 
 /** Runs a program of the environment in a folder. PATH has only the environment's programs, and so no Node. */
-export type RunInEnvironment = (
-  program: string,
-  args: readonly string[],
-  cwd: string,
-  env?: NodeJS.ProcessEnv,
-) => Promise<Finished>;
+export type RunInEnvironment = (program: string, args: readonly string[], cwd: string) => Promise<Finished>;
 
 async function outputOf(program: string, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(program, args, { timeoutMs: LIMIT_MS });
@@ -29,6 +24,7 @@ export async function installWheel(folder: string): Promise<RunInEnvironment> {
   const packagesOf = (python: string) => outputOf(python, '-c', 'import site; print(site.getsitepackages()[0])');
   writeFileSync(join(await packagesOf(join(bin, 'python')), 'others.pth'), await packagesOf(PYTHON));
   await outputOf(join(bin, 'python'), '-m', 'pip', 'install', '--no-index', '--disable-pip-version-check', wheel);
-  return (program, args, cwd, env) =>
-    run(join(bin, program), args, { cwd, env: { PATH: bin, ...env }, timeoutMs: LIMIT_MS });
+  // The plugin of anyio, which another client needs, would only cost time.
+  const env = { PATH: bin, PYTEST_ADDOPTS: '-p no:anyio' };
+  return (program, args, cwd) => run(join(bin, program), args, { cwd, env, timeoutMs: LIMIT_MS });
 }
