@@ -20,6 +20,7 @@ import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { prepareFolder, withSecurity } from './security/access.ts';
 import { storeUsers, usersWithOtherPassword } from './security/users.ts';
 import { changeSpec, movedPort } from './spec/changes.ts';
+import { withContainerPortLike } from './spec/container-ports.ts';
 import { type ClusterPlan, makeNode, planCluster } from './spec/plan.ts';
 import { claimPorts, isFree, nextFreePort } from './spec/ports.ts';
 import { initialControllers, nodeProperties } from './spec/server-properties.ts';
@@ -269,6 +270,7 @@ export class Cluster {
         String(port),
       ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
+      ...(node.containerPort === undefined ? [] : ['--containers']),
       ...(hasPage ? [] : ['--no-page']),
       ...(this.#spec.isLikeKafka === true ? ['--like-kafka'] : []),
       // Outside of compose the launcher guards the protection itself, so its nodes need not refuse a weaker start.
@@ -322,7 +324,8 @@ export class Cluster {
     const id = Math.max(...this.nodes.map((node) => node.id)) + 1;
     const last = Math.max(...this.nodes.map((node) => node.port ?? 0));
     const [claimed] = await claimPorts([port ?? (await nextFreePort(last + 1))]);
-    const node = { ...makeNode(id, claimed, undefined, random, false), ...(await listenersLike(this.nodes)) };
+    const made = { ...makeNode(id, claimed, undefined, random, false), ...(await listenersLike(this.nodes)) };
+    const node = await withContainerPortLike(this.nodes, made);
     const before = this.#spec;
     this.#writeSpec({ ...before, nodes: [...this.nodes, node] });
     try {

@@ -35,6 +35,8 @@ export interface NodeSpec {
   readonly listeners?: readonly NamedListener[];
   /** The port for other nodes and the launcher; only a broker with `listeners` has one. */
   readonly internalPort?: number;
+  /** The port of `--containers`. It is one of `extraPorts` when a compose file has a listener for containers. */
+  readonly containerPort?: number;
   /** The ports on which the broker serves the schema registries of a compose file, by the names of their services. */
   readonly registryPorts?: Readonly<Record<string, number>>;
   /** The registries that ask for no login and no TLS, although the broker has protected listeners. */
@@ -77,10 +79,10 @@ export function portsOf({
   registryPorts = {},
   internalPort,
   controllerPort,
+  containerPort,
 }: NodeSpec): number[] {
-  return [port, ...extraPorts, ...Object.values(registryPorts), internalPort, controllerPort].filter(
-    (candidate) => candidate !== undefined,
-  );
+  const ports = [port, ...extraPorts, ...Object.values(registryPorts), internalPort, controllerPort, containerPort];
+  return [...new Set(ports.filter((candidate) => candidate !== undefined))];
 }
 
 /** The content of cluster.json: the cluster's description, which does not change while the cluster runs. */

@@ -12,6 +12,7 @@ import { quickGroupDefaults } from '../configs/quick-groups.ts';
 import type { Target } from '../control/target.ts';
 import type { Finding } from '../doctor/types.ts';
 import type { Access } from '../security/setup/client-settings.ts';
+import type { ContainerOptions } from './containers.ts';
 import { EphemeralData } from './ephemeral-data.ts';
 import { HttpEntry, type HttpOptions } from './http/entry.ts';
 import { prepareSecurity, protectionWarning, type SecurityRequest } from './security/prepare.ts';
@@ -24,6 +25,8 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly http: HttpOptions | undefined;
   /** True to serve calls by HTTP that destroy data or disturb clients, although the folder is not ephemeral. */
   readonly allowsControl?: boolean;
+  /** Set to let clients in containers in. */
+  readonly containers?: ContainerOptions | undefined;
   /** True for a broker of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
   /** The folder of the cluster that this node belongs to, when a launcher has started it. */
@@ -76,13 +79,17 @@ function faultsOptions(
 export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const { folder, isInBackground = false } = options;
   const background = isInBackground && { clock: backgroundClock, listen: tcpListenInBackground };
-  const environment = { ...systemEnvironment, ...background, ...options.environment };
+  const plain = { ...systemEnvironment, ...background, ...options.environment };
+  const containers =
+    options.containers && new (await import('./containers.ts')).ContainerAccess(plain, options.containers);
+  const environment = containers === undefined ? plain : { ...plain, listen: containers.listen };
+  const given = containers?.addListener(options.properties) ?? options.properties;
   const { clock, random, logger } = environment;
   const path = folder?.path ?? (folder && !options.properties.has('log.dirs') ? makeBrokerFolder() : undefined);
   const hasQuickGroups = options.isForTests === true && environment.kindnesses.has('quick-groups');
   const defaults = hasQuickGroups ? quickGroupDefaults(options.properties) : new Map<string, string>();
   if (path !== undefined) defaults.set('log.dirs', path);
-  const properties = new Map([...defaults, ...options.properties]);
+  const properties = new Map([...defaults, ...given]);
   const ephemeral = folder?.isEphemeral ? new EphemeralData(path, logger) : undefined;
   // Data that is all removed at the end needs no syncs.
   const isAllRemoved = ephemeral && properties.get('log.dirs') === path && !properties.has('metadata.log.dir');
@@ -105,7 +112,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,
       onOpened(opened) {
         if (ephemeral !== undefined) ephemeral.broker = opened;
-        const shared = { clock, random, logger: opened.logger, isInBackground, allowsControl };
+        const shared = { clock, random, logger: opened.logger, isInBackground, allowsControl, containers };
         http = new HttpEntry(opened, { ...(options.http ?? WITHOUT_HTTP), ...shared });
         if (options.http !== undefined) http.open();
         options.onOpened?.(opened);

@@ -301,7 +301,7 @@ test.each(['topic', 'coordinator'])(
     for (let i = 0; i < 5; i++) await ask();
     const [finding] = await findings();
     expect(finding).toMatchObject({ rule: 'unreachable-address', severity: 'warning', about: { client: 'raw' } });
-    expect(finding?.command).toContain('CONTAINERS://host.docker.internal:9094');
+    expect(finding?.command).toMatch(/ serve --containers$/);
     await produceBatch(await connect(broker), 'orders', 0, ['it has come']);
     expect(await findings()).toEqual([]);
   },

@@ -1,5 +1,6 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { similarName } from '../../base/text/closest.ts';
+import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { MetadataResponseInput } from '../../protocol/messages/03-metadata.ts';
 import { LOOP_COUNT } from '../listeners/client-problems.ts';
@@ -61,7 +62,8 @@ export function noteAddress(
 }
 
 /** True when the client already uses the address that it is told. */
-function isSameAddress(host: string, port: number, { localAddress, localPort }: ConnectionInfo): boolean {
+function isSameAddress(host: string, port: number, { localAddress, localPort, listener }: ConnectionInfo): boolean {
+  if (listener.name === CONTAINER_LISTENER) return port === localPort;
   const isLoopback = localAddress === '::1' || localAddress.startsWith('127.');
   return port === localPort && (host === localAddress || (host === 'localhost' && isLoopback));
 }

@@ -195,6 +195,7 @@ export class Listener {
   async #listen(host: string, port: number): Promise<number> {
     const { listen, quotas, logger } = this.#options;
     const server = await listen({
+      listenerName: this.info.name,
       host,
       port,
       backlog: quotas.limits.backlog,

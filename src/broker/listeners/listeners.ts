@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import { ClientQuotas } from '../../security/quotas/client-quotas.ts';
@@ -121,7 +122,8 @@ export class Listeners {
     const clientQuotas = new ClientQuotas(...quotaWindows(config));
     this.clientQuotas = clientQuotas;
     const rates = { broker: new SampledRate(clientQuotas.windows), controller: new SampledRate(clientQuotas.windows) };
-    const hasClientListener = options.listeners.filter(({ type }) => type === 'broker').length > 1;
+    const hasClientListener =
+      options.listeners.filter(({ type, name }) => type === 'broker' && name !== CONTAINER_LISTENER).length > 1;
     this.#listeners = options.listeners.map((info) => {
       const isForBrokersAlone = hasClientListener && info.name === options.interBrokerListenerName;
       const shared = { listen, quotas: this.#quotas[info.type], memory, turns, problems, handleFrame, clock, logger };

@@ -27,6 +27,7 @@ export interface ListeningServer {
 }
 
 export interface ListenOptions {
+  readonly listenerName?: string;
   readonly host: string;
   /** The port to listen on; 0 takes a free one. */
   readonly port: number;

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
+import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
 import { type KeptCertificates, keepCertificates } from '../../security/certificates/kept-certificates.ts';
 import {
   checkChoice,
@@ -29,6 +30,7 @@ import {
   type ClusterSpec,
   launcherAddress,
 } from '../layout.ts';
+import { containerPortsOf } from '../spec/container-ports.ts';
 import { CONTROLLER_LISTENER, INTERNAL_LISTENER } from '../spec/server-properties.ts';
 
 /** Runs a function whose KafkaError is a mistake of the user. */
@@ -114,6 +116,7 @@ export function prepareFolder(cluster: Cluster, environment: ClusterEnvironment)
     writeClientFiles(fileSystem, directory, { ...forClients, bootstrapServers: launcherServers(spec) });
     if (!security.tls) return undefined;
     const hosts = hostsOf(new Map(Object.entries(spec.overrides)));
+    if (containerPortsOf(spec.nodes).length > 0) hosts.push(...CONTAINER_HOSTS);
     return keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
   });
 }

@@ -3,6 +3,7 @@ import { isSecretProperty } from '../../configs/properties.ts';
 import type { ClusterSpec, NodeSpec } from '../layout.ts';
 import { ClusterError } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
+import { containerPortsOf, withContainerPorts } from './container-ports.ts';
 import { type ClusterPlan, checkOverrides, choosePorts } from './plan.ts';
 
 /** A cluster's new description, with a text for each change. */
@@ -42,8 +43,12 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
   const { isLikeKafka = spec.isLikeKafka } = plan;
   if ((isLikeKafka === true) !== (spec.isLikeKafka === true))
     changes.push(`--like-kafka is ${isLikeKafka ? 'on' : 'off'}`);
-  const nodes = await movedNodes(spec, plan.port);
-  if (nodes !== spec.nodes) changes.push(`the brokers are on ${portsOf(nodes)} (before: ${portsOf(spec.nodes)})`);
+  const moved = await movedNodes(spec, plan.port);
+  if (moved !== spec.nodes) changes.push(`the brokers are on ${portsOf(moved)} (before: ${portsOf(spec.nodes)})`);
+  const nodes = await withContainerPorts(moved, plan, movedPort(spec, plan.port));
+  const containerPorts = containerPortsOf(nodes).join(', ');
+  if (nodes !== moved)
+    changes.push(containerPorts ? `the ports for containers are ${containerPorts}` : '--containers is off');
   return {
     spec: {
       ...spec,

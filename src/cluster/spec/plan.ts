@@ -3,10 +3,11 @@ import { randomUuid } from '../../base/random.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
+import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
 import { claimPorts } from './ports.ts';
 
 /** The user's settings for a new cluster. */
-export interface ClusterPlan {
+export interface ClusterPlan extends ContainerPlan {
   /** The default is 3. */
   readonly brokers?: number | undefined;
   /** Nodes that are only controllers. By default the first three brokers are controllers; of fewer, only the first. */
@@ -85,7 +86,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
   return {
     version: 1,
     clusterId: randomUuid(random),
-    nodes,
+    nodes: await withContainerPorts(nodes, plan, plan.port),
     replicationFactor,
     overrides,
     hasPage,

@@ -1,3 +1,4 @@
+import { brokerListenersOf, withContainerListener } from '../../configs/container-listener.ts';
 import { defaultsWith, kindnessesOf } from '../../configs/kindnesses.ts';
 import { quickGroupDefaults } from '../../configs/quick-groups.ts';
 import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
@@ -64,7 +65,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
   const own = { ...spec.overrides, ...node.overrides };
   const hasQuickGroups = spec.isForTests === true && kindnessesOf(spec.isLikeKafka).has('quick-groups');
 
-  return {
+  return withContainers(node, {
     'process.roles': node.roles.join(','),
     'node.id': String(node.id),
     listeners: bound.map(({ name, port }) => `${name}://${node.host}:${port}`).join(','),
@@ -85,5 +86,13 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
     ...internalTopicProperties(spec.replicationFactor),
     ...(hasQuickGroups && Object.fromEntries(quickGroupDefaults(new Map(Object.entries(own))))),
     ...own,
-  };
+  });
+}
+
+function withContainers({ containerPort }: NodeSpec, properties: Record<string, string>): Record<string, string> {
+  const given = new Map(Object.entries(properties));
+  const listeners = brokerListenersOf(given);
+  const model = listeners.find(({ port }) => port === containerPort) ?? listeners[0];
+  if (containerPort === undefined || model === undefined) return properties;
+  return Object.fromEntries(withContainerListener(given, containerPort, model));
 }

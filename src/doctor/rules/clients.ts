@@ -17,15 +17,10 @@ const LOOP_COUNT = 3;
 export const DOCTOR_CLIENT_ID = 'ottla-doctor';
 
 const CONTAINER_ADVICE =
-  ' In a container or behind a forwarded port, that address leads elsewhere. Give such clients a listener of their own, here host.docker.internal:9094.';
+  ' In a container or behind a forwarded port, that address leads elsewhere. Stop ottla, add --containers to the command that starts it (serve, cluster start, exec or compose up), and give such clients the address that it prints.';
 
-function containerCommand({ command }: Terminal): string {
-  const properties = [
-    'listeners=PLAINTEXT://127.0.0.1:9092,CONTAINERS://0.0.0.0:9094',
-    'advertised.listeners=PLAINTEXT://127.0.0.1:9092,CONTAINERS://host.docker.internal:9094',
-    'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTAINERS:PLAINTEXT,CONTROLLER:PLAINTEXT',
-  ];
-  return `${command} serve --override ${properties.join(' --override ')}`;
+function containerCommand({ command }: Terminal, nodeCount: number): string {
+  return `${command} ${nodeCount > 1 ? 'cluster start' : 'serve'} --containers`;
 }
 
 /** Rules that need the broker's own memory, with their healthy state. */
@@ -82,7 +77,7 @@ export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside
         isSearch && !isInternal && similar === undefined
           ? commandLine(terminal, 'topics', '--create', '--topic', topic)
           : subject.isAddressLocal === true
-            ? containerCommand(terminal)
+            ? containerCommand(terminal, cluster.nodes.size)
             : quota === undefined
               ? (remedy?.command ?? null)
               : raiseQuotaCommand(terminal, quota),

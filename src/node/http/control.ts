@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
+import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import { controlRoutes, steeringRoute } from '../../control/http/routes.ts';
 import { localSteering, remoteBroker, STEERING_PATH } from '../../control/remote.ts';
 import type { SteeredBroker, Target } from '../../control/target.ts';
@@ -44,13 +45,24 @@ export function control(context: PageContext): Mount {
   };
 }
 
+/** The addresses for a caller who has come to the port for containers; undefined for all others. */
+function serversForContainers({ metadata, port }: BrokerView, { headers }: RouteRequest): string | undefined {
+  if (!headers.host?.endsWith(`:${port(CONTAINER_LISTENER)}`)) return undefined;
+  return [...metadata.brokers.values()]
+    .sort((one, other) => one.id - other.id)
+    .flatMap(({ listeners }) => listeners.filter(({ name }) => name === CONTAINER_LISTENER))
+    .map((listener) => `${listener.host}:${listener.port}`)
+    .join(',');
+}
+
 /** The first listener of all brokers. The route puts the caller's own login in place of the empty one. */
-function forClients(context: PageContext, broker: BrokerView): ReturnType<Target['forClients']> {
+function forClients(context: PageContext, broker: BrokerView, request: RouteRequest): ReturnType<Target['forClients']> {
   const { securityProtocol } = broker.firstListener;
   const caFile = join(context.clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.ca);
   const tls = securityProtocol.endsWith('SSL');
   return {
-    bootstrapServers: findCluster(context)?.bootstrapServers ?? broker.bootstrapServers,
+    bootstrapServers:
+      serversForContainers(broker, request) || (findCluster(context)?.bootstrapServers ?? broker.bootstrapServers),
     access: {
       users: securityProtocol.startsWith('SASL') ? [{ name: '', password: '' }] : [],
       tls,
@@ -72,7 +84,7 @@ function targetFromInside(context: PageContext, broker: BrokerView, request: Rou
   return {
     kind: metadata.brokers.size > 1 ? 'cluster' : 'broker',
     nodes,
-    forClients: () => forClients(context, broker),
+    forClients: () => forClients(context, broker, request),
     clientProperties: () => context.clientProperties,
     clientEnvironment: context.clientEnvironment,
     folder: () => context.clusterDirectory ?? node.logDirs[0] ?? '',

@@ -1,10 +1,13 @@
-import { createServer, type Server } from 'node:net';
+import { createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { listenOn } from '../../base/system/listen.ts';
 import type { ConnectionView, ListenerInfo } from '../../broker/broker-view.ts';
+import type { AcceptedStream } from '../../broker/listeners/tcp-server.ts';
+import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { isLoopback, schemeOf } from '../../http/addresses.ts';
+import type { ContainerAccess } from '../containers.ts';
 import type { HttpService, HttpServiceOptions, ServedBroker } from './service.ts';
 
 const PAGE_IS_OFF =
@@ -33,7 +36,9 @@ export interface RegistryPort {
 }
 
 type EntryOptions = HttpOptions &
-  Pick<HttpServiceOptions, 'clock' | 'random' | 'logger' | 'isInBackground' | 'allowsControl'>;
+  Pick<HttpServiceOptions, 'clock' | 'random' | 'logger' | 'isInBackground' | 'allowsControl'> & {
+    readonly containers?: ContainerAccess | undefined;
+  };
 
 /** Takes the HTTP connections of a broker and decides which clients are served. The server is loaded with the first one. */
 export class HttpEntry {
@@ -41,7 +46,7 @@ export class HttpEntry {
   readonly #broker: ServedBroker;
   readonly #options: EntryOptions;
   readonly #listeners: readonly ListenerInfo[];
-  readonly #registryServers: Server[] = [];
+  readonly #registryServers: { close(): void }[] = [];
   /** The ports on which other machines get the registry and the metrics, although they do not get the page. */
   readonly #publishedPorts = new Set<number>();
   #service: Promise<HttpService> | undefined;
@@ -128,18 +133,26 @@ export class HttpEntry {
   }
 
   async #openRegistryPort({ host, port, isOpen }: RegistryPort): Promise<void> {
-    const open = isOpen ? this.#listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') : undefined;
-    const listener = open ?? this.#bestProtectedListener();
-    const server = createServer({ pauseOnConnect: true }, (socket) => {
+    // The listener for containers gives every client the page, so it must not serve a port that other machines reach.
+    const listeners = this.#listeners.filter(({ name }) => name !== CONTAINER_LISTENER || isLoopback(host));
+    const open = isOpen ? listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') : undefined;
+    const listener = open ?? this.#bestProtectedListener(listeners);
+    const onStream = (socket: AcceptedStream): void => {
       if (listener === undefined) socket.destroy();
       else this.#broker.gateway.adoptSocket(listener.name, socket);
-    });
+    };
+    const server = createServer({ pauseOnConnect: true }, onStream);
     this.#registryServers.push(server);
     const bound = await listenOn(server, host, port).catch((error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.message;
       const message = `the schema registry cannot listen on ${host}:${port}: ${why}; choose another one with --schema-registry PORT`;
       throw new KafkaError('NETWORK_EXCEPTION', message);
     });
+    const { containers, logger } = this.#options;
+    if (containers !== undefined && isLoopback(host)) {
+      const onError = ({ message }: Error): void => logger.warn(`the port of the schema registry: ${message}`);
+      this.#registryServers.push(await containers.listenOnBridges({ port: bound, backlog: 0, onStream, onError }));
+    }
     if (open === undefined) this.#publishedPorts.add(bound);
     const name = host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host;
     this.registryUrls.push(`${schemeOf(listener)}://${name}:${bound}`);
@@ -149,14 +162,14 @@ export class HttpEntry {
    * A listener with a login, else one with TLS. The listener between brokers may know other users. It counts only when it is the
    * only one, or the only protected one and other machines can reach it.
    */
-  #bestProtectedListener(): ListenerInfo | undefined {
+  #bestProtectedListener(listeners: readonly ListenerInfo[]): ListenerInfo | undefined {
     const rankOf = ({ name, securityProtocol, boundHost }: ListenerInfo): number => {
       if (securityProtocol === 'PLAINTEXT') return 4;
       const rank = securityProtocol === 'SSL' ? 1 : 0;
       if (name !== this.#broker.view.node.interBrokerListenerName) return rank;
       return isLoopback(boundHost) ? 5 : 2 + rank;
     };
-    return this.#listeners.toSorted((a, b) => rankOf(a) - rankOf(b))[0];
+    return listeners.toSorted((a, b) => rankOf(a) - rankOf(b))[0];
   }
 
   close(): void {

@@ -9,6 +9,7 @@ import { MountedFiles } from '../container/mounted-files.ts';
 import type { ComposeFile } from '../project/file.ts';
 import { warningsOf } from '../project/problems.ts';
 import type { ComposeService } from '../project/service.ts';
+import { placeContainerPorts } from './container-ports.ts';
 import { portsOf, withProxiedPorts } from './listeners.ts';
 import { type Member, planCluster, propertiesOfAll, roleOf } from './plan-nodes.ts';
 import { PortChoice } from './port-choice.ts';
@@ -91,6 +92,8 @@ export interface PlanContext<F extends FormerCluster> {
   readonly fileSystem: FileSystem;
   /** Receives the warnings about the file at once, because they may explain why the plan fails. */
   readonly warnOfFile?: (text: string) => void;
+  /** True after `--containers`; undefined to keep what the clusters had. */
+  readonly hasContainers?: boolean | undefined;
   /** Tells whether a host name leads to this machine's loopback address. */
   readonly isThisMachine: (host: string) => Promise<boolean>;
 }
@@ -180,7 +183,10 @@ export async function planCompose<F extends FormerCluster>(
     const allowedHosts = [...new Set([...((isShared && former?.spec.allowedHosts) || []), ...hostNames])];
     clusters.push({ ...planned, quorum, spec: { ...planned.spec, allowedHosts } });
   }
-  const served = await placeRegistries(registries, clusters, ports);
+  const served: PlannedCluster<F>[] = [];
+  const forContainers = { hasContainers: context.hasContainers, members, services: file.allServices, ports, warnings };
+  for (const cluster of await placeRegistries(registries, clusters, ports))
+    served.push(await placeContainerPorts(cluster, forContainers));
   const results = [...brokers, ...commands].map((service) => ({ service: service.name, ...resultsOf(service) }));
   for (const { service, skipped } of results) {
     const remedy = `to run a tool, use: ottla compose exec ${shellWord(brokers[0]?.name ?? 'SERVICE')} TOOL ...`;

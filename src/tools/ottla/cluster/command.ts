@@ -1,7 +1,8 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import type { Cluster, ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterError, PortError } from '../../../cluster/layout.ts';
+import { addContainerOptions } from '../../shared/options/container-options.ts';
 import { faultOption } from '../../shared/options/fault-option.ts';
 import {
   collectPairs,
@@ -136,7 +137,9 @@ class ClusterProgram {
       .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write once', notEmpty);
     addSecurityOptions(start);
     addOpeningOptions(start);
+    addContainerOptions(start, '20000 above --port');
     start
+      .addOption(new Option('--no-containers', 'end --containers').conflicts('containersPort'))
       .option('--page', 'serve the page again after --no-page')
       .option('--no-page', 'serve no page, no schema registry and no metrics')
       .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
@@ -154,6 +157,8 @@ class ClusterProgram {
             throw new ClusterError('--fault is for the whole cluster; name no node, or use ottla fault add');
           if (start.getOptionValue('seed') !== undefined)
             throw new ClusterError('--seed is for the whole cluster; name no node');
+          if (start.opts()['containers'] !== undefined)
+            throw new ClusterError('--containers is for the whole cluster; name no node');
           return verbs.startNode(context, nodeId(node));
         }),
       );

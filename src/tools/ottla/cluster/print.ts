@@ -11,6 +11,7 @@ import {
   protectionJson,
   protectionText,
 } from '../../shared/local-nodes/client-access.ts';
+import { containerAddressesOf, containersText } from '../../shared/local-nodes/container-access.ts';
 import { type TableColumn, wrapped } from '../../shared/terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -32,7 +33,7 @@ export function clientsText(cluster: Cluster): string {
 }
 
 /** One JSON object with everything that a program needs to use the cluster. */
-export function startedJson(cluster: Cluster): string {
+export function startedJson(cluster: Cluster, containers = containerAddressesOf(cluster.spec)): string {
   const nodes = cluster.nodes.map((node) => ({
     id: node.id,
     roles: node.roles,
@@ -51,6 +52,7 @@ export function startedJson(cluster: Cluster): string {
     controllerBootstrapServers: cluster.controllerBootstrapServers,
     nodes,
     security: clientAccess && protectionJson(clientAccess),
+    containers,
   };
   return `${JSON.stringify(started)}\n`;
 }
@@ -61,7 +63,7 @@ export function startedText(cluster: Cluster, wasRunning: boolean): string {
   const where = `${what} on ${cluster.bootstrapServers} (data in ${cluster.layout.directory})`;
   const clientAccess = clientAccessOf(cluster);
   const protection = clientAccess === undefined ? '' : `${protectionText(clientAccess)}\n`;
-  return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${pageText(cluster)}`;
+  return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${pageText(cluster)}${containersText(containerAddressesOf(cluster.spec))}`;
 }
 
 /** The address of the page, which every broker serves unless the user turned it off. */

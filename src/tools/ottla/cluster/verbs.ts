@@ -11,12 +11,14 @@ import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
 import { launcherProperties, launcherServers } from '../../../cluster/security/access.ts';
 import type { ClusterPlan } from '../../../cluster/spec/plan.ts';
 import { clusterStatus } from '../../../cluster/status.ts';
+import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
 import { clusterTarget } from '../../../control/cluster-target.ts';
 import { loadSeed } from '../../../control/seeds/front.ts';
 import type { SeedSource } from '../../../control/seeds/memory.ts';
 import { passwordResetText, type SecurityChoice } from '../../../security/setup/choice.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
+import type { ContainerOptions } from '../../shared/options/container-options.ts';
 import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { type SecurityOptions, usersOf } from '../../shared/options/security-options.ts';
 import { LiveView } from '../../shared/terminal/live-view.ts';
@@ -28,7 +30,7 @@ import { LiveStatus, VIEW_POLL_MS } from './live-status.ts';
 import { clientsText, startedJson, startedText, statusJson, statusTable } from './print.ts';
 import { NODES_TO_STOP, superviseInForeground } from './supervise.ts';
 
-interface StartOptions extends SecurityOptions {
+interface StartOptions extends SecurityOptions, ContainerOptions {
   readonly brokers?: number;
   readonly controllers?: number;
   readonly port?: number;
@@ -154,6 +156,8 @@ function planOf(options: StartOptions): ClusterPlan {
     ...(Object.keys(options.override).length === 0 ? {} : { overrides: options.override }),
     ...(options.page === undefined ? {} : { hasPage: options.page }),
     isLikeKafka: options.likeKafka,
+    hasContainers: options.containers,
+    containerPort: options.containersPort,
   };
 }
 
@@ -232,7 +236,9 @@ export async function heal(context: VerbContext): Promise<number> {
 
 export async function addBroker(context: VerbContext, port: number | undefined): Promise<number> {
   const node = await context.open().addBroker(port);
-  return done(context, `node ${node.id} added on ${node.host}:${node.port}`, { node });
+  const forContainers =
+    node.containerPort === undefined ? '' : `, for containers on ${CONTAINER_HOST}:${node.containerPort}`;
+  return done(context, `node ${node.id} added on ${node.host}:${node.port}${forContainers}`, { node });
 }
 
 export async function removeBroker(context: VerbContext, id: number): Promise<number> {

@@ -4,6 +4,7 @@ import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import type { ComposeError } from '../../../cluster/compose/project/problems.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
+import { CONTAINERS_HELP } from '../../shared/options/container-options.ts';
 import {
   collect,
   type Example,
@@ -165,6 +166,8 @@ class ComposeProgram {
       .option('--no-acls', 'start although the data had ACLs, and the file has no authorizer')
       .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
       .option('--no-like-kafka', 'end --like-kafka')
+      .option('--containers', CONTAINERS_HELP)
+      .option('--no-containers', 'end --containers')
       .addOption(new Option('--no-start').hideHelp())
       .action((services: string[], options: object) =>
         this.#runVerb(async (context) => (await import('./up.ts')).up(context, services, options)),

@@ -1,5 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import type { NodeState } from '../../../cluster/processes/node-process.ts';
+import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
 import { terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { pageText } from '../cluster/print.ts';
@@ -14,8 +15,9 @@ import {
 import type { ProjectCluster } from './project.ts';
 
 function addressesOf({ cluster }: ProjectCluster, id: number): string[] {
-  const { port, extraPorts = [] } = cluster.node(id);
-  return [port, ...extraPorts].flatMap((open) => (open === undefined ? [] : [`localhost:${open}`]));
+  const { port, extraPorts = [], containerPort } = cluster.node(id);
+  const addressOf = (open: number): string => `${open === containerPort ? CONTAINER_HOST : 'localhost'}:${open}`;
+  return [port, ...extraPorts].flatMap((open) => (open === undefined ? [] : addressOf(open)));
 }
 
 function registryLoginText(registry: ServedRegistry): string {

@@ -20,6 +20,7 @@ import type { UserChanges } from '../../../security/setup/user-changes.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
+import { composeContainers } from './containers.ts';
 import {
   allNodes,
   type ComposeContext,
@@ -49,6 +50,7 @@ export interface UpOptions {
   readonly acls?: boolean;
   /** Undefined to keep what the clusters had. */
   readonly likeKafka?: boolean;
+  readonly containers?: boolean;
   /** True when it is an error that a named service is not run. */
   readonly mustRun?: boolean;
 }
@@ -90,6 +92,7 @@ async function planFor(
   services: readonly string[],
   orphans: readonly ProjectCluster[],
   warnOfFile: (text: string) => void,
+  hasContainers?: boolean,
 ): Promise<{ file: ComposeFile; plan: ComposePlan<ProjectCluster> }> {
   const served = registriesOf(nodesOf(context, [])).map(({ service }) => service);
   const former = context.project
@@ -104,6 +107,7 @@ async function planFor(
     fileSystem: nodeFileSystem,
     isThisMachine,
     warnOfFile,
+    hasContainers,
   });
   return { file, plan };
 }
@@ -139,7 +143,14 @@ async function startAll(
   const { io, project } = context;
   if (context.file === undefined) throw new ClusterError('there is no compose file here; name it with -f');
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
-  const { file, plan } = await planFor(context, context.file, services, orphans, (text) => warn(context, text));
+  const { file, plan } = await planFor(
+    context,
+    context.file,
+    services,
+    orphans,
+    (text) => warn(context, text),
+    options.containers,
+  );
   for (const warning of plan.warnings) warn(context, warning);
   const refused = options.mustRun === true ? plan.notRun.find((name) => services.includes(name)) : undefined;
   if (refused !== undefined) {
@@ -171,7 +182,12 @@ async function startAll(
   }
   for (const problem of [...grants, ...topics.problems, ...levels]) warn(context, problem);
   for (const { found, wasRunning } of started) {
-    io.stdout.write(context.output === 'json' ? startedJson(found.cluster) : startedLines(found, wasRunning));
+    const containers = composeContainers(found, file, plan.notRun);
+    io.stdout.write(
+      context.output === 'json'
+        ? startedJson(found.cluster, containers?.addresses)
+        : startedLines(found, wasRunning) + (containers?.text ?? ''),
+    );
   }
   if (topics.created.length > 0 && context.output === 'text') {
     io.stdout.write(`topics created: ${safeLine(topics.created.join(', '))}\n`);

@@ -1,3 +1,4 @@
+import { addContainerOptions, type ContainerOptions } from '../../shared/options/container-options.ts';
 import { faultOption } from '../../shared/options/fault-option.ts';
 import {
   collect,
@@ -19,7 +20,7 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 /** The options of `ottla exec`. */
-export interface ExecOptions extends SecurityOptions {
+export interface ExecOptions extends SecurityOptions, ContainerOptions {
   readonly brokers: number;
   readonly likeKafka?: boolean;
   readonly fault?: readonly string[];
@@ -43,12 +44,16 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--until-stdin-ends', 'run no command: print the variables as a line of JSON, and end when stdin ends')
     .passThroughOptions();
   addSecurityOptions(program);
+  addContainerOptions(program, '0');
   const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');
   program.addHelpText(
     'after',
     `\nThe command finds the broker in these variables:\n  ${ADDRESS_VARIABLES.join('\n  ')}
 \nand the schema registry in these:\n  ${REGISTRY_VARIABLES.join('\n  ')}
 \nOTTLA_URL is the address of the calls for tests, below /ottla/v1.
+\nWith --containers it gets these addresses, to hand them to its containers:
+  OTTLA_CONTAINER_BOOTSTRAP_SERVERS, OTTLA_CONTAINER_SCHEMA_REGISTRY_URL,
+  OTTLA_CONTAINER_URL
 \nWith --user or --tls it gets in as the first user with these:
   OTTLA_COMMAND_CONFIG  a file of properties for Java clients and the tools
   KCAT_CONFIG           a file of properties for kcat and librdkafka

@@ -36,9 +36,11 @@ async function runCommand(
 }
 
 /** Tells the program that started this process the variables, and waits until that program closes stdin or ends. */
-async function serveUntilStdinEnds(variables: PrivateCluster['variables'], io: ToolIo): Promise<number> {
+async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io: ToolIo): Promise<number> {
   const { OTTLA_BOOTSTRAP_SERVERS: bootstrapServers, OTTLA_URL: url } = variables;
-  io.stdout.write(`${JSON.stringify({ event: 'ready', bootstrapServers, url, variables, pid: process.pid })}\n`);
+  io.stdout.write(
+    `${JSON.stringify({ event: 'ready', bootstrapServers, url, variables, containers, pid: process.pid })}\n`,
+  );
   let unhook = (): void => {};
   await new Promise<unknown>((resolve) => {
     unhook = io.onInterrupt(resolve);
@@ -66,7 +68,7 @@ export async function execute(command: readonly string[], options: ExecOptions, 
     const cluster = await start({ ...options, topics, faults, security, seed }, io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
-      if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster.variables, io);
+      if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster, io);
       return await runCommand(command, { ...io.env, ...cluster.variables }, io);
     } finally {
       await cluster.close();

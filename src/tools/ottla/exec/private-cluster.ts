@@ -14,13 +14,19 @@ import type { SeedSource } from '../../../control/seeds/memory.ts';
 import type { SecurityChoice } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
+import {
+  type ContainerAddresses,
+  containerAddressesOf,
+  missingBridgeText,
+} from '../../shared/local-nodes/container-access.ts';
 import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
+import type { ContainerOptions } from '../../shared/options/container-options.ts';
 import type { TopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { type ControlPort, openControlPort } from './control-port.ts';
 import { addressVariables } from './variables.ts';
 
-export interface PrivateClusterOptions {
+export interface PrivateClusterOptions extends ContainerOptions {
   readonly brokers: number;
   readonly likeKafka?: boolean;
   /** The properties of every broker. */
@@ -35,6 +41,7 @@ export interface PrivateClusterOptions {
 export interface PrivateCluster {
   /** The environment variables for clients. Those that are undefined must be removed: they belong to another cluster. */
   readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly containers: ContainerAddresses | undefined;
   /** Stops the brokers and removes their data. */
   close(): Promise<void>;
 }
@@ -44,7 +51,7 @@ export interface PrivateCluster {
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
 export async function startPrivateCluster(
-  { brokers, likeKafka, override, topics, faults, security, seed }: PrivateClusterOptions,
+  { brokers, likeKafka, override, topics, faults, security, seed, ...options }: PrivateClusterOptions,
   io: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
@@ -56,7 +63,16 @@ export async function startPrivateCluster(
   try {
     const cluster = await Cluster.create(
       folder,
-      { brokers, port: 0, overrides: override, isLikeKafka: likeKafka, isForTests: true, security },
+      {
+        brokers,
+        port: 0,
+        overrides: override,
+        isLikeKafka: likeKafka,
+        isForTests: true,
+        security,
+        hasContainers: options.containers,
+        containerPort: options.containersPort,
+      },
       environment,
     );
     cluster.allowsControl = true;
@@ -83,10 +99,16 @@ export async function startPrivateCluster(
     const slower = cluster.slowerWarning();
     if (slower !== undefined) stderr.write(`ottla exec: ${slower}\n`);
     const access = userAccess(cluster);
+    const containers = containerAddressesOf(cluster.spec);
+    const missingBridge = containers && missingBridgeText(containers);
+    if (missingBridge !== undefined) stderr.write(`ottla exec: ${missingBridge}\n`);
     const variables = {
       ...addressVariables(cluster.bootstrapServers, access.tls),
       ...clientVariables(access, folder),
       OTTLA_URL: control.url,
+      OTTLA_CONTAINER_BOOTSTRAP_SERVERS: containers?.bootstrapServers,
+      OTTLA_CONTAINER_SCHEMA_REGISTRY_URL: containers?.registryUrl,
+      OTTLA_CONTAINER_URL: containers?.registryUrl,
       [EXEC_CLUSTER_VARIABLE]: cluster.spec.clusterId,
     };
     const close = async (): Promise<void> => {
@@ -94,7 +116,7 @@ export async function startPrivateCluster(
       nodes.endGuards();
       await cluster.purge();
     };
-    return { variables, close };
+    return { variables, containers, close };
   } catch (error) {
     if (nodeFileSystem.exists(folder)) nodeFileSystem.removeDirectory(folder);
     throw error;

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
+import { CONTAINER_LISTENER } from '../../../configs/container-listener.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { defaultAddress } from '../../shared/connection/default-address.ts';
@@ -53,6 +54,14 @@ function noteNode({ broker, access }: StartedNode, io: ToolIo): void {
   process.once('exit', forget);
 }
 
+async function containersOf({ broker, http }: StartedNode) {
+  const { containerAddresses, containersText } = await import('../../shared/local-nodes/container-access.ts');
+  const { securityProtocol = '' } = broker.node.listeners.find(({ name }) => name === CONTAINER_LISTENER) ?? {};
+  const ports = [broker.port(CONTAINER_LISTENER)];
+  const addresses = containerAddresses(ports, securityProtocol.endsWith('SSL'), http !== undefined);
+  return { addresses, text: containersText(addresses, 'ottla: ') };
+}
+
 /**
  * Announces on stdout that the broker is ready. Example commands for the user go to stderr. From now on tools find the broker,
  * unless it belongs to the program that started it.
@@ -65,10 +74,13 @@ export async function announce(started: StartedNode, options: ServeOptions, io: 
   const { bootstrapServers, clusterId } = broker;
   const acls = broker.node.authorizer !== undefined;
   const clientAccess = access && { ...access, directory: logDirs[0] ?? '', bootstrapServers, acls };
+  const containers = options.containers === true ? await containersOf(started) : undefined;
   if (options.output === 'json') {
     const { url, registryUrls: [registryUrl] = [] } = http ?? {};
     const ready = { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, registryUrl, pid: process.pid };
-    io.stdout.write(`${JSON.stringify({ ...ready, security: clientAccess && protectionJson(clientAccess) })}\n`);
+    io.stdout.write(
+      `${JSON.stringify({ ...ready, security: clientAccess && protectionJson(clientAccess), containers: containers?.addresses })}\n`,
+    );
     return;
   }
   io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
@@ -79,6 +91,7 @@ export async function announce(started: StartedNode, options: ServeOptions, io: 
       `ottla: schema registry on ${http.localUrl}, only for this machine; --page opens it and the page to all\n`,
     );
   for (const url of http?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
+  if (containers !== undefined) io.stdout.write(containers.text);
   const { securityProtocol } = broker.firstListener;
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
   const commands = await firstCommands(bootstrapServers, settings, io);

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import { defaultFolder } from '../../../base/system/files/user-folders.ts';
+import { addContainerOptions } from '../../shared/options/container-options.ts';
 import { faultOption } from '../../shared/options/fault-option.ts';
 import {
   collect,
@@ -50,6 +51,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write once', notEmpty);
   addSecurityOptions(program);
   addOpeningOptions(program);
+  addContainerOptions(program, '20000 above --port');
   program
     .option('--cluster-id <id>', 'cluster id of a new folder (default: random)', notEmpty)
     .option(

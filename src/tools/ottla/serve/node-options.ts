@@ -5,6 +5,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
+import { CONTAINER_HOSTS } from '../../../configs/container-listener.ts';
 import { kindnessesOf } from '../../../configs/kindnesses.ts';
 import { unknownPropertyWarning } from '../../../configs/unknown-property.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
@@ -36,6 +37,7 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
     allowsControl: options.allowControl === true,
     faults: { rules: await faultRulesOf(options.fault) },
     clusterDirectory: options.clusterDir,
+    containers: options.containers === true ? { port: options.containersPort } : undefined,
     clusterId,
     directoryId,
     initialControllers,
@@ -49,7 +51,7 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
         namesListeners,
         front: 'command',
       },
-      otherHosts: options.allowedHost,
+      otherHosts: otherHostsOf(options),
       ownListener: INTERNAL_LISTENER,
     },
     userChanges: userChangesIn(io.env),
@@ -66,11 +68,15 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
   };
 }
 
+function otherHostsOf({ allowedHost, containers }: ServeOptions): readonly string[] {
+  return containers === true ? [...allowedHost, ...CONTAINER_HOSTS] : allowedHost;
+}
+
 function httpOptions(options: ServeOptions, io: ToolIo): NodeOptions['http'] {
   const { host = DEFAULT_HOST, schemaRegistry, openSchemaRegistry = [], clusterDir, faults } = options;
   return {
     isForEverybody: options.page === true,
-    allowedHosts: options.allowedHost,
+    allowedHosts: otherHostsOf(options),
     command: () => commandName(io.env, io.cwd),
     // A launcher of 58032be or 854bda8 that still runs after an upgrade passes only --faults CLUSTER/node-N/faults.json.
     clusterDirectory: clusterDir ?? (faults && dirname(dirname(faults))),

@@ -3,12 +3,13 @@ import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-fol
 import { listOf } from '../../../configs/properties.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
+import type { ContainerOptions } from '../../shared/options/container-options.ts';
 import type { SecurityOptions } from '../../shared/options/security-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { propertiesFromEnvironment } from './environment.ts';
 
 /** The command line of `ottla serve`. */
-export interface ServeOptions extends SecurityOptions {
+export interface ServeOptions extends SecurityOptions, ContainerOptions {
   readonly port?: number;
   readonly host?: string;
   readonly dataDir?: string;

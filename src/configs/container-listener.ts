@@ -1,0 +1,61 @@
+/** The listener of `--containers`. It has a port of its own, because a forwarder hides whether a client is in a container. */
+import { listOf } from './properties.ts';
+
+export const CONTAINER_LISTENER = 'OTTLA_CONTAINERS';
+/** The name of this machine in a container; the listener advertises it. */
+export const CONTAINER_HOST = 'host.docker.internal';
+/** Podman has a second name, which clients may use for their first connection. */
+export const CONTAINER_HOSTS: readonly string[] = [CONTAINER_HOST, 'host.containers.internal'];
+
+const PORT_DISTANCE = 20_000;
+
+/** The usual port for containers beside a broker's port: 29092 for 9092, and any free port for 0. */
+export function usualContainerPort(port: number): number {
+  if (port === 0) return 0;
+  return port + PORT_DISTANCE <= 65_535 ? port + PORT_DISTANCE : port - PORT_DISTANCE;
+}
+
+const nameOf = (entry: string): string => entry.replace(/\s*:.*/s, '').toUpperCase();
+const lastPartOf = (entry: string): string => entry.replace(/.*:\s*/s, '');
+
+export interface NamedPort {
+  readonly name: string;
+  readonly port: number;
+}
+
+/** The entries of `listeners` that are not for controllers. */
+export function brokerListenersOf(properties: ReadonlyMap<string, string>): NamedPort[] {
+  const controllers = listOf(properties.get('controller.listener.names')).map(nameOf);
+  return listOf(properties.get('listeners'))
+    .map((entry) => ({ name: nameOf(entry), port: Number(lastPartOf(entry)) }))
+    .filter(({ name }) => !controllers.includes(name));
+}
+
+/**
+ * Adds the listener to the properties of a broker. It gets the protocol and the settings of the listener `model`, and so its
+ * protection. It takes the place of the model when both have the same port.
+ */
+export function withContainerListener(
+  given: ReadonlyMap<string, string>,
+  port: number,
+  model: NamedPort,
+): Map<string, string> {
+  const properties = new Map(given);
+  const isReplaced = port !== 0 && port === model.port;
+  const append = (name: string, entry: string): void => {
+    const kept = listOf(given.get(name)).filter((other) => !isReplaced || nameOf(other) !== model.name);
+    properties.set(name, [...kept, entry].join(','));
+  };
+  const protocols = listOf(given.get('listener.security.protocol.map'));
+  const protocol = lastPartOf(protocols.findLast((entry) => nameOf(entry) === model.name) ?? model.name);
+  append('listeners', `${CONTAINER_LISTENER}://localhost:${port}`);
+  append('advertised.listeners', `${CONTAINER_LISTENER}://${CONTAINER_HOST}:${port}`);
+  append('listener.security.protocol.map', `${CONTAINER_LISTENER}:${protocol}`);
+  const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`;
+  for (const [name, value] of given) {
+    if (!name.startsWith(prefixOf(model.name))) continue;
+    properties.set(prefixOf(CONTAINER_LISTENER) + name.slice(prefixOf(model.name).length), value);
+    if (isReplaced) properties.delete(name);
+  }
+  return properties;
+}
