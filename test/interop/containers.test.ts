@@ -217,6 +217,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     ],
     ['127.0.0.1', 'cluster start --brokers 1', /port 29092 is in use by another process; --containers-port/],
     ['127.0.0.1', 'serve --ephemeral --containers-port 9092', /containers need a port of their own/],
+    ['127.0.0.1', 'exec --until-stdin-ends --containers-port 29092', /port 29092 is in use by another process/],
     ['127.0.0.1', 'cluster start --containers-port 9094', /containers cannot get the port 9094: the cluster uses it/],
   ])('a port that is taken on %s ends %s', async (address, command, message) => {
     await occupy(address, 29_092);

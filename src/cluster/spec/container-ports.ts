@@ -27,6 +27,8 @@ export async function withContainerPorts(
   { hasContainers, containerPort }: ContainerPlan,
   brokerPort: number | undefined,
 ): Promise<readonly NodeSpec[]> {
+  if (hasContainers === false && containerPort !== undefined)
+    throw new ClusterError('--containers-port cannot be used with --no-containers');
   const [present] = containerPortsOf(nodes);
   if (!(hasContainers ?? (containerPort ?? present) !== undefined))
     return present === undefined ? nodes : nodes.map(withoutContainerPort);

@@ -99,7 +99,7 @@ export class Machine {
 
   /** Adds a container of Docker for Linux. `prefix` has the first three numbers of the addresses on the bridge. */
   async addContainer(bridge: string, prefix: string, hostAddress = GATEWAY): Promise<Machine> {
-    const device = `veth${this.#others.length}`;
+    const device = `cable${this.#others.length}`;
     const container = await this.#connect(device, `${prefix}.2`, `${prefix}.1`, hostAddress);
     await this.shell(`ip link set ${device} master ${bridge}`);
     return container;

@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import type { Cluster, ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterError, PortError } from '../../../cluster/layout.ts';
@@ -139,7 +139,7 @@ class ClusterProgram {
     addOpeningOptions(start);
     addContainerOptions(start, '20000 above --port');
     start
-      .addOption(new Option('--no-containers', 'end --containers').conflicts('containersPort'))
+      .option('--no-containers', 'end --containers')
       .option('--page', 'serve the page again after --no-page')
       .option('--no-page', 'serve no page, no schema registry and no metrics')
       .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
