@@ -44,7 +44,15 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
       writeFileSync(join(plugin, 'META-INF/services', service), `Numbers$${kind}\n`);
     }
     await run(apacheKafka, ['install'], { timeoutMs: 600_000 });
-    const javac = ['-J-XX:TieredStopAtLevel=1', '-proc:none', '-cp', jars, '-d', plugin, 'test/interop/connect/Numbers.java'];
+    const javac = [
+      '-J-XX:TieredStopAtLevel=1',
+      '-proc:none',
+      '-cp',
+      jars,
+      '-d',
+      plugin,
+      'test/interop/connect/Numbers.java',
+    ];
     expect(await run('javac', javac, { timeoutMs: WAIT_MS })).toMatchObject({ code: 0 });
     broker = await serve();
   }, 900_000);
@@ -57,7 +65,8 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   function startWorker(mainClass: string, properties: string, ...connectorFiles: string[]): BackgroundProcess {
     const here = properties.replace('localhost:9092', broker.bootstrap).replace(':8083', ':0');
     // A search for plug-ins in all classes takes long, and a busy machine must not end the worker's session.
-    const patient = 'plugin.discovery=service_load\nsession.timeout.ms=60000\ntask.shutdown.graceful.timeout.ms=60000\n';
+    const patient =
+      'plugin.discovery=service_load\nsession.timeout.ms=60000\ntask.shutdown.graceful.timeout.ms=60000\n';
     writeFileSync(join(folder, 'worker.properties'), here + patient);
     const java = [
       ...['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', jars],
@@ -69,10 +78,14 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   }
 
   async function untilWorker<T>(what: string, check: () => T | undefined | Promise<T | undefined>): Promise<T> {
-    return until(what, () => {
-      if (worker?.exit !== undefined) throw new Error('the worker has ended');
-      return check();
-    }, WAIT_MS).catch((error: Error) => Promise.reject(new Error(`${error.message}: ${worker?.stderr.slice(-6000)}`)));
+    return until(
+      what,
+      () => {
+        if (worker?.exit !== undefined) throw new Error('the worker has ended');
+        return check();
+      },
+      WAIT_MS,
+    ).catch((error: Error) => Promise.reject(new Error(`${error.message}: ${worker?.stderr.slice(-6000)}`)));
   }
 
   async function expectNumbers(topic: string, count: number): Promise<void> {
@@ -82,7 +95,15 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
       return lines.includes(String(count - 1)) ? lines : undefined;
     });
     expect(sunk).toEqual(numbersBelow(count));
-    const read = ['--topic', topic, '--from-beginning', '--isolation-level', 'read_committed', '--max-messages', `${count}`];
+    const read = [
+      '--topic',
+      topic,
+      '--from-beginning',
+      '--isolation-level',
+      'read_committed',
+      '--max-messages',
+      `${count}`,
+    ];
     const { stdout } = await ottla('kafka-console-consumer', ['--bootstrap-server', broker.bootstrap, ...read]);
     expect(linesOf(stdout)).toEqual(numbersBelow(count));
   }
@@ -90,12 +111,18 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   test('a distributed worker writes in transactions, and its restarted source continues at the stored offset', async () => {
     const started = startWorker('ConnectDistributed', DISTRIBUTED);
     const url = await untilWorker('the worker has started', () =>
-      started.stderr.includes('Kafka Connect started') ? /REST server listening at (http\S+\/),/.exec(started.stderr)?.[1] : undefined,
+      started.stderr.includes('Kafka Connect started')
+        ? /REST server listening at (http\S+\/),/.exec(started.stderr)?.[1]
+        : undefined,
     );
     // A worker refuses changes while it joins its group.
     const put = (name: string, config: object) =>
       untilWorker(`the worker takes the connector ${name}`, async () => {
-        const request = { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(config) };
+        const request = {
+          method: 'PUT',
+          headers: { 'Content-Type': 'application/json' },
+          body: JSON.stringify(config),
+        };
         const response = await fetch(`${url}connectors/${name}/config`, request);
         const text = await response.text();
         if (response.status === 400) throw new Error(text);

@@ -7,16 +7,23 @@ import { isMissing, ottla, removeFolder, temporaryFolder } from '../support/proc
 
 const TIMEOUT_MS = 600_000;
 
-test.skipIf(isMissing('go'))('the Go recipe works, also a second time on the same broker', { timeout: TIMEOUT_MS }, async () => {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
-  const [recipe = ''] = codeBlocks('other-languages.md', 'go');
-  const wrong = recipe.slice(recipe.indexOf('func Test')).replace('TestOrderArrives', 'TestCoffee').replace('["tea"]', '["coffee"]');
-  writeFileSync(join(folder, 'go.mod'), 'module orders\n\ngo 1.19\n');
-  writeFileSync(join(folder, 'orders_test.go'), recipe + wrong);
-  const command = ['exec', '--', 'go', 'test', '-v', '-vet=off', '-count=2', './...'];
-  const { stdout, stderr } = await ottla('ottla', command, { cwd: folder, timeoutMs: TIMEOUT_MS });
-  const round = ['--- PASS: TestOrderArrives', '--- FAIL: TestCoffee'];
-  expect(stdout.match(/^--- \w+: \w+/gm), stdout + stderr).toEqual([...round, ...round]);
-  expect(stdout).toContain('unexpected records');
-});
+test.skipIf(isMissing('go'))(
+  'the Go recipe works, also a second time on the same broker',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const folder = temporaryFolder();
+    onTestFinished(() => removeFolder(folder));
+    const [recipe = ''] = codeBlocks('other-languages.md', 'go');
+    const wrong = recipe
+      .slice(recipe.indexOf('func Test'))
+      .replace('TestOrderArrives', 'TestCoffee')
+      .replace('["tea"]', '["coffee"]');
+    writeFileSync(join(folder, 'go.mod'), 'module orders\n\ngo 1.19\n');
+    writeFileSync(join(folder, 'orders_test.go'), recipe + wrong);
+    const command = ['exec', '--', 'go', 'test', '-v', '-vet=off', '-count=2', './...'];
+    const { stdout, stderr } = await ottla('ottla', command, { cwd: folder, timeoutMs: TIMEOUT_MS });
+    const round = ['--- PASS: TestOrderArrives', '--- FAIL: TestCoffee'];
+    expect(stdout.match(/^--- \w+: \w+/gm), stdout + stderr).toEqual([...round, ...round]);
+    expect(stdout).toContain('unexpected records');
+  },
+);
