@@ -53,7 +53,7 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
     writeFileSync(join(folder, 'conftest.py'), CONFTEST);
     const measure = async (...args: string[]) => {
       const startMs = Date.now();
-      const { code, stdout } = await inEnvironment('pytest', ['-q', ...args], folder);
+      const { code, stdout } = await inEnvironment('python', ['-m', 'pytest', '-q', '-p', 'no:xdist', ...args], folder);
       if (code !== 0) throw new Error(`pytest has failed: ${stdout}`);
       const phases: Phase[] = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
       const ends = phases.filter((_, i) => i % PHASES === PHASES - 1).map(({ endMs }) => endMs);
