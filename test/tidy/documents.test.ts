@@ -61,7 +61,7 @@ test.each([
 
 /** A package manager, its verb and options, and then the bare name. A tarball, a path or a URL does not match. */
 const ASKS_REGISTRY =
-  /\b(?:p?npx|bunx|(?:p?npm|yarn|bun|deno)(?: global)? (?:i|install|add|exec|x|dlx|run(?= .*npm:)))(?: -[\w-]*)*[ =](?:npm:)?ottla(?![\w-]|@file:)/;
+  /\b(?:p?npx|bunx|uvx|(?:pip[3x]?|uv|poetry) (?:install|add|run)|(?:p?npm|yarn|bun|deno)(?: global)? (?:i|install|add|exec|x|dlx|run(?= .*npm:)))(?: -[\w-]*)*[ =](?:npm:)?ottla(?![\w-]|@file:)/;
 
 test.each([
   ['npx ottla serve', true],
@@ -69,6 +69,8 @@ test.each([
   ['npm install --save-dev ottla', true],
   ['pnpm add -D ottla@latest', true],
   ['deno run -A npm:ottla', true],
+  ['pip install ottla', true],
+  ['uv add --dev ottla', true],
   ['npm install -g ./ottla-0.1.0.tgz', false],
   ['yarn ottla serve', false],
   ['yarn add -D ottla@file:./ottla-0.1.0.tgz', false],

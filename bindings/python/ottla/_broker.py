@@ -83,6 +83,7 @@ class Broker:
         self._call = Calls(process, self.url, (user, password) if user else None, self.variables.get("OTTLA_CA_FILE"))
         self._seeds: list[tuple[str, results.SeedResult]] = []
         self._first_seed = next((word[7:] for word in process.arguments if word.startswith("--seed=")), None)
+        self._had_fault = False
         self._is_own = not os.environ.get("OTTLA_USE")
 
     def __repr__(self) -> str:
@@ -210,6 +211,7 @@ class Broker:
             node=node, skip=skip, times=times, chance=chance, seed=seed,
             error=error, delay_ms=delay_ms, disconnect=disconnect, silence=silence, when=when,
         )  # fmt: skip
+        self._had_fault = True
         return Fault(self._call, answer["id"])
 
     def faults(self) -> list[FaultState]:
@@ -323,6 +325,8 @@ def start_broker(
 ) -> Broker:  # fmt: skip
     """Starts a broker with temporary data. It ends with `close`, with its `with`, or with this process."""
     arguments = ["exec"]
+    if port and os.environ.get("OTTLA_USE"):
+        raise KafkaError("UNSUPPORTED_VERSION", "port needs a broker of ottla, and OTTLA_USE names another Kafka")
     if not os.environ.get("OTTLA_USE"):
         arguments = ["serve", "--ephemeral", f"--port={port}", "--output=json"]
         # With one partition in place of 50, the first group or transaction does not wait for its internal topic.
@@ -356,11 +360,11 @@ def _start(
     try:
         broker = kind(process, users)
         broker._prepare(topics, seed)
+        if warnings := [line for line in process.output().splitlines() if "more slowly" not in line]:
+            warn("\n".join(warnings), stacklevel=3)
     except BaseException:
         process.close()
         raise
-    if warnings := [line for line in process.output().splitlines() if "more slowly" not in line]:
-        warn("\n".join(warnings), stacklevel=3)
     return broker
 
 

@@ -44,7 +44,7 @@ def _environment() -> dict[str, str]:
 class Process:
     def __init__(self, arguments: Sequence[str]) -> None:
         """Returns when ottla is ready. Raises KafkaError with its words when it cannot start."""
-        self.arguments = arguments
+        self.arguments, self._owner = arguments, os.getpid()
         self._stderr = tempfile.TemporaryFile()  # noqa: SIM115
         try:
             # In a group of its own it gets no Ctrl-C, so it still serves while the tests clean up.
@@ -80,7 +80,8 @@ class Process:
         raise KafkaError("INVALID_CONFIG", f"ottla cannot start: {reason}")
 
     def is_running(self) -> bool:
-        return self._child.poll() is None
+        # A forked child cannot ask, and finds out with its call.
+        return os.getpid() != self._owner or self._child.poll() is None
 
     def output(self) -> str:
         """Returns the end of its warnings and errors."""

@@ -48,6 +48,7 @@ def _run(config: pytest.Config, kind: Kind) -> Run:
     return runs[kind]
 
 
+@pytest.hookimpl(tryfirst=True)  # pytest-django reads the application's settings in this hook.
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     if kind := early_config.getini("ottla_start_early"):
         if kind not in ("broker", "cluster"):

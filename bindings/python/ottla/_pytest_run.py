@@ -81,10 +81,7 @@ class Run:
         """Clears it for a test, and removes the test's faults, topics and seeds afterwards."""
         broker = self._running()
         self._borrower = item
-        if not self._is_new:
-            self._clear(broker)
-        self._is_new = False
-        topics, seed_count = set(broker.topics()), len(broker._seeds)
+        topics, seed_count = self._clear(broker), len(broker._seeds)
         patch = self._set_variables(broker)
         try:
             for node, mark in reversed(list(item.iter_markers_with_node("ottla"))):
@@ -98,20 +95,23 @@ class Run:
             if broker._process.is_running():
                 self._take_back(broker, topics, seed_count)
 
-    def _clear(self, broker: Broker) -> None:
-        has_seed = bool(broker._seeds or self._config.getini("ottla_seed"))
-        broker.clear(schemas=self._has_own_schemas, reseed=has_seed)
-        self._has_own_schemas = False
-        if self._topics:
-            present = broker.topics()
-            broker._prepare(topic for topic in self._topics if topic.name not in present)
+    def _clear(self, broker: Broker) -> set[str]:
+        """Returns the topics with which the test begins."""
+        if not self._is_new:
+            has_seed = bool(broker._seeds or broker._first_seed)
+            broker.clear(schemas=self._has_own_schemas, reseed=has_seed)
+        self._is_new = self._has_own_schemas = False
+        present = set(broker.topics())
+        broker._prepare(topic for topic in self._topics if topic.name not in present)
+        return present | {topic.name for topic in self._topics}
 
     def _take_back(self, broker: Broker, topics: set[str], seed_count: int) -> None:
         try:
-            if broker._is_own:
-                if isinstance(broker, Cluster):
-                    _repair(broker)
+            if isinstance(broker, Cluster) and broker._is_own:
+                _repair(broker)
+            if broker._had_fault:  # Wider fixtures may close their clients before the next clear.
                 broker.remove_faults()
+                broker._had_fault = False
             for topic in set(broker.topics()) - topics:
                 broker.delete_topic(topic)
             broker._seeds, own = broker._seeds[:seed_count], broker._seeds[seed_count:]
@@ -125,7 +125,7 @@ class Run:
 
     def explain(self, item: pytest.Item, report: pytest.TestReport) -> None:
         """Adds the doctor's words to the report of a failed test."""
-        if self._broker is None or not (self._borrower is item or self._is_shared):
+        if self._broker is None or not self._broker._is_own or not (self._borrower is item or self._is_shared):
             return
         try:
             lines = []

@@ -6,6 +6,7 @@ import pickle
 import re
 import ssl
 import urllib.request
+import warnings
 from decimal import Decimal
 from pathlib import Path
 
@@ -16,6 +17,8 @@ from support import PATIENT_MS
 
 import ottla
 from ottla import Broker, KafkaError, Record
+
+WITHOUT_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def test_bytes_and_numbers_stay_exact(kafka_broker: Broker) -> None:
@@ -53,6 +56,18 @@ def test_wrong_records_are_refused(kafka_broker: Broker, records: list[Record], 
     assert kafka_broker.topics() == []
 
 
+def test_the_wheel_has_every_codec_and_the_page(kafka_broker: Broker) -> None:
+    codecs = ["gzip", "snappy", "lz4", "zstd"]
+    for codec in codecs:
+        producer = Producer({"bootstrap.servers": kafka_broker.bootstrap_servers, "compression.type": codec})
+        producer.produce("packed", codec * 100)
+        assert producer.flush(60) == 0
+    assert [record.value for record in kafka_broker.records("packed")] == [codec * 100 for codec in codecs]
+    assert kafka_broker._process.output() == ""  # It would name a missing native package.
+    page = urllib.request.Request(kafka_broker.url, headers={"Accept": "text/html"})
+    assert WITHOUT_PROXY.open(page).headers.get_content_type() == "text/html"
+
+
 def test_an_error_has_the_name_and_the_sentence(kafka_broker: Broker) -> None:
     with pytest.raises(KafkaError, match=r"the group a/b \?é has 0 members") as caught:
         kafka_broker.wait_for_group("a/b ?é", timeout_ms=0)
@@ -70,8 +85,7 @@ def test_a_seed_may_name_files_and_be_in_utf_16(kafka_broker: Broker, tmp_path: 
 
 
 def test_every_operation_has_a_method(kafka_broker: Broker) -> None:
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    paths = json.load(opener.open(f"{kafka_broker.url}/ottla/v1/openapi.json"))["paths"]
+    paths = json.load(WITHOUT_PROXY.open(f"{kafka_broker.url}/ottla/v1/openapi.json"))["paths"]
     source = (Path(ottla.__file__).parent / "_broker.py").read_text()
     missing = []
     for path, operations in paths.items():
@@ -120,6 +134,9 @@ def test_logins_and_tls_in_an_unfriendly_environment(monkeypatch: pytest.MonkeyP
 def test_a_failed_start_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(KafkaError, match=r"cannot start: .*many.*num\.partitions"):
         ottla.start_broker(config={"num.partitions": "many"})
+    with warnings.catch_warnings(), pytest.raises(UserWarning, match=r"num\.partitons"):
+        warnings.simplefilter("error")
+        ottla.start_broker(config={"num.partitons": 3})
     monkeypatch.setenv("OTTLA_NODE", "no-such-node")
     with pytest.raises(KafkaError, match="OTTLA_NODE is 'no-such-node', which is no program"):
         ottla.start_broker()

@@ -2,6 +2,8 @@
 
 import pytest
 
+import ottla
+
 NEIGHBOURS = """
 import os, urllib.request, pytest, ottla
 from confluent_kafka import Producer
@@ -106,3 +108,21 @@ def test_a_run_without_the_fixtures_loads_only_the_plugin(pytester: pytest.Pytes
             assert sorted(name for name in sys.modules if "ottla" in name) == ["ottla", "ottla._pytest_plugin"]
     """)
     pytester.runpytest_subprocess().assert_outcomes(passed=1)
+
+
+def test_ottla_use_leaves_other_topics_alone(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> None:
+    pytester.makepyfile("""
+        import pytest
+        @pytest.mark.ottla(topics=["orders:2"])
+        @pytest.mark.parametrize("value", ["tea", "coffee"])
+        def test_guest(kafka_broker, value):
+            kafka_broker.produce("orders", [value])
+            assert [record.value for record in kafka_broker.records("orders")] == [value]
+            assert kafka_broker.client_options().aiokafka["sasl_plain_username"] == "admin"
+            assert kafka_broker.run("kafka-topics", "--list").split() == ["orders", "theirs"]
+    """)
+    with ottla.start_broker(users={"admin": "secret"}, topics=[ottla.Topic("theirs", records=["kept"])]) as other:
+        monkeypatch.setenv("OTTLA_USE", other.bootstrap_servers)
+        monkeypatch.setenv("OTTLA_COMMAND_CONFIG", other.variables["OTTLA_COMMAND_CONFIG"])
+        pytester.runpytest_subprocess().assert_outcomes(passed=2)
+        assert (other.topics(), other.records("theirs")[0].value) == (["theirs"], "kept")

@@ -17,9 +17,10 @@ def test_waits(kafka_broker, kafka_cluster):
     kafka_cluster.pause(2)
     if (child := os.fork()) == 0:
         kafka_broker.close()
+        kafka_broker.create_topic("from-the-child")
         os._exit(0)
     os.waitpid(child, 0)
-    assert kafka_broker.topics() == []
+    assert kafka_broker.topics() == ["from-the-child"]
     # Both children live until the outer test closes their stdin.
     subprocess.Popen(["/bin/cat"], close_fds=False)
     if os.fork() != 0:

@@ -1,9 +1,11 @@
 /** `ottla exec` with OTTLA_USE: the command and the calls at OTTLA_URL go to a real Kafka. */
+import { resolve } from 'node:path';
 import { silentLogger } from '../../../base/logger.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { runCall } from '../../../control/calls.ts';
 import { joinRealKafka, settingsOf } from '../../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../../control/use/refusal.ts';
+import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -52,8 +54,21 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
     const addresses = Object.entries(addressVariables(settings.address, false)).filter(
       ([name]) => !REGISTRY_VARIABLES.some((other) => other === name),
     );
+    // A caller of OTTLA_URL needs the login. The files are the user's, because ottla writes none for this Kafka.
+    const login = {
+      ...clientVariables(target.forClients().access, ''),
+      OTTLA_COMMAND_CONFIG: io.env['OTTLA_COMMAND_CONFIG'] && resolve(io.cwd, io.env['OTTLA_COMMAND_CONFIG']),
+      OTTLA_SASL_MECHANISM: settings.properties.get('sasl.mechanism'),
+      OTTLA_SECURITY_PROTOCOL: settings.properties.get('security.protocol')?.toUpperCase(),
+      KCAT_CONFIG: io.env['KCAT_CONFIG'],
+    };
     return {
-      variables: { ...Object.fromEntries(addresses), OTTLA_URL: control.url, [EXEC_CLUSTER_VARIABLE]: undefined },
+      variables: {
+        ...Object.fromEntries(addresses),
+        ...login,
+        OTTLA_URL: control.url,
+        [EXEC_CLUSTER_VARIABLE]: undefined,
+      },
       close() {
         control.close();
         return leave();
