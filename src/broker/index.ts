@@ -5,4 +5,10 @@
 export type { BrokerServerOptions } from './broker-server.ts';
 export { BrokerServer } from './broker-server.ts';
 export { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';
-export { tcpListenInBackground } from './listeners/tcp-server.ts';
+export {
+  type AcceptedStream,
+  type ListenFunction,
+  type ListeningServer,
+  type ListenOptions,
+  tcpListenInBackground,
+} from './listeners/tcp-server.ts';

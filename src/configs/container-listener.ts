@@ -1,7 +1,7 @@
 /** The listener of `--containers`. It has a port of its own, because a forwarder hides whether a client is in a container. */
 import { listOf } from './properties.ts';
 
-export const CONTAINER_LISTENER = 'OTTLA_CONTAINERS';
+export const CONTAINER_LISTENER = 'FOR_CONTAINERS';
 /** The name of this machine in a container; the listener advertises it. */
 export const CONTAINER_HOST = 'host.docker.internal';
 /** Podman has a second name, which clients may use for their first connection. */

@@ -9,7 +9,7 @@ import {
   isContainerAddress,
   MAY_HAVE_BRIDGES,
 } from '../base/system/container-bridges.ts';
-import type { ListenFunction, ListeningServer, ListenOptions } from '../broker/listeners/tcp-server.ts';
+import type { ListenFunction, ListeningServer, ListenOptions } from '../broker/index.ts';
 import {
   brokerListenersOf,
   CONTAINER_LISTENER,

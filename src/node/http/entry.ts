@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { listenOn } from '../../base/system/listen.ts';
 import type { ConnectionView, ListenerInfo } from '../../broker/broker-view.ts';
-import type { AcceptedStream } from '../../broker/listeners/tcp-server.ts';
+import type { AcceptedStream } from '../../broker/index.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { isLoopback, schemeOf } from '../../http/addresses.ts';
