@@ -23,4 +23,6 @@ test('a rule must name the node, and fails one topic of a forwarded request', as
   expect(created.topics.map(({ name, errorCode }) => `${name} ${errorCode}`)).toEqual(['made 0', 'refused 44']);
   await untilTrue(() => broker.view.metadata.topic('made') !== undefined);
   expect(broker.view.metadata.topic('refused')).toBeUndefined();
+  // Its clean stop needs the controller.
+  await broker.close();
 });

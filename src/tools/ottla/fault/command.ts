@@ -63,7 +63,8 @@ function addVerb(program: Command, io: ToolIo): void {
     .addOption(
       new Option('--when <moment>', 'before or after the request has its effect (default: before)').argParser(notEmpty),
     );
-  withControlOptions(add).action((options: ControlOptions & { readonly delay?: number }) => {
+  withControlOptions(add).action(() => {
+    const options = add.optsWithGlobals<ControlOptions>();
     const { delay: delayMs, ...rule } = fieldsOf(options);
     return send('fault', { ...rule, delayMs }, options, io, ({ id, description }) => [`fault ${id} ${description}`]);
   });
@@ -75,7 +76,8 @@ function removeVerb(program: Command, io: ToolIo): void {
     .description('remove a rule, and release the requests that it holds')
     .argument('[id]', 'the id of the fault', count)
     .option('--all', 'remove all rules');
-  withControlOptions(remove).action((id: number | undefined, options: ControlOptions & { readonly all?: boolean }) => {
+  withControlOptions(remove).action((id: number | undefined) => {
+    const options = remove.optsWithGlobals<ControlOptions & { all?: boolean }>();
     if ((id === undefined) !== (options.all === true)) remove.error('error: name the id of a fault, or --all');
     if (id !== undefined) return send('removeFault', { id }, options, io, (fault) => [`removed ${lineOf(fault)}`]);
     return send('removeFaults', {}, options, io, ({ faults }) => [`removed ${counted(faults.length, 'fault')}`]);
@@ -84,13 +86,14 @@ function removeVerb(program: Command, io: ToolIo): void {
 
 function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram(COMMAND, 'Fails, delays, disconnects or counts chosen requests.', EXAMPLES, io);
+  // These options may stand before or after the verb.
+  withControlOptions(program);
   addVerb(program, io);
-  withControlOptions(program.command('list').description('show the rules and their hits')).action(
-    (options: ControlOptions) =>
-      send('faults', {}, options, io, ({ faults }) => {
-        if (faults.length === 0) io.stderr.write(`${COMMAND}: there are no faults\n`);
-        return faults.map(lineOf);
-      }),
+  withControlOptions(program.command('list').description('show the rules and their hits')).action(() =>
+    send('faults', {}, program.opts<ControlOptions>(), io, ({ faults }) => {
+      if (faults.length === 0) io.stderr.write(`${COMMAND}: there are no faults\n`);
+      return faults.map(lineOf);
+    }),
   );
   removeVerb(program, io);
   program.addHelpText('after', '\nA broker that keeps its data needs --allow-control at its start.\n');
