@@ -1,5 +1,5 @@
 import type { FileSystem } from '../base/system/files/file-system.ts';
-import { parseLines, replaceFile } from './directories/text-file.ts';
+import { overwriteFile, parseLines, replaceFile } from './directories/text-file.ts';
 import type { EpochAndOffset } from './partition-log-types.ts';
 
 /** A leader epoch, and the offset of its first record. */
@@ -148,7 +148,8 @@ export class LeaderEpochCache {
     this.#entries = [...entries];
     const lines = entries.map((entry) => `${entry.epoch} ${entry.startOffset}\n`).join('');
     const text = `0\n${entries.length}\n${lines}`;
-    if (this.#isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
+    if (this.#fileSystem.isEphemeral) overwriteFile(this.#fileSystem, this.#path, text);
+    else if (this.#isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
     else replaceFile(this.#fileSystem, this.#path, text);
     this.#isWritten = true;
   }

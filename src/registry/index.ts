@@ -9,10 +9,9 @@ import { Call, PlainText, type RegistryRequest, type Target } from './rest/call.
 import { findRoute, type ReadingRoute, type WritingRoute } from './rest/routes.ts';
 import { RecordDecoder } from './serde/record-decoder.ts';
 import { Steps } from './steps.ts';
-import { DraftTopic } from './store/draft-topic.ts';
 import { ParsedSchemas } from './store/parsed-schemas.ts';
 import { type Batch, safeBatch } from './store/safe-batch.ts';
-import { SchemasTopic } from './store/schemas-topic.ts';
+import { DraftTopic, SchemasTopic } from './store/schemas-topic.ts';
 import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './rest/call.ts';

@@ -120,6 +120,7 @@ class WatchedFile implements FileHandle {
 export function watchedFileSystem(disk: FileSystem, listener: DiskErrorListener): FileSystem {
   const watch = new Watch(listener);
   return {
+    isEphemeral: disk.isEphemeral,
     open: (path, mode) => {
       const open = () => new WatchedFile(disk.open(path, mode), watch);
       return mode === 'write' ? watch.write(path, open) : watch.read(path, open);

@@ -17,6 +17,18 @@ export function replaceFile(fileSystem: FileSystem, path: string, text: string):
   fileSystem.rename(temporary, path);
 }
 
+/** Writes a short text over a file with one call. Replacing it takes much longer on ext4, which then starts to write it out. */
+export function overwriteFile(fileSystem: FileSystem, path: string, text: string): void {
+  const bytes = Buffer.from(text);
+  const handle = fileSystem.open(path, 'write');
+  try {
+    handle.write([bytes], 0);
+    if (handle.sizeBytes() > bytes.length) handle.truncate(bytes.length);
+  } finally {
+    handle.close();
+  }
+}
+
 /**
  * Parses a text checkpoint of Kafka (version 0, number of rows, one row per line) into rows, split at spaces. Undefined
  * when the text is invalid. A file of 0 bytes has no rows.

@@ -299,6 +299,21 @@ export class SchemasTopic {
   }
 }
 
+/** A copy of the topic `_schemas` for trying changes. It reads the topic once, and keeps all writes to itself. */
+export class DraftTopic extends SchemasTopic {
+  #firstReading: Promise<boolean> | undefined;
+
+  override catchUp(): Promise<boolean> {
+    this.#firstReading ??= super.catchUp().then(() => true);
+    return this.#firstReading;
+  }
+
+  override async append(records: readonly SchemasRecord[]): Promise<Outcome> {
+    for (const { key, value } of records) this.state.apply({ key, value });
+    return 'written';
+  }
+}
+
 function isMissingTopic(error: unknown): boolean {
   return error instanceof KafkaError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
 }

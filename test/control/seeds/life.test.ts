@@ -1,6 +1,7 @@
 /** Goal: a folder gets the seed of its start once, whatever happens to it, and a reseed brings the state back. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
 import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';
@@ -8,6 +9,9 @@ import { createPartitions } from '../../../src/client/admin/topics/topic-changes
 import { findTopics } from '../../../src/control/seeds/writing/topics.ts';
 import { alterEverywhere, deleteEverywhere } from '../../../src/control/topic-changes.ts';
 import { type Broker, KafkaError, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
+import { joinAlone } from '../../support/joined-group.ts';
+import { connectTo } from '../../support/raw-client.ts';
+import { until } from '../../support/wait.ts';
 import { committed, folderWith, seedFile, valuesOf, withAdmin } from './harness.ts';
 
 const config = { 'offsets.topic.num.partitions': 1 };
@@ -107,6 +111,29 @@ test('a reseed with schemas: true registers the schemas again', async () => {
   const broker = await started({ seed: { schemas, topics: [{ name: 'typed', schema: true, records: ['7'] }] } });
   await broker.clear({ reseed: true, schemas: true });
   expect(await valuesOf(broker, 'typed')).toEqual(['7']);
+});
+
+test('a connected consumer gets the records of each reseed', async () => {
+  const broker = await started({ seed: { topics: [{ name: 'orders', records: ['a', 'b'] }] } });
+  const kafka = new Kafka({ ...broker.clientOptions().kafkajs, logLevel: logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: 'live' });
+  onTestFinished(() => consumer.disconnect());
+  const seen: string[] = [];
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ message }) => void seen.push(String(message.value)) });
+  await until('the seed is read', () => seen.length >= 2, 60_000);
+  await broker.clear({ reseed: true });
+  await until('the reseed is read', () => seen.length >= 4, 60_000);
+  expect(seen).toEqual(['a', 'b', 'a', 'b']);
+});
+
+test('a seeded group with members stops a reseed before it clears', async () => {
+  const broker = await started({ seed: seedFile(SEED) });
+  const connection = await connectTo(broker.bootstrapServers);
+  onTestFinished(() => connection.close());
+  await joinAlone(connection, { groupId: 'billing', protocolType: 'connect' });
+  await expect(broker.clear({ reseed: true })).rejects.toThrow('the group billing has members');
+  expect((await broker.records('orders')).map(({ offset }) => offset)).toEqual([0, 1, 2]);
 });
 
 test('without a seed, a reseed is an error and clears nothing', async () => {

@@ -51,6 +51,8 @@ export interface FileHandle {
  * reading state and changing it. Components get it in their constructor; a simulated disk can lose unsynced writes.
  */
 export interface FileSystem {
+  /** True when the files are removed with their broker, so they need not outlast a power failure. */
+  readonly isEphemeral?: boolean | undefined;
   /** The descriptors that open files take. A simulated disk needs none. */
   readonly descriptors?: Descriptors;
   /** Opens a file. `read` needs an existing file; `write` reads and writes, and creates a missing file. */
@@ -288,6 +290,7 @@ export const nodeFileSystem: FileSystem = {
  */
 export const ephemeralFileSystem: FileSystem = {
   ...nodeFileSystem,
+  isEphemeral: true,
   open: (path, mode) => new UnsyncedFileHandle(path, openFile(path, mode)),
   writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, false),
   syncDirectory: () => {},

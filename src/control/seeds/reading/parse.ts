@@ -35,7 +35,7 @@ export interface ParsedSchema {
   readonly compatibility: string | undefined;
 }
 
-export interface ParsedOffset {
+interface ParsedOffset {
   readonly place: Place;
   readonly topic: string;
   /** Undefined for all partitions. */

@@ -31,12 +31,12 @@ export interface Place {
   readonly field: string;
 }
 
-/** An error that names a place. `problem` continues the name of the field, or begins with a colon. */
-export function seedError({ file, line, field }: Place, problem: string, errorName = 'INVALID_REQUEST'): KafkaError {
-  const subject = field === '' && (file === undefined || !problem.startsWith(':')) ? 'the seed' : field;
-  const sentence = problem.startsWith(':') ? subject + problem : `${subject} ${problem}`;
-  const where = file === undefined ? '' : `${file}:${line}${subject === '' ? '' : ': '}`;
-  return new KafkaError(errorName, safeLine(where + sentence));
+/** An error that names a place. `rest` continues the name of the field, or is a colon and a sentence of its own. */
+export function seedError({ file, line, field }: Place, rest: string, errorName = 'INVALID_REQUEST'): KafkaError {
+  const isOwnSentence = rest[0] === ':';
+  const subject = field || (file !== undefined && isOwnSentence ? undefined : 'the seed');
+  const place = [file && `${file}:${line}`, subject].filter(Boolean).join(': ');
+  return new KafkaError(errorName, safeLine(isOwnSentence ? place + rest : `${place} ${rest}`));
 }
 
 /** Parses valid JSON. It is many times faster than the parser of YAML. */
