@@ -16,6 +16,7 @@ import { shareGroup } from './coordinators/share-group.ts';
 import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
 import { failoverTimes } from './failover.ts';
 import { costOfFaults } from './faults.ts';
+import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
 import { pytestTimes } from './pytest.ts';
@@ -54,6 +55,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   rebalance: rebalances,
   coordinator: coordinatorFailover,
   page: pageAndFriends,
+  junit: junitTimes,
   pytest: pytestTimes,
   calls: testCalls,
   // These measure parts of ottla alone, and print their own results.

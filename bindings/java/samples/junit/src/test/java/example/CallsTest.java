@@ -1,0 +1,142 @@
+package example;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.*;
+
+import com.google.gson.JsonParser;
+import dev.ottla.*;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Goal: the calls keep bytes and numbers exact, work with logins and TLS, and name the cause of a failure. */
+class CallsTest {
+    private static final OttlaBroker KAFKA = Ottla.start();
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @AfterAll
+    static void close() {
+        KAFKA.close();
+    }
+
+    private static void assertFails(String errorName, String words, Executable call) {
+        OttlaException failure = assertThrows(OttlaException.class, call);
+        assertTrue(failure.getMessage().contains(words), failure.getMessage());
+        assertEquals(errorName, failure.errorName());
+    }
+
+    @Test
+    void startsWithoutJUnit() {
+        try (OttlaBroker kafka = Ottla.start("orders:3")) {
+            kafka.produce("orders", new RecordToWrite().key("anna").value("tea").header("source", "shop"));
+            assertEquals("shop", kafka.records("orders").get(0).headers().get("source"));
+        }
+    }
+
+    @Test
+    void hasEveryOperationOfOpenApi() throws Exception {
+        Map<String, String> otherNames = Map.of("describe", "clusterId", "removeFault", "remove");
+        List<String> methods = Stream.of(OttlaBroker.class, Fault.class).flatMap(type -> Stream.of(type.getMethods())).map(Method::getName).toList();
+        try (InputStream answer = URI.create(KAFKA.url() + "/ottla/v1/openapi.json").toURL().openStream()) {
+            var paths = JsonParser.parseString(new String(answer.readAllBytes(), UTF_8)).getAsJsonObject().getAsJsonObject("paths");
+            List<String> operations = paths.asMap().values().stream().flatMap(path -> path.getAsJsonObject().asMap().values().stream())
+                    .map(operation -> operation.getAsJsonObject().get("operationId").getAsString()).toList();
+            assertTrue(operations.contains("produce"));
+            assertEquals(List.of(), operations.stream().filter(name -> !methods.contains(otherNames.getOrDefault(name, name))).toList());
+        }
+    }
+
+    @Test
+    void keepsBytesTextsAndNumbers() {
+        byte[] bytes = new byte[1 << 19];
+        for (int i = 0; i < bytes.length; i++) bytes[i] = (byte) i;
+        String text = "\"\\/\b\f\n\r\t\0 , : ] } ä ☕ 😀 \r\n\r\n";
+        KAFKA.createTopic(new TopicDefinition("exact").config("message.timestamp.after.max.ms", Long.MAX_VALUE));
+        KAFKA.produce("exact", new RecordToWrite().key(text).valueBytes(bytes).timestamp((1L << 53) - 1).header("a", text).header("a", null));
+        StoredRecord record = KAFKA.records("exact").get(0);
+        assertEquals(text, record.key());
+        assertArrayEquals(bytes, record.valueBytes());
+        assertEquals((1L << 53) - 1, record.timestamp());
+        assertArrayEquals(text.getBytes(UTF_8), record.headerBytes().get(0).value());
+        assertNull(record.headerBytes().get(1).value());
+        assertFails("INVALID_REQUEST", "timestamp", () -> KAFKA.produce("exact", new RecordToWrite().timestamp((1L << 53) + 1)));
+        assertFails("INVALID_REQUEST", "surrogate", () -> KAFKA.produce("exact", "\ud83d"));
+        assertFails("INVALID_REQUEST", "16 MiB", () -> KAFKA.produce("exact", "x".repeat(16 << 20)));
+        assertTrue(KAFKA.topics().contains("exact"));
+        assertTrue(KAFKA.deleteTopic("exact"));
+        assertFalse(KAFKA.deleteTopic("exact"));
+    }
+
+    @Test
+    void keepsOddNames() {
+        assertFails("GROUP_ID_NOT_FOUND", "a/b c+d?é%", () -> KAFKA.rebalance("a/b c+d?é%"));
+    }
+
+    @Test
+    void worksWithAllCodecsAndWithSchemas() throws Exception {
+        KAFKA.seed(Map.of("topics", List.of("packed", "typed"), "schemas", List.of(Map.of("subject", "typed-value", "schema", Map.of("type", "long")))));
+        for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
+            Map<String, Object> settings = KAFKA.clientProperties();
+            settings.put("compression.type", codec);
+            try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+                producer.send(new ProducerRecord<>("packed", codec)).get();
+            }
+        }
+        assertEquals(List.of("gzip", "snappy", "lz4", "zstd"), KAFKA.records("packed").stream().map(StoredRecord::value).toList());
+        KAFKA.produce("typed", new RecordToWrite().value("9007199254740993").schema());
+        assertEquals("9007199254740993", KAFKA.records("typed").get(0).value());
+        assertEquals(0, KAFKA.records("typed").get(0).valueBytes()[0]);
+    }
+
+    @Test
+    void keepsTheHitsOfARemovedFault() {
+        Fault fault = KAFKA.fault(new FaultRule().api("Fetch").topic("none").chance(0.5).seed(7).delay(Duration.ofMillis(20)));
+        assertEquals(0.5, KAFKA.faults().get(0).chance());
+        assertFails("REQUEST_TIMED_OUT", "expected 1", () -> fault.waitForHits(1, Duration.ofMillis(10)));
+        fault.close();
+        fault.remove();
+        assertEquals(0, fault.hits());
+        assertEquals(List.of(), KAFKA.removeFaults());
+    }
+
+    @Test
+    void anInterruptEndsAWait() {
+        CompletableFuture.runAsync(Thread.currentThread()::interrupt);
+        assertFails("BROKER_NOT_AVAILABLE", "interrupted", () -> KAFKA.waitForRecords("never", 1, Duration.ofHours(1)));
+        assertTrue(Thread.interrupted());
+    }
+
+    @Test
+    void aFailedStartSaysWhy() {
+        assertFails("BROKER_NOT_AVAILABLE", "num.partitions", () -> Ottla.builder().config("num.partitions", "many").start());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void worksWithLoginsAndTls(int brokers) throws Exception {
+        OttlaBroker kafka = Ottla.builder().brokers(brokers).user("alice", "a\"ä, %20:").user("bob", "b").tls().acls().topics("orders").start();
+        try (kafka; var producer = new KafkaProducer<>(kafka.clientProperties(), new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("orders", "tea")).get();
+            assertEquals("tea", kafka.waitForRecords("orders", 1, PATIENCE).get(0).value());
+            assertEquals("a\"ä, %20:", kafka.clientOptions().librdkafka().get("sasl.password"));
+            assertEquals(1, kafka.seed(Path.of("src/test/resources/kafka.yaml")).records());
+            assertFails("BROKER_NOT_AVAILABLE", "missing.yaml", () -> kafka.seed(Path.of("missing.yaml")));
+        }
+        kafka.close();
+        assertFails("BROKER_NOT_AVAILABLE", "closed", kafka::topics);
+    }
+}

@@ -1,0 +1,3 @@
+topics:
+  - name: menu
+    recordsFile: menu.jsonl

@@ -1,0 +1,20 @@
+package example;
+
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.core.KafkaTemplate;
+
+/** Writes an invoice for each order. */
+@SpringBootApplication
+class Billing {
+    private final KafkaTemplate<String, String> template;
+
+    Billing(KafkaTemplate<String, String> template) {
+        this.template = template;
+    }
+
+    @KafkaListener(topics = "orders", groupId = "billing")
+    void bill(String order) {
+        template.send("invoices", "invoice for " + order).join();
+    }
+}

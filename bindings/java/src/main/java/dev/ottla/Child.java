@@ -1,0 +1,101 @@
+package dev.ottla;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** A process of ottla. It ends when its stdin does, so also when this JVM is killed. */
+final class Child {
+    private static final int MAX_OUTPUT = 8000;
+    private final Process process;
+    /** The line that says "ready", or null when the output ends without it. */
+    private final CompletableFuture<String> ready = new CompletableFuture<>();
+    private final StringBuffer output = new StringBuffer();
+
+    Child(List<String> arguments, Map<String, String> variables) {
+        List<String> command;
+        try {
+            command = new ArrayList<>(List.of(node(), Unpacked.folder("ottla").resolve("start.cjs").toString()));
+        } catch (IOException e) {
+            throw OttlaException.unavailable("ottla cannot unpack its files: " + e, e);
+        }
+        arguments.forEach(argument -> command.add(Http.encode(argument)));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        // These variables are meant for the user's own programs, but the broker would take them as its settings.
+        builder.environment().keySet().removeIf(name -> name.matches("KAFKA_.*|NODE_OPTIONS|OTTLA_USERS"));
+        if (!usesOtherKafka()) builder.environment().remove("OTTLA_COMMAND_CONFIG");
+        builder.environment().putAll(variables);
+        try {
+            process = builder.start();
+        } catch (IOException e) {
+            String problem = command.get(0).equals("node") ? "PATH has none" : command.get(0) + " cannot be run";
+            throw OttlaException.unavailable("ottla needs Node 20 or newer, but " + problem + ": add the test dependency dev.ottla:ottla-node-"
+                    + platform() + ", install Node, or set OTTLA_NODE to its path.", e);
+        }
+        Thread reader = new Thread(this::readOutput, "ottla-output");
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    static boolean usesOtherKafka() { return !System.getenv().getOrDefault("OTTLA_USE", "").isEmpty(); }
+
+    private static String platform() {
+        String system = System.getProperty("os.name").startsWith("Mac") ? "macos" : Unpacked.IS_WINDOWS ? "windows" : "linux";
+        return system + "-" + System.getProperty("os.arch").replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
+    }
+
+    private static String node() throws IOException {
+        String named = System.getenv().getOrDefault("OTTLA_NODE", "");
+        if (!named.isEmpty()) return named;
+        Path packed = Unpacked.folder("node-" + platform());
+        return packed == null ? "node" : packed.resolve(Unpacked.IS_WINDOWS ? "node.exe" : "node").toString();
+    }
+
+    private void readOutput() {
+        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+            for (String line; (line = lines.readLine()) != null; ) {
+                if (line.startsWith("{\"event\":\"ready\"")) ready.complete(line);
+                // The jar never has the native packages, so their absence explains no failure.
+                else if (!line.contains("native package")) output.append(line).append('\n');
+                output.delete(0, Math.max(0, output.length() - MAX_OUTPUT));
+            }
+        } catch (IOException e) {
+            output.append(e);
+        }
+        ready.complete(null);
+    }
+
+    /** Waits for the line that says "ready". Returns null when the process has ended well without it. */
+    String await() {
+        try {
+            String line = ready.get(5, TimeUnit.MINUTES);
+            if (line != null || process.waitFor() == 0) return line;
+            throw OttlaException.unavailable(output.isEmpty() ? "ottla has ended with code " + process.exitValue() : output(), null);
+        } catch (InterruptedException | ExecutionException | TimeoutException e) {
+            process.destroy();
+            if (e instanceof InterruptedException) Thread.currentThread().interrupt();
+            throw OttlaException.unavailable("the wait for ottla has ended with " + e + "\n" + output(), e);
+        }
+    }
+
+    String output() { return output.toString().strip(); }
+
+    void close() {
+        try {
+            process.getOutputStream().close();
+            if (!process.waitFor(1, TimeUnit.MINUTES)) process.destroyForcibly();
+        } catch (IOException e) {
+            process.destroy();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package dev.ottla;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Starts a Kafka broker: {@code try (OttlaBroker kafka = Ottla.start("orders")) { ... }}. The annotation for JUnit has the same name, in
+ * the package {@code dev.ottla.junit}.
+ */
+public final class Ottla {
+    private Ottla() {}
+
+    /** Starts one broker with these {@linkplain Builder#topics topics}, and returns when clients can use it. */
+    public static OttlaBroker start(String... topics) { return builder().topics(topics).start(); }
+
+    /** Begins a start with options. */
+    public static Builder builder() { return new Builder(); }
+
+    /** The options of a broker or a cluster. */
+    public static final class Builder {
+        private final List<String> arguments = new ArrayList<>();
+        private int brokers = 1;
+        private String firstLogin;
+
+        private Builder() {}
+
+        /** Topics to create, each as {@code name[:partitions[:replication-factor[:key=value,...]]]}. */
+        public Builder topics(String... topics) {
+            for (String topic : topics) arguments("--topic=" + topic);
+            return this;
+        }
+
+        /** Lets this user in, and nobody without a login. The calls use the first user. */
+        public Builder user(String name, String password) {
+            if (name.contains(":")) throw new IllegalArgumentException("the name of a user cannot have a colon: " + name);
+            if (firstLogin == null) firstLogin = name + ":" + password;
+            return arguments("--user=" + name + ":" + password);
+        }
+
+        /** The number of brokers. With more than one, each is a process that a test can kill. */
+        public Builder brokers(int count) { brokers = count; return this; }
+        /** A broker property by Kafka's name. */
+        public Builder config(String name, Object value) { return arguments("--override=" + name + "=" + value.toString()); }
+        /** A YAML or JSON file with topics, schemas, records and group offsets. */
+        public Builder seed(Path file) { return arguments("--seed=" + file); }
+        /** Encrypts all traffic. */
+        public Builder tls() { return arguments("--tls"); }
+        /** Checks ACLs; the first user may do everything. */
+        public Builder acls() { return arguments("--acls"); }
+        /** Answers as Apache Kafka does where ottla is friendlier. */
+        public Builder likeKafka() { return arguments("--like-kafka"); }
+        /** Further options of {@code ottla serve}, or of {@code ottla exec} for a cluster. */
+        public Builder arguments(String... more) { arguments.addAll(List.of(more)); return this; }
+
+        /** Starts the brokers, and returns when clients can use them. Throws {@link OttlaException} with the reason. */
+        public OttlaBroker start() {
+            List<String> command = new ArrayList<>(List.of("exec", "--until-stdin-ends", "--brokers=" + brokers));
+            if (brokers == 1 && !Child.usesOtherKafka()) {
+                command = new ArrayList<>(List.of("serve", "--until-stdin-ends", "--ephemeral", "--port=0", "--output=json"));
+                // The first group or transaction would wait for 50 partitions.
+                for (String topic : List.of("offsets.topic", "transaction.state.log", "share.coordinator.state.topic"))
+                    command.add("--override=" + topic + ".num.partitions=1");
+            }
+            command.addAll(arguments);
+            Child child = new Child(command, Map.of());
+            String ready = child.await();
+            if (ready == null) throw OttlaException.unavailable("ottla has ended before it was ready\n" + child.output(), null);
+            return new OttlaBroker(child, Json.parse(ready), firstLogin);
+        }
+    }
+}

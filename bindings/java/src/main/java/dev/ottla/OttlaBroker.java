@@ -1,0 +1,180 @@
+package dev.ottla;
+
+import dev.ottla.Results.*;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A running broker or cluster, and the calls that steer it. Any thread may call. A call that fails throws {@link OttlaException}. */
+public final class OttlaBroker implements AutoCloseable {
+    static final Duration DEFAULT_WAIT = Duration.ofSeconds(4);
+    private static final Map<String, ?> NONE = Map.of();
+    private final Child child;
+    private final Map<?, ?> ready;
+    private final Http http;
+    private volatile boolean isClosed;
+
+    OttlaBroker(Child child, Map<?, ?> ready, String login) {
+        this.child = child;
+        this.ready = ready;
+        http = new Http(url(), login, url().startsWith("https:") ? setting("caFile", "OTTLA_CA_FILE") : null);
+    }
+
+    /** The value for {@code bootstrap.servers}. */
+    public String bootstrapServers() { return (String) ready.get("bootstrapServers"); }
+    /** The address of the page and of the calls by HTTP. */
+    public String url() { return (String) ready.get("url"); }
+    /** The value for {@code schema.registry.url}; null for a Kafka of OTTLA_USE without one. */
+    public String schemaRegistryUrl() { return ready.containsKey("variables") ? setting(null, "SCHEMA_REGISTRY_URL") : url(); }
+    /** The id of the cluster. */
+    public String clusterId() { return (String) send("GET", "", NONE).get("clusterId"); }
+    /** The address, the first user's login and the certificate to trust, in the forms that clients take. */
+    public ClientOptions clientOptions() { return call(ClientOptions.class, "GET", "/client-options", NONE); }
+    /** A new map with those settings for a Java client, to which you add your own. */
+    public Map<String, Object> clientProperties() { return new HashMap<>(clientOptions().properties()); }
+
+    /** Creates a topic with the broker's defaults. Returns false when it exists already. */
+    public boolean createTopic(String name) { return createTopic(new TopicDefinition(name)); }
+    /** Creates a topic, and returns when every broker knows it. Returns false when it exists in this shape. */
+    public boolean createTopic(TopicDefinition topic) { return (Boolean) send("POST", "/topics", topic.fields).get("created"); }
+    /** Returns the names of the topics, without Kafka's internal ones and that of the schemas. */
+    public List<String> topics() { return list(String.class, "topics", "GET", "/topics", NONE); }
+    /** Deletes a topic, and returns when no broker knows it. Returns false when there is none. */
+    public boolean deleteTopic(String name) { return (Boolean) send("DELETE", topic(name, ""), NONE).get("deleted"); }
+    /** Writes a record for each value. */
+    public void produce(String topic, String... values) { produce(topic, Arrays.stream(values).map(v -> new RecordToWrite().value(v)).toList()); }
+    /** Writes records. */
+    public void produce(String topic, RecordToWrite... records) { produce(topic, List.of(records)); }
+    /** Writes records, and returns when they are in the topic. */
+    public void produce(String topic, List<RecordToWrite> records) { send("POST", topic(topic, "/records"), Map.of("records", records)); }
+    /** Returns all committed records in order of time; within a partition, in order of offset. */
+    public List<StoredRecord> records(String topic) { return list(StoredRecord.class, "records", "GET", topic(topic, "/records"), NONE); }
+    /** Waits up to 4 s for at least this number of records, and returns all. */
+    public List<StoredRecord> waitForRecords(String topic, int count) { return waitForRecords(topic, count, DEFAULT_WAIT); }
+
+    /** Waits for at least this number of records, and returns all. A failed wait says what the doctor finds. */
+    public List<StoredRecord> waitForRecords(String topic, int count, Duration timeout) {
+        return list(StoredRecord.class, "records", "GET", topic(topic, "/records"), Map.of("count", count, "timeoutMs", timeout.toMillis()));
+    }
+
+    /** Waits up to 4 s until a group has a member with its partitions. */
+    public GroupStatus waitForGroup(String group) { return waitForGroup(group, new GroupExpectation()); }
+    /** Waits until a consumer, share or streams group is in this state. */
+    public GroupStatus waitForGroup(String group, GroupExpectation state) { return call(GroupStatus.class, "GET", group(group, ""), state.fields); }
+    /** Deletes all records, faults, recorded requests and groups without members, and aborts open transactions. Topics stay. */
+    public void clear() { clear(new ClearOptions()); }
+    /** Clears with further work. */
+    public void clear(ClearOptions options) { send("POST", "/clear", options.fields); }
+    /** Returns the findings of the doctor. */
+    public List<Finding> doctor() { return list(Finding.class, "findings", "GET", "/doctor", NONE); }
+    /** Returns a sentence for each refused client. */
+    public List<String> refusals() { return list(String.class, "refusals", "GET", "/refusals", NONE); }
+    /** Writes a seed that is given as maps and lists, with the members {@code topics}, {@code schemas} and {@code groups}. */
+    public Seeded seed(Map<String, ?> seed) { return call(Seeded.class, "POST", "/seed", seed); }
+
+    /** Writes the topics, schemas, records and group offsets of a YAML or JSON file. The paths in it start at its folder. */
+    public Seeded seed(Path file) {
+        String settings = setting("commandConfig", "OTTLA_COMMAND_CONFIG");
+        Map<String, String> variables = Map.of("OTTLA_URL", url(), "OTTLA_COMMAND_CONFIG", settings == null ? "" : settings);
+        Child command = new Child(List.of("seed", "--output=json", "--", file.toString()), variables);
+        command.await();
+        return (Seeded) Json.convert(Json.parse(command.output().substring(command.output().indexOf('{'))), Seeded.class);
+    }
+
+    /** Adds a rule that fails, delays, disconnects, silences or counts requests, and returns when it is in force. */
+    public Fault fault(FaultRule rule) { return new Fault(this, call(FaultState.class, "POST", "/faults", rule.fields).id()); }
+    /** Returns the rules with their hits, oldest first. */
+    public List<FaultState> faults() { return list(FaultState.class, "faults", "GET", "/faults", NONE); }
+    /** Removes all rules, and returns them. */
+    public List<FaultState> removeFaults() { return list(FaultState.class, "faults", "DELETE", "/faults", NONE); }
+    /** Returns the requests that clients have sent since {@link #clear()}, oldest first. */
+    public List<RecordedRequest> requests() { return requests(new RequestFilter()); }
+    /** Returns the chosen requests. */
+    public List<RecordedRequest> requests(RequestFilter filter) { return list(RecordedRequest.class, "requests", "GET", "/requests", filter.fields); }
+
+    /** Starts a rebalance. {@link #waitForGroup(String)} waits for its end. */
+    public Rebalance rebalance(String group) { return call(Rebalance.class, "POST", group(group, "/rebalance"), NONE); }
+    /** Removes the only member of a group, as the end of its session does. */
+    public GroupMember expireMember(String group) { return expireMember(group, new MemberChoice()); }
+    /** Removes the chosen member of a group. */
+    public GroupMember expireMember(String group, MemberChoice member) { return call(GroupMember.class, "POST", group(group, "/expire-member"), member.fields); }
+    /** Releases the records that the members of a share group hold. */
+    public ExpiredLocks expireLocks(String group) { return call(ExpiredLocks.class, "POST", group(group, "/expire-locks"), NONE); }
+    /** Compacts a topic. */
+    public Cleanup compact(String topic) { return compact(topic, Duration.ZERO); }
+    /** Compacts a topic as if this time had passed. */
+    public Cleanup compact(String topic, Duration after) { return cleanup(topic(topic, "/compact"), after); }
+    /** Deletes the records that are too old or too many. */
+    public Cleanup applyRetention(String topic) { return applyRetention(topic, Duration.ZERO); }
+    /** Applies the retention as if this time had passed. */
+    public Cleanup applyRetention(String topic, Duration after) { return cleanup(topic(topic, "/apply-retention"), after); }
+    /** Moves the lead of a partition to the next replica that is in sync. */
+    public LeaderMove moveLeader(String topic, int partition) { return moveLeader(topic, partition, NONE); }
+    /** Moves the lead of a partition to this node. */
+    public LeaderMove moveLeader(String topic, int partition, int node) { return moveLeader(topic, partition, Map.of("node", node)); }
+
+    /** Aborts an open transaction, as its timeout does. */
+    public ExpiredTransaction expireTransaction(String transactionalId) {
+        return call(ExpiredTransaction.class, "POST", "/transactions/" + Http.encode(transactionalId) + "/expire", NONE);
+    }
+
+    /** Returns the nodes of a cluster as they are now. */
+    public List<ClusterNode> nodes() { return list(ClusterNode.class, "nodes", "GET", "/nodes", NONE); }
+    /** Ends a node of a cluster like a crash. */
+    public void kill(int node) { send("POST", "/nodes/" + node + "/kill", NONE); }
+    /** Stops a node cleanly. */
+    public void stop(int node) { send("POST", "/nodes/" + node + "/stop", NONE); }
+    /** Starts a stopped or killed node. */
+    public void start(int node) { send("POST", "/nodes/" + node + "/start", NONE); }
+    /** Stops and starts a node. */
+    public void restart(int node) { send("POST", "/nodes/" + node + "/restart", NONE); }
+    /** Freezes a node: it keeps its connections and does not answer. Windows cannot do this. */
+    public void pause(int node) { send("POST", "/nodes/" + node + "/pause", NONE); }
+    /** Lets a frozen node go on. */
+    public void resume(int node) { send("POST", "/nodes/" + node + "/resume", NONE); }
+    /** Cuts the network between groups of nodes, such as {@code List.of(List.of(1), List.of(2, 3))}. Clients still reach all nodes. */
+    public void partition(List<List<Integer>> groups) { send("POST", "/nodes/partition", Map.of("groups", groups)); }
+    /** Repairs all cuts. */
+    public void heal() { send("POST", "/nodes/heal", NONE); }
+
+    /** Stops the brokers and deletes their data. It may be called again. */
+    @Override
+    public void close() { isClosed = true; child.close(); }
+
+    /** A value of the ready line. {@code serve} has it in "security", and {@code exec} in "variables". */
+    private String setting(String ofServe, String ofExec) {
+        if (ready.get("variables") instanceof Map<?, ?> variables) return (String) variables.get(ofExec);
+        return ready.get("security") instanceof Map<?, ?> security ? (String) security.get(ofServe) : null;
+    }
+
+    private static String topic(String name, String rest) { return "/topics/" + Http.encode(name) + rest; }
+    private static String group(String id, String rest) { return "/groups/" + Http.encode(id) + rest; }
+    private Cleanup cleanup(String path, Duration after) { return call(Cleanup.class, "POST", path, Map.of("afterMs", after.toMillis())); }
+
+    private LeaderMove moveLeader(String topic, int partition, Map<String, ?> fields) {
+        return call(LeaderMove.class, "POST", topic(topic, "/partitions/" + partition + "/move-leader"), fields);
+    }
+
+    <T> T call(Class<T> type, String method, String path, Map<String, ?> fields) {
+        return type.cast(Json.convert(send(method, path, fields), type));
+    }
+
+    private <T> List<T> list(Class<T> type, String member, String method, String path, Map<String, ?> fields) {
+        return ((List<?>) send(method, path, fields).get(member)).stream().map(item -> type.cast(Json.convert(item, type))).toList();
+    }
+
+    private Map<?, ?> send(String method, String path, Map<String, ?> fields) {
+        if (isClosed) throw OttlaException.unavailable("the broker is closed", null);
+        try {
+            return http.send(method, path, fields);
+        } catch (IOException | GeneralSecurityException e) {
+            String problem = Thread.currentThread().isInterrupted() ? "the call was interrupted" : "the broker does not answer: " + e;
+            throw OttlaException.unavailable((problem + "\n" + child.output()).strip(), e);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.ottla;
+
+import java.util.List;
+import java.util.Map;
+
+/** The answers of the calls. A component that does not apply is null. */
+public final class Results {
+    private Results() {}
+
+    /** The settings of Java clients and of librdkafka; with TLS also the authority to trust in PEM, and its file. */
+    public record ClientOptions(Map<String, String> properties, Map<String, String> librdkafka, String ca, String caFile) {}
+    /** A group's state by Kafka's name, and the number of its members. */
+    public record GroupStatus(String state, int members) {}
+    /** A finding of the doctor. The severity is {@code problem}, {@code warning} or {@code note}; the command mends it. */
+    public record Finding(String rule, String severity, About about, String sentence, List<String> evidence, String command) {}
+    /** The subject of a finding. */
+    public record About(String topic, Integer partition, String group, String client, Integer node) {}
+    /** The numbers of things in a seed. */
+    public record Seeded(int topics, int schemas, long records, int groups) {}
+    /** A {@link FaultRule} with its hits. */
+    public record FaultState(int id, String api, String topic, Integer partition, String group, String clientId, String user, Integer node,
+            Integer skip, Integer times, Double chance, Long seed, String error, Long delayMs, Boolean disconnect, Boolean silence,
+            String when, long hits, boolean isActive, String description) {}
+    /** A request of a client, with the ids of the faults that have hit it. */
+    public record RecordedRequest(long timestamp, int node, String api, int version, String clientId, String user, String group,
+            List<String> groups, List<String> topics, List<RequestedPartition> partitions, List<Integer> faults) {}
+    /** A partition in a request; a commit also has its offset. */
+    public record RequestedPartition(String topic, int partition, Long committedOffset) {}
+    /** The members of a group at the start of a rebalance. */
+    public record Rebalance(List<GroupMember> members) {}
+    /** A member of a group. Only a static one has a groupInstanceId. */
+    public record GroupMember(String memberId, String clientId, String groupInstanceId) {}
+    /** The records whose locks have ended. */
+    public record ExpiredLocks(long records, List<UnlockedPartition> partitions) {}
+    /** The number of records in one partition whose locks have ended. */
+    public record UnlockedPartition(String topic, int partition, long records) {}
+    /** The records that compaction or retention has removed. */
+    public record Cleanup(long removedRecords, List<CleanedPartition> partitions) {}
+    /** The removed records of one partition. */
+    public record CleanedPartition(int partition, long removedRecords, long logStartOffset) {}
+    /** The partitions that got an abort marker. */
+    public record ExpiredTransaction(List<AbortedPartition> partitions) {}
+    /** A partition of an aborted transaction. */
+    public record AbortedPartition(String topic, int partition) {}
+    /** The new and the old leader of a partition, and its replicas in their new order. */
+    public record LeaderMove(int leader, int previousLeader, List<Integer> replicas) {}
+    /** A node of a cluster. Its state is {@code running}, {@code paused} or {@code stopped}. */
+    public record ClusterNode(int id, List<String> roles, String state, String host, Integer port, Integer controllerPort, String rack,
+            Long pid, String dataDir, String logFile) {}
+}

@@ -1,0 +1,39 @@
+package dev.ottla.junit;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Gives a test class a Kafka broker, in its parameters and fields of the type {@link dev.ottla.OttlaBroker}. It also holds for subclasses
+ * and nested classes. In a Spring test, each context gets a broker, and its address in {@code spring.kafka.bootstrap-servers}.
+ */
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@Inherited
+@ExtendWith(OttlaExtension.class)
+public @interface Ottla {
+    /** Topics to create, each as {@code name[:partitions[:replication-factor[:key=value,...]]]}. */
+    String[] topics() default {};
+    /** The number of brokers. */
+    int brokers() default 1;
+    /** Broker properties, each as {@code name=value}. */
+    String[] config() default {};
+    /** The path of a seed file, from the working folder. Each test starts with its content. */
+    String seed() default "";
+    /** The only users who get in, each as {@code name:password}. */
+    String[] users() default {};
+    /** Encrypts all traffic. */
+    boolean tls() default false;
+    /** Checks ACLs; the first user may do everything. */
+    boolean acls() default false;
+    /** Answers as Apache Kafka does where ottla is friendlier. */
+    boolean likeKafka() default false;
+    /** Further options of {@code ottla serve}, or of {@code ottla exec} for a cluster. */
+    String[] arguments() default {};
+    /** Clears the broker before each test. Parallel tests of one broker then take turns. */
+    boolean clear() default true;
+}

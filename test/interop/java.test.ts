@@ -1,0 +1,158 @@
+/**
+ * Goal: a Java project adds the built jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
+ * PATH, and with JUnit 6 and Spring Boot. The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
+ */
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import {
+  BackgroundProcess,
+  type Finished,
+  isMissing,
+  removeFolder,
+  repository,
+  run,
+  temporaryFolder,
+} from '../support/processes.ts';
+import { until } from '../support/wait.ts';
+
+const WAIT_MS = 600_000;
+/** Short runs need neither the second compiler nor a parallel collector. */
+const FAST_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
+const PLATFORM = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
+const samples = join(repository, 'bindings/java/samples');
+
+function isRunning(pid: string): boolean {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
+describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_MS }, () => {
+  const folder = temporaryFolder();
+  const classes = join(folder, 'classes');
+  const withoutNode = join(folder, 'without-node');
+  const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(folder, 'cache') };
+  let jar = '';
+
+  async function succeed(command: string, args: string[], more: NodeJS.ProcessEnv = {}, cwd?: string): Promise<string> {
+    const { stdout, stderr, code } = await run(command, args, { cwd, env: { ...env, ...more }, timeoutMs: WAIT_MS });
+    expect(code, `${stdout.slice(-20_000)}${stderr}`).toBe(0);
+    return stdout;
+  }
+
+  /** Returns the names of the classes whose tests have run. */
+  async function mavenTest(sample: string, args: string[], more: NodeJS.ProcessEnv = {}): Promise<string[]> {
+    const project = join(samples, sample);
+    removeFolder(join(project, 'target'));
+    const output = await succeed('mvn', ['-B', 'test', `-DargLine=${env.MAVEN_OPTS}`, ...args], more, project);
+    expect(output).toMatch(/Tests run: [1-9]\d*, Failures: 0, Errors: 0, Skipped: 0$/m);
+    return [...new Set(output.match(/(?<=Running example\.)\w+/g))].sort();
+  }
+
+  /** The arguments for a program that has only the jar. */
+  const main = (...flags: string[]): string[] => [
+    ...FAST_JVM,
+    ...flags,
+    '-cp',
+    `${jar}${delimiter}${classes}`,
+    'example.Main',
+  ];
+  const runMain = (more: NodeJS.ProcessEnv, ...flags: string[]): Promise<Finished> =>
+    run('java', main(...flags), { env: { ...env, ...more }, timeoutMs: WAIT_MS });
+
+  beforeAll(async () => {
+    const built = await succeed(process.execPath, ['scripts/build-java.mjs', '--install', '--node', PLATFORM]);
+    jar = /\/.*ottla-[\d.]+\.jar/.exec(built)?.[0] ?? '';
+    const source = join(samples, 'junit/src/test/java/example/Main.java');
+    await succeed('javac', [...FAST_JVM.map((flag) => `-J${flag}`), '-cp', jar, '-d', classes, source]);
+    mkdirSync(withoutNode);
+    const linked = new Set(['node', 'nodejs']);
+    for (const programs of (process.env['PATH'] ?? '').split(delimiter).filter(existsSync)) {
+      for (const name of readdirSync(programs).filter((found) => !linked.has(found))) {
+        linked.add(name);
+        symlinkSync(join(programs, name), join(withoutNode, name));
+      }
+    }
+  }, WAIT_MS);
+  afterAll(() => removeFolder(folder));
+
+  test('passes its tests and the scenarios with JUnit 5, in parallel forks, with Node from its artifact', async () => {
+    const ran = await mavenTest('junit', [`-Dnode=${PLATFORM}`], { PATH: withoutNode });
+    expect(ran).toEqual(['CallsTest', 'ExtensionTest', 'OrdersTest', 'ScenariosTest']);
+  });
+
+  test('serves Spring Boot with JUnit 6, with Node from PATH', async () => {
+    expect(await mavenTest('spring', [])).toEqual(['BillingTest', 'ContextsTest']);
+  });
+
+  test('is unpacked once by JVMs that start together, also after one was killed at this work', async () => {
+    const cache = join(folder, 'new cache', 'ottla-java');
+    mkdirSync(join(cache, 'unfinished'), { recursive: true, mode: 0o700 });
+    writeFileSync(join(cache, 'unfinished/start.cjs'), 'half');
+    const runs = await Promise.all([1, 2, 3].map(() => runMain({ XDG_CACHE_HOME: join(cache, '..') })));
+    expect(runs).toMatchObject(runs.map(() => ({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 })));
+    expect(readdirSync(cache).sort()).toEqual(['lock', expect.stringMatching(/^ottla-[0-9a-f]+$/)]);
+  });
+
+  test('runs nothing from a folder that others can write to', async () => {
+    const shared = join(folder, 'shared');
+    for (const name of ['ottla-java', 'ottla-java-anna']) {
+      mkdirSync(join(shared, name), { recursive: true });
+      chmodSync(join(shared, name), 0o777);
+    }
+    const { stderr } = await runMain({ XDG_CACHE_HOME: shared }, `-Djava.io.tmpdir=${shared}`, '-Duser.name=anna');
+    expect(stderr).toContain(`other users can write to ${shared}/ottla-java-anna;`);
+  });
+
+  test('has one sentence for a missing Node, and one for an old Node', async () => {
+    expect((await runMain({ PATH: withoutNode })).stderr).toContain(
+      `OttlaException: ottla needs Node 20 or newer, but PATH has none: add the test dependency dev.ottla:ottla-node-${PLATFORM}, install Node, or set OTTLA_NODE to its path.\n`,
+    );
+    const old = join(folder, 'old-node');
+    writeFileSync(`${old}.cjs`, "Object.defineProperty(process.versions, 'node', { value: '18.19.0' });");
+    writeFileSync(old, `#!/bin/sh\nexec '${process.execPath}' -r '${old}.cjs' "$@"\n`, { mode: 0o755 });
+    expect((await runMain({ OTTLA_NODE: old })).stderr).toContain(
+      'OttlaException: ottla needs Node 20 or newer, but this is Node 18.19.0.\n',
+    );
+  });
+
+  test("ignores the JVM's proxies, and the variables of the user's application", async () => {
+    // A proxy on port 0 refuses every connection.
+    const proxies = ['http.proxy', 'socksProxy'].flatMap((name) => [`-D${name}Host=127.0.0.1`, `-D${name}Port=0`]);
+    const variables = { KAFKA_NUM_PARTITIONS: 'many', OTTLA_USERS: 'alice:secret', NODE_OPTIONS: '-r ./missing.js' };
+    const finished = await runMain(variables, ...proxies, '-Dhttp.nonProxyHosts=', '-DsocksNonProxyHosts=');
+    expect(finished).toMatchObject({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 });
+  });
+
+  test.each([1, 2])('leaves no process and no folder when the JVM of %i brokers is killed', async (brokers) => {
+    const TMPDIR = join(folder, `killed-${brokers}`);
+    mkdirSync(TMPDIR);
+    const leftovers = (): string[] =>
+      readdirSync(TMPDIR, { recursive: true, encoding: 'utf8' }).filter((path) => !/^ottla-running-\d+$/.test(path));
+    const jvm = new BackgroundProcess('java', [...main(), String(brokers)], { env: { ...env, TMPDIR } });
+    onTestFinished(async () => void (await jvm.stop('SIGKILL')));
+    await jvm.untilPrinted(/waiting/, WAIT_MS);
+    const pids = jvm.stdout.match(/(?<=process )\d+/g) ?? [];
+    expect(pids.filter(isRunning).length).toBeGreaterThanOrEqual(brokers);
+    expect(leftovers()).not.toEqual([]);
+    await jvm.stop('SIGKILL');
+    await until('the processes end', () => !pids.some(isRunning) || undefined, 120_000);
+    expect(leftovers()).toEqual([]);
+  });
+
+  test('has the examples of its page and of the README in the samples', () => {
+    const lines = (text: string): string => text.replaceAll(/^ +|^\n/gm, '');
+    const sources = readdirSync(samples, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\.java$|pom\.xml$/.test(path))
+      .map((path) => lines(readFileSync(join(samples, path), 'utf8')))
+      .join('');
+    const pages = ['docs/java.md', 'README.md'].map((page) => readFileSync(join(repository, page), 'utf8')).join('');
+    const examples = pages.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
+    expect(examples.length).toBeGreaterThan(4);
+    // An example may leave out the tests at the end of its class.
+    expect(examples.filter((example) => !sources.includes(lines(example).replace(/}\n$/, '')))).toEqual([]);
+  });
+});
