@@ -37,7 +37,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(folder, 'cache') };
   let jar = '';
 
-  async function succeed(command: string, args: string[], more: NodeJS.ProcessEnv = {}, cwd?: string): Promise<string> {
+  async function succeed(command: string, args: string[], more: NodeJS.ProcessEnv = {}, cwd = repository): Promise<string> {
     const { stdout, stderr, code } = await run(command, args, { cwd, env: { ...env, ...more }, timeoutMs: WAIT_MS });
     expect(code, `${stdout.slice(-20_000)}${stderr}`).toBe(0);
     return stdout;
