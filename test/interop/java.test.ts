@@ -5,6 +5,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { startBroker } from '../../src/index.ts';
 import {
   BackgroundProcess,
   type Finished,
@@ -37,7 +38,12 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(folder, 'cache') };
   let jar = '';
 
-  async function succeed(command: string, args: string[], more: NodeJS.ProcessEnv = {}, cwd = repository): Promise<string> {
+  async function succeed(
+    command: string,
+    args: string[],
+    more: NodeJS.ProcessEnv = {},
+    cwd = repository,
+  ): Promise<string> {
     const { stdout, stderr, code } = await run(command, args, { cwd, env: { ...env, ...more }, timeoutMs: WAIT_MS });
     expect(code, `${stdout.slice(-20_000)}${stderr}`).toBe(0);
     return stdout;
@@ -125,6 +131,22 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     const variables = { KAFKA_NUM_PARTITIONS: 'many', OTTLA_USERS: 'alice:secret', NODE_OPTIONS: '-r ./missing.js' };
     const finished = await runMain(variables, ...proxies, '-Dhttp.nonProxyHosts=', '-DsocksNonProxyHosts=');
     expect(finished).toMatchObject({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 });
+  });
+
+  test('uses the Kafka of OTTLA_USE with its login, and removes only its own topic', async () => {
+    const other = await startBroker({ users: { alice: 'secret' }, topics: ['foreign'] });
+    onTestFinished(() => other.close());
+    const settings = join(folder, 'client.properties');
+    const lines = Object.entries(other.clientOptions().properties).map(([name, value]) => `${name}=${value}\n`);
+    writeFileSync(settings, lines.join(''));
+    const variables = { ...env, OTTLA_USE: other.bootstrapServers, OTTLA_COMMAND_CONFIG: settings };
+    const jvm = new BackgroundProcess('java', main(), { env: variables });
+    onTestFinished(async () => void (await jvm.stop('SIGKILL')));
+    await jvm.untilPrinted(/waiting/, WAIT_MS);
+    expect(await other.records('orders')).toMatchObject([{ value: 'tea' }]);
+    jvm.child.stdin.end();
+    expect(await until('the JVM ends', () => jvm.exit, WAIT_MS)).toMatchObject({ code: 0 });
+    expect(await other.topics()).toEqual(['foreign']);
   });
 
   test.each([1, 2])('leaves no process and no folder when the JVM of %i brokers is killed', async (brokers) => {

@@ -19,9 +19,12 @@ public final class OttlaBroker implements AutoCloseable {
     private final Http http;
     private volatile boolean isClosed;
 
-    OttlaBroker(Child child, Map<?, ?> ready, String login) {
+    OttlaBroker(Child child, Map<?, ?> ready, String firstLogin) {
         this.child = child;
         this.ready = ready;
+        // The login for a Kafka of OTTLA_USE comes from its settings.
+        String user = variable("OTTLA_SASL_USERNAME");
+        String login = user == null ? firstLogin : user + ":" + variable("OTTLA_SASL_PASSWORD");
         http = new Http(url(), login, url().startsWith("https:") ? setting("caFile", "OTTLA_CA_FILE") : null);
     }
 
@@ -29,8 +32,8 @@ public final class OttlaBroker implements AutoCloseable {
     public String bootstrapServers() { return (String) ready.get("bootstrapServers"); }
     /** The address of the page and of the calls by HTTP. */
     public String url() { return (String) ready.get("url"); }
-    /** The value for {@code schema.registry.url}; null for a Kafka of OTTLA_USE without one. */
-    public String schemaRegistryUrl() { return ready.containsKey("variables") ? setting(null, "SCHEMA_REGISTRY_URL") : url(); }
+    /** The value for {@code schema.registry.url}; null for a Kafka of OTTLA_USE. */
+    public String schemaRegistryUrl() { return ready.containsKey("variables") ? variable("SCHEMA_REGISTRY_URL") : url(); }
     /** The id of the cluster. */
     public String clusterId() { return (String) send("GET", "", NONE).get("clusterId"); }
     /** The address, the first user's login and the certificate to trust, in the forms that clients take. */
@@ -148,10 +151,10 @@ public final class OttlaBroker implements AutoCloseable {
 
     /** A value of the ready line. {@code serve} has it in "security", and {@code exec} in "variables". */
     private String setting(String ofServe, String ofExec) {
-        if (ready.get("variables") instanceof Map<?, ?> variables) return (String) variables.get(ofExec);
-        return ready.get("security") instanceof Map<?, ?> security ? (String) security.get(ofServe) : null;
+        return ready.get("security") instanceof Map<?, ?> security ? (String) security.get(ofServe) : variable(ofExec);
     }
 
+    private String variable(String name) { return ready.get("variables") instanceof Map<?, ?> all ? (String) all.get(name) : null; }
     private static String topic(String name, String rest) { return "/topics/" + Http.encode(name) + rest; }
     private static String group(String id, String rest) { return "/groups/" + Http.encode(id) + rest; }
     private Cleanup cleanup(String path, Duration after) { return call(Cleanup.class, "POST", path, Map.of("afterMs", after.toMillis())); }

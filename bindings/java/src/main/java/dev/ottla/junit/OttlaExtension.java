@@ -43,7 +43,7 @@ final class OttlaExtension implements BeforeAllCallback, TestInstancePostProcess
     @Override
     public void afterTestExecution(ExtensionContext context) {
         Throwable failure = context.getExecutionException().orElse(null);
-        if (failure == null || failure instanceof TestAbortedException) return;
+        if (failure == null || failure instanceof TestAbortedException || !SharedBroker.IS_OTTLA) return;
         List<String> lines = new ArrayList<>();
         try {
             OttlaBroker broker = sharedBroker(context).broker();

@@ -14,6 +14,8 @@ import java.util.concurrent.locks.ReentrantLock;
 record SharedBroker(Ottla options, OttlaBroker broker, ReentrantLock turn) {
     /** The brokers of all annotations. A field that holds another broker belongs to the test. */
     static final Set<OttlaBroker> STARTED = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+    /** A real Kafka has no doctor, and no nodes that a test could have stopped. */
+    static final boolean IS_OTTLA = System.getenv().getOrDefault("OTTLA_USE", "").isEmpty();
 
     static SharedBroker start(Ottla options) {
         var builder = dev.ottla.Ottla.builder().topics(options.topics()).brokers(options.brokers()).arguments(options.arguments());
@@ -34,7 +36,7 @@ record SharedBroker(Ottla options, OttlaBroker broker, ReentrantLock turn) {
 
     /** Undoes the work of the last test. */
     void reset() {
-        if (options.brokers() > 1 && System.getenv().getOrDefault("OTTLA_USE", "").isEmpty()) {
+        if (options.brokers() > 1 && IS_OTTLA) {
             broker.heal();
             for (ClusterNode node : broker.nodes()) if (node.state().equals("paused")) broker.resume(node.id());
             // A node is ready only when a majority runs, so all must start at once.
