@@ -57,7 +57,7 @@ function clientsOf({ bootstrapServers, containers }: Ready): Client[] {
 /** All clients write to each partition at once. Then each reads all records, as the member of a group. */
 async function expectExchange(clients: readonly Client[], topic: string, partitionCount = 1, options: string[] = []) {
   const kcat = ([machine, address]: Client, args: string[], input = '') =>
-    machine.output(['kcat', '-b', address, ...options, ...args], { input });
+    machine.output(['kcat', '-E', '-m', '60', '-b', address, ...options, ...args], { input });
   for (const client of clients) {
     await until(`${client[1]} knows the leaders of ${topic}`, async () => {
       const leaders = (await kcat(client, ['-L', '-t', topic])).match(/leader \d/g);
@@ -80,9 +80,17 @@ async function expectExchange(clients: readonly Client[], topic: string, partiti
   for (const output of await Promise.all(clients.map(read))) expect(output.trim().split('\n').sort()).toEqual(written);
 }
 
+/** A busy broker may first answer that it is not ready. */
+async function untilAnswer(machine: Machine, answer: RegExp, ...args: string[]): Promise<void> {
+  await until(
+    `curl ${args.join(' ')} gets ${answer}`,
+    async () => answer.test((await curl(machine, ...args)).stdout) || undefined,
+  );
+}
+
 async function expectRegistry(url: string | undefined, ...options: string[]): Promise<void> {
   for (const container of [onBridge, onDesktop])
-    expect((await curl(container, ...options, `${url}/subjects`)).stdout).toBe('[] 200');
+    await untilAnswer(container, /^\[\] 200$/, ...options, `${url}/subjects`);
 }
 
 /** The outsider reaches the port of the bridge, and is disconnected without a byte. At the host's own address nothing listens. */
@@ -134,7 +142,9 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     expect(ready).not.toHaveProperty('containers');
     expect((await curl(onBridge, 'http://host.docker.internal:9092')).code).toBe(NO_CONNECTION);
     expect((await curl(onDesktop, 'http://host.docker.internal:29092')).code).toBe(NO_CONNECTION);
-    expect(await onDesktop.output(['kcat', '-L', '-b', 'host.docker.internal:9092'])).toContain('at 127.0.0.1:9092');
+    expect(await onDesktop.output(['kcat', '-m', '60', '-L', '-b', 'host.docker.internal:9092'])).toContain(
+      'at 127.0.0.1:9092',
+    );
   });
 
   test('serve prints lines for a compose file, which work; other networks stay out', async () => {
@@ -160,7 +170,9 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     expect((await curl(host, 'http://localhost:9092/ottla/v1')).stdout).toContain(
       '"bootstrapServers":"127.0.0.1:9092"',
     );
-    expect(await ottla('doctor', '--bootstrap-server', 'localhost:9092')).toContain('All is well');
+    // The client has used the address that it is told, so the doctor must not suspect it.
+    await onBridge.output(['kcat', '-m', '60', '-L', '-b', address, '-t', 'orders', '-X', 'client.id=visitor']);
+    await untilAnswer(host, /^(?!.*visitor).*"findings".* 200$/, 'http://localhost:9092/ottla/v1/doctor');
 
     for (const port of [29_092, 8081]) await expectClosed(port);
     // Its addresses lie within those of Docker's bridge.
@@ -173,7 +185,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
 
   test('a registry port for all networks does not get the page through the option', async () => {
     await readyOf(serve('--containers', '--host', '0.0.0.0', '--schema-registry', '--output', 'json'));
-    expect((await curl(outsider, `http://${OFFICE_ADDRESS}:8081/subjects`)).stdout).toBe('[] 200');
+    await untilAnswer(outsider, /^\[\] 200$/, `http://${OFFICE_ADDRESS}:8081/subjects`);
     expect((await curl(outsider, `http://${OFFICE_ADDRESS}:8081/_/hello`)).stdout).toMatch(/ 403$/);
   });
 
@@ -196,9 +208,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     await broker.untilPrinted(/there is no bridge of Docker or Podman/);
     await laptop.addBridge('podman0', '10.88.0.1/16');
     const container = await laptop.addContainer('podman0', '10.88.0', '10.88.0.1');
-    await until('the bridge is served', async () => {
-      return (await curl(container, 'http://host.containers.internal:29092/subjects')).stdout === '[] 200' || undefined;
-    });
+    await untilAnswer(container, /^\[\] 200$/, 'http://host.containers.internal:29092/subjects');
     await expectExchange(
       [
         [laptop, 'localhost:9092'],
@@ -229,8 +239,8 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
   test('every broker of a cluster is reachable, also after a restart and when it is new', async () => {
     cleanUps.push(() => ottla('cluster', 'purge', '--yes'));
     const start = ['cluster', 'start', '--detach', '--output', 'json'];
-    // A busy machine must not move the leaders.
-    const patient = ['--override', 'broker.session.timeout.ms=60000'];
+    // A busy machine must not fence a broker.
+    const patient = ['--override', 'broker.session.timeout.ms=20000'];
     const ready: Ready = JSON.parse(await ottla(...start, ...patient, '--brokers', '2', '--containers'));
     expect(ready.containers).toEqual({
       bootstrapServers: 'host.docker.internal:29092,host.docker.internal:29093',
@@ -283,8 +293,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     await expectExchange(clientsOf(ready), 'jobs', 1, ['-F', variables['KCAT_CONFIG'] ?? '']);
     const login = ['--cacert', variables['OTTLA_CA_FILE'] ?? '', '-u', 'ann:secret'];
     await expectRegistry(variables['OTTLA_CONTAINER_SCHEMA_REGISTRY_URL'], ...login);
-    const clear = await curl(onBridge, ...login, '-d', '{}', `${variables['OTTLA_CONTAINER_URL']}/ottla/v1/clear`);
-    expect(clear.stdout).toMatch(/ 200$/);
+    await untilAnswer(onBridge, / 200$/, ...login, '-d', '{}', `${variables['OTTLA_CONTAINER_URL']}/ottla/v1/clear`);
   });
 
   test('the app of a compose file keeps its addresses', async () => {
@@ -325,7 +334,7 @@ services:
       'sales',
     );
     await expectRegistry(containers.registryUrl);
-    expect((await curl(onBridge, 'http://registry:8081/subjects')).stdout).toBe('[] 200');
+    await untilAnswer(onBridge, /^\[\] 200$/, 'http://registry:8081/subjects');
     await expectClosed(19_099);
   });
 

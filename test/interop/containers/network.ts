@@ -1,6 +1,6 @@
 /**
  * Machines for the tests of `--containers`. Each is a set of Linux namespaces that lives as long as one process, which ends with
- * its stdin. So the network of the real machine is never changed, and nothing is left after a kill.
+ * its stdin. So the network of the real machine is never changed, not even by a test that is killed.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,6 +36,7 @@ export class Machine {
     await holder.untilPrinted(/ready/);
     const machine = new Machine(holder, folder);
     await machine.shell('ip link set lo up');
+    await machine.setHosts('127.0.0.1', []);
     return machine;
   }
 
@@ -75,7 +76,7 @@ export class Machine {
   /** Writes the machine's /etc/hosts, as `extra_hosts` does. */
   async setHosts(address: string, names: readonly string[]): Promise<void> {
     const path = join(this.#folder, `hosts-${this.#pid}`);
-    writeFileSync(path, `127.0.0.1 localhost\n${address} ${names.join(' ')}\n`);
+    writeFileSync(path, `127.0.0.1 localhost\n${names.map((name) => `${address} ${name}\n`).join('')}`);
     await this.output(['mount', '--bind', path, '/etc/hosts']);
   }
 
