@@ -296,6 +296,13 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     await untilAnswer(onBridge, / 200$/, ...login, '-d', '{}', `${variables['OTTLA_CONTAINER_URL']}/ottla/v1/clear`);
   });
 
+  test('exec refuses the option when OTTLA_USE names another Kafka', async () => {
+    const env = { OTTLA_USE: 'localhost:9092' };
+    const { code, stderr } = await host.run([...OTTLA, 'exec', '--containers', '--', 'true'], { env });
+    expect(stderr).toContain('--containers needs a broker of ottla');
+    expect(code).toBe(1);
+  });
+
   test('the app of a compose file keeps its addresses', async () => {
     const compose = composeProject(
       'shop',

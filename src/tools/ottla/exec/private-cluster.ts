@@ -41,7 +41,7 @@ export interface PrivateClusterOptions extends ContainerOptions {
 export interface PrivateCluster {
   /** The environment variables for clients. Those that are undefined must be removed: they belong to another cluster. */
   readonly variables: Readonly<Record<string, string | undefined>>;
-  readonly containers: ContainerAddresses | undefined;
+  readonly containers?: ContainerAddresses | undefined;
   /** Stops the brokers and removes their data. */
   close(): Promise<void>;
 }

@@ -22,6 +22,7 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
     '--fault': options.faults.length > 0,
     '--user': security.users.length > 0,
     '--tls': security.tls,
+    '--containers': options.containers === true,
     '--acls': security.acls,
   }).filter(([, isGiven]) => isGiven);
   if (impossible !== undefined) throw notWithRealKafka(settings, impossible[0]);
