@@ -7,6 +7,8 @@ import type { Target } from './target.ts';
 export const API_TIMEOUT_MS = 10_000;
 /** A frozen broker does not answer; then another one is asked. */
 const REQUEST_TIMEOUT_MS = 2500;
+/** A real Kafka may be far away or busy, so it gets Kafka's usual time. */
+const REAL_KAFKA_TIMEOUT_MS = 30_000;
 
 /** A client that a call uses. */
 export interface Closable {
@@ -45,11 +47,12 @@ export class Session {
 
   get clientProperties(): Map<string, string> {
     this.checkOpen();
+    const isReal = this.target.use !== undefined;
     return new Map([
       ...this.target.clientProperties(),
       ['client.id', CONTROL_CLIENT_ID],
-      ['request.timeout.ms', String(REQUEST_TIMEOUT_MS)],
-      ['default.api.timeout.ms', String(API_TIMEOUT_MS)],
+      ['request.timeout.ms', String(isReal ? REAL_KAFKA_TIMEOUT_MS : REQUEST_TIMEOUT_MS)],
+      ['default.api.timeout.ms', String(isReal ? 2 * REAL_KAFKA_TIMEOUT_MS : API_TIMEOUT_MS)],
     ]);
   }
 

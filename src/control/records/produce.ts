@@ -1,6 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { Producer, type ProducerRecord } from '../../client/producer/producer.ts';
-import { API_TIMEOUT_MS, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 import type { Target } from '../target.ts';
 import { ensureOwnTopic } from '../use/ownership.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
@@ -51,16 +51,20 @@ export async function writeRecords(
   maxBatchBytes = BATCH_BYTES,
 ): Promise<void> {
   let failure: KafkaError | undefined;
+  const { clientProperties, target } = session;
+  const timeoutMs = clientProperties.get('default.api.timeout.ms') ?? '';
   const properties = new Map([
-    ...session.clientProperties,
+    ...clientProperties,
     ['linger.ms', '0'],
     ['batch.size', String(Math.min(BATCH_BYTES, maxBatchBytes))],
     ['max.request.size', String(MAX_REQUEST_BYTES)],
     ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
-    ['enable.idempotence', String(needsIdempotence(session.target))],
-    ['max.block.ms', String(DEFAULT_TIMEOUT_MS)],
-    ['delivery.timeout.ms', String(API_TIMEOUT_MS)],
+    ['enable.idempotence', String(needsIdempotence(target))],
+    ['max.block.ms', target.use === undefined ? String(DEFAULT_TIMEOUT_MS) : timeoutMs],
+    ['delivery.timeout.ms', timeoutMs],
   ]);
+  // A single broker has no other one to turn to, and a second attempt would write the records twice.
+  if (target.kind === 'broker') properties.set('request.timeout.ms', timeoutMs);
   const producer = await Producer.create(properties, {
     environment: session.clientEnvironment,
     onBatch: ({ error }) => {

@@ -1,4 +1,6 @@
 /** A seed is written in two steps. The plan checks all of it and changes nothing; then the plan is carried out. */
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { waitUntilTopicsKnown } from '../../../client/admin/topics/known-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';
@@ -128,15 +130,22 @@ export async function carryOut(
 ): Promise<number> {
   const { seed, options, topics, records, commits } = plan;
   const ids = await registerSchemas(session, seed.schemas);
+  const planAgain = async (): Promise<number> =>
+    carryOut(session, client, await planSeed(session, client, seed, options), created);
   // Another client has registered a schema since the plan, so the records have wrong ids.
-  if (ids.join() !== plan.schemaIds.join())
-    return carryOut(session, client, await planSeed(session, client, seed, options), created);
-  await createShapes(
-    client,
-    session.target,
-    topics.filter(({ exists }) => !exists),
-    created,
-  );
+  if (ids.join() !== plan.schemaIds.join()) return planAgain();
+  const missing = topics.filter(({ exists }) => !exists);
+  try {
+    await createShapes(client, session.target, missing, created);
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.errorName !== 'TOPIC_ALREADY_EXISTS') throw error;
+    // Another client was faster, or the request was sent twice. The next plan checks the topic's shape.
+    await waitUntilTopicsKnown(
+      client,
+      missing.map(({ name }) => name),
+    );
+    return planAgain();
+  }
   const maxBatchBytes = Math.min(...topics.map((topic) => limitOf(topic, 'max.message.bytes')));
   if (records.size > 0) await writeRecords(session, records, maxBatchBytes);
   await Promise.all(commits.map((commit) => commitOffsets(client, commit)));
