@@ -24,6 +24,7 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
     '--tls': security.tls,
     '--containers': options.containers === true,
     '--acls': security.acls,
+    '--containers': Boolean(options.containers) || options.containersPort !== undefined,
   }).filter(([, isGiven]) => isGiven);
   if (impossible !== undefined) throw notWithRealKafka(settings, impossible[0]);
   const report = (text: string): void => io.stderr.write(`ottla exec: ${safeLine(text)}\n`);
@@ -70,6 +71,7 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
         OTTLA_URL: control.url,
         [EXEC_CLUSTER_VARIABLE]: undefined,
       },
+      containers: undefined,
       close() {
         control.close();
         return leave();
