@@ -22,7 +22,6 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
     '--fault': options.faults.length > 0,
     '--user': security.users.length > 0,
     '--tls': security.tls,
-    '--containers': options.containers === true,
     '--acls': security.acls,
     '--containers': Boolean(options.containers) || options.containersPort !== undefined,
   }).filter(([, isGiven]) => isGiven);
