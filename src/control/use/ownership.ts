@@ -21,15 +21,15 @@ import type { Target } from '../target.ts';
 import { deleteEverywhere } from '../topic-changes.ts';
 
 export const OWN_TOPICS_FILE_NAME = 'own-topics';
-/** Both configs are "never" by default, and a mark means the same: it is more than 200 million years. */
+/** Both configs are "never" by default, and a mark means the same: it is more than 200,000 years. */
 const MARK_CONFIGS = ['max.compaction.lag.ms', 'flush.ms'];
-/** A fixed start, then the machine, the process and a random number. */
-const MARK = /^8077(\d{4})(\d{7})\d{4}$/;
+/** A fixed start, then the machine, the process and a random number. It is below 2^53, so every broker keeps its digits. */
+const MARK = /^807(\d{3})(\d{7})\d{3}$/;
 /** The marks of the open runs of this process. All bundles share them. */
 const OPEN_RUNS = Symbol.for('ottla.open-runs');
 
 const digits = (value: number, length: number): string => String(value % 10 ** length).padStart(length, '0');
-const machine = (): string => digits(createHash('sha256').update(hostname()).digest().readUInt32BE(), 4);
+const machine = (): string => digits(createHash('sha256').update(hostname()).digest().readUInt32BE(), 3);
 
 function openRuns(): Set<string> {
   if (!Reflect.has(globalThis, OPEN_RUNS)) Reflect.set(globalThis, OPEN_RUNS, new Set());
@@ -40,7 +40,7 @@ function openRuns(): Set<string> {
 export function beginRun(): string {
   // A killed run may have had the same process id, as in a container.
   for (;;) {
-    const mark = `8077${machine()}${digits(process.pid, 7)}${digits(systemRandom.int(10_000), 4)}`;
+    const mark = `807${machine()}${digits(process.pid, 7)}${digits(systemRandom.int(1000), 3)}`;
     if (openRuns().has(mark)) continue;
     openRuns().add(mark);
     return mark;

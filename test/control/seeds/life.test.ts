@@ -136,6 +136,17 @@ test('a seeded group with members stops a reseed before it clears', async () => 
   expect((await broker.records('orders')).map(({ offset }) => offset)).toEqual([0, 1, 2]);
 });
 
+test('a reseed works in an ottla that OTTLA_USE names, also with a config above 2^53', async () => {
+  const host = await started({});
+  vi.stubEnv('OTTLA_USE', host.bootstrapServers);
+  const topics = [{ name: 'orders', configs: { 'retention.ms': '9007199254740993' }, records: ['a'] }];
+  const guest = await startBroker({ seed: { topics } }).finally(() => vi.unstubAllEnvs());
+  await guest.clear({ reseed: true });
+  expect(await valuesOf(host, 'orders')).toEqual(['a']);
+  await guest.close();
+  await expect(host.records('orders')).rejects.toThrow('there is no topic orders');
+});
+
 test('without a seed, a reseed is an error and clears nothing', async () => {
   const broker = await started({ topics: ['orders'] });
   await broker.produce('orders', ['a']);

@@ -56,7 +56,7 @@ export async function findTopics(client: KafkaClient, names: readonly string[]):
 function isSameConfig(name: string, wanted: string, found: string | null | undefined): boolean {
   const type = TOPIC_TABLE.get(name)?.type;
   if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;
-  return type !== 'LONG' && String(parseConfig(name, wanted, type)) === String(parseConfig(name, found, type));
+  return String(parseConfig(name, wanted, type)) === String(parseConfig(name, found, type));
 }
 
 /** Throws KafkaError TOPIC_ALREADY_EXISTS for a topic that exists in another shape. */
