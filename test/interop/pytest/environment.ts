@@ -24,7 +24,7 @@ export async function installWheel(folder: string): Promise<RunInEnvironment> {
   const packagesOf = (python: string) => outputOf(python, '-c', 'import site; print(site.getsitepackages()[0])');
   writeFileSync(join(await packagesOf(join(bin, 'python')), 'others.pth'), await packagesOf(PYTHON));
   await outputOf(join(bin, 'python'), '-m', 'pip', 'install', '--no-index', '--disable-pip-version-check', wheel);
-  // The plugin of anyio, which another client needs, would only cost time.
-  const env = { PATH: bin, PYTEST_ADDOPTS: '-p no:anyio' };
+  // The plugin of anyio, which another client needs, would only cost time. So would a new HOME without compiled code.
+  const env = { PATH: bin, PYTEST_ADDOPTS: '-p no:anyio', TMPDIR: folder, XDG_CACHE_HOME: join(folder, 'cache') };
   return (program, args, cwd) => run(join(bin, program), args, { cwd, env, timeoutMs: LIMIT_MS });
 }
