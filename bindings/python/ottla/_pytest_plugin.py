@@ -71,20 +71,19 @@ def kafka_cluster_session(pytestconfig: pytest.Config) -> Cluster:
 @pytest.fixture
 def kafka_broker(request: pytest.FixtureRequest) -> Iterator[Broker]:
     """A Kafka broker, which is cleared for this test."""
-    with _run(request.config, "broker").lend(request.node) as broker:
-        yield broker
+    yield from _run(request.config, "broker").lend(request.node)
 
 
 @pytest.fixture
 def kafka_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A cluster of three Kafka brokers, which is repaired and cleared for this test."""
-    with _run(request.config, "cluster").lend(request.node) as cluster:
-        yield cast("Cluster", cluster)
+    yield from cast("Iterator[Cluster]", _run(request.config, "cluster").lend(request.node))
 
 
 @pytest.fixture(autouse=True)
 def _ottla_first(request: pytest.FixtureRequest) -> None:
     """The test's other fixtures may read the variables, so ottla's come first. The marker alone asks for a broker."""
+    __tracebackhide__ = True
     names = [name for name in ("kafka_broker", "kafka_cluster") if name in request.fixturenames]
     for name in names or (["kafka_broker"] if request.node.get_closest_marker("ottla") else []):
         request.getfixturevalue(name)

@@ -1,8 +1,8 @@
 """The broker or cluster that the tests of one process share, and the work between two tests."""
 
-import contextlib
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Literal, TypeAlias
 
@@ -76,7 +76,6 @@ class Run:
         except KafkaError as error:
             raise pytest.UsageError(error.message) from None
 
-    @contextlib.contextmanager
     def lend(self, item: pytest.Item) -> Iterator[Broker]:
         """Clears it for a test, and removes the test's faults, topics and seeds afterwards."""
         broker = self._running()
@@ -128,7 +127,9 @@ class Run:
         if self._broker is None or not self._broker._is_own or not (self._borrower is item or self._is_shared):
             return
         try:
-            lines = []
+            # The doctor runs in the brokers, so it says nothing when all are down.
+            nodes = self._broker.nodes if isinstance(self._broker, Cluster) else []
+            lines = [f"Node {node.id} is {node.state}." for node in nodes if node.state != "running"]
             for finding in self._broker.doctor():
                 lines += [f"{finding.severity}: {finding.sentence}", *(f"  {fact}" for fact in finding.evidence)]
             lines = lines or [f"The doctor finds nothing wrong with the {self._kind}."] * (self._borrower is item)
@@ -156,9 +157,9 @@ def _repair(cluster: Cluster) -> None:
     for node in nodes:
         if node.state == "paused":
             cluster.resume(node.id)
-    for node in nodes:
-        if node.state == "stopped":
-            cluster.start(node.id)
+    # A start waits for the quorum, which may need the other nodes.
+    with ThreadPoolExecutor(len(nodes)) as threads:
+        list(threads.map(cluster.start, [node.id for node in nodes if node.state == "stopped"]))
     deadline = time.monotonic() + LIMIT_SECONDS
     while sentences := [finding.sentence for finding in cluster.doctor() if finding.rule in UNWELL]:
         if time.monotonic() > deadline:

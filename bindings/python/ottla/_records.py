@@ -9,6 +9,8 @@ from typing import Any, TypeAlias
 
 from ._results import KafkaError
 
+__tracebackhide__ = True
+
 Content: TypeAlias = str | bytes | int | float | Decimal | Mapping[str, Any] | Sequence[Any] | None
 """A key, value or header. Texts and bytes are written as they are, and all else as JSON."""
 Config: TypeAlias = Mapping[str, str | int | float | bool]

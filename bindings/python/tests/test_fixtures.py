@@ -72,7 +72,9 @@ def test_breaks(kafka_cluster):
     kafka_cluster.create_topic("of-the-test")
     kafka_cluster.partition([[1], [2, 3]])
     kafka_cluster.kill(2)
-    kafka_cluster.pause(3)
+    kafka_cluster.kill(3)
+    kafka_cluster.pause(1)
+    assert False
 
 def test_is_whole(kafka_cluster):
     assert [node.state for node in kafka_cluster.nodes] == ["running"] * 3
@@ -98,7 +100,9 @@ def test_neighbours(pytester: pytest.Pytester) -> None:
 
 def test_a_cluster_is_repaired(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(BROKEN_CLUSTER)
-    pytester.runpytest_subprocess("-o", "ottla_topics=orders:3").assert_outcomes(passed=2)
+    result = pytester.runpytest_subprocess("-o", "ottla_topics=orders:3")
+    result.assert_outcomes(failed=1, passed=1)
+    result.stdout.fnmatch_lines(["*- ottla doctor -*", "Node 1 is paused.", "Node 2 is stopped."])
 
 
 def test_a_run_without_the_fixtures_loads_only_the_plugin(pytester: pytest.Pytester) -> None:
