@@ -4,7 +4,7 @@ import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Target } from './target.ts';
 
-export const API_TIMEOUT_MS = 10_000;
+const API_TIMEOUT_MS = 10_000;
 /** A frozen broker does not answer; then another one is asked. */
 const REQUEST_TIMEOUT_MS = 2500;
 /** A real Kafka may be far away or busy, so it gets Kafka's usual time. */
