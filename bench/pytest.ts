@@ -9,6 +9,9 @@ const TESTS = `
 import pytest
 from confluent_kafka import Producer
 
+def test_nothing():
+    pass
+
 def send_and_read(broker):
     producer = Producer({"bootstrap.servers": broker.bootstrap_servers})
     producer.produce("orders", "tea")
@@ -45,13 +48,25 @@ interface Phase {
   readonly durationMs: number;
 }
 
+interface Times {
+  readonly firstMs: number;
+  readonly readyMs: number;
+  readonly furtherMs: number;
+}
+
+function rowOf(name: string, runs: readonly Times[], time: keyof Times, goalMs?: number): Row {
+  const ottla = median(runs.map((times) => times[time]));
+  const note = goalMs === undefined ? '' : `${ottla <= goalMs ? 'met' : 'MISSED'} (at most ${goalMs})`;
+  return { name: `pytest: ${name}`, unit: 'ms', ottla, note };
+}
+
 export async function pytestTimes(runs: number): Promise<Row[]> {
   const folder = temporaryFolder();
   try {
     const inEnvironment = await installWheel(folder);
     writeFileSync(join(folder, 'test_times.py'), TESTS);
     writeFileSync(join(folder, 'conftest.py'), CONFTEST);
-    const measure = async (...args: string[]) => {
+    const measure = async (...args: string[]): Promise<Times> => {
       const startMs = Date.now();
       const { code, stdout } = await inEnvironment('python', ['-m', 'pytest', '-q', '-p', 'no:xdist', ...args], folder);
       if (code !== 0) throw new Error(`pytest has failed: ${stdout}`);
@@ -63,36 +78,18 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
     const ofRun = () => measure('test_times.py::test_run', '-o', 'ottla_topics=orders');
     // The first run compiles Python's and ottla's code.
     await ofRun();
-    const [kept, marked] = [[], []] as [Awaited<ReturnType<typeof measure>>[], Awaited<ReturnType<typeof measure>>[]];
+    const [kept, marked, bare]: [Times[], Times[], Times[]] = [[], [], []];
     for (let i = 0; i < runs; i++) {
       kept.push(await ofRun());
       marked.push(await measure('test_times.py::test_marker'));
+      bare.push(await measure('test_times.py::test_nothing'));
     }
-    const row = (name: string, values: number[], goalMs?: number): Row => {
-      const ottla = median(values);
-      const note = goalMs === undefined ? '' : `${ottla <= goalMs ? 'met' : 'MISSED'} (at most ${goalMs})`;
-      return { name: `pytest: ${name}`, unit: 'ms', ottla, note };
-    };
     return [
-      row(
-        'command to the first passed test',
-        kept.map(({ firstMs }) => firstMs),
-      ),
-      row(
-        'of that, the broker with its topic',
-        kept.map(({ readyMs }) => readyMs),
-        400,
-      ),
-      row(
-        'each further test, topic of the run',
-        kept.map(({ furtherMs }) => furtherMs),
-        30,
-      ),
-      row(
-        'each further test, new topic by the marker',
-        marked.map(({ furtherMs }) => furtherMs),
-        30,
-      ),
+      rowOf('command to the first passed test', kept, 'firstMs'),
+      rowOf('the same for an empty test without a broker', bare, 'firstMs'),
+      rowOf("the broker's share: its start and its topic", kept, 'readyMs', 400),
+      rowOf('each further test, topic of the run', kept, 'furtherMs', 30),
+      rowOf('each further test, new topic by the marker', marked, 'furtherMs', 30),
     ];
   } finally {
     removeFolder(folder);
