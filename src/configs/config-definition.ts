@@ -183,9 +183,13 @@ export function shownValue(value: ConfigValue | null, type: ConfigType): string 
   return BigInt(value).toString();
 }
 
-/** Formats a value like Kafka's ConfigDef.convertToString; DescribeConfigs returns this text. */
-export function configText(value: ConfigValue | null, type: ConfigType): string | null {
+/**
+ * Formats a value like Kafka's ConfigDef.convertToString; DescribeConfigs returns this text.
+ * @param written the text that was parsed. A LONG takes its digits from there, because a number above 2^53 has lost some.
+ */
+export function configText(value: ConfigValue | null, type: ConfigType, written?: string | null): string | null {
   if (value === null) return null;
+  if (type === 'LONG' && typeof written === 'string') return BigInt(written.trim()).toString();
   if (typeof value === 'object') return value.join(',');
   if (type === 'PASSWORD') return '[hidden]';
   return shownValue(value, type);

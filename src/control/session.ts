@@ -10,9 +10,24 @@ const REQUEST_TIMEOUT_MS = 2500;
 /** A real Kafka may be far away or busy, so it gets Kafka's usual time. */
 const REAL_KAFKA_TIMEOUT_MS = 30_000;
 
+/** The errors that name the absent nodes already. */
+const explained = new WeakSet<KafkaError>();
+
 /** A client that a call uses. */
 export interface Closable {
   close(): void;
+}
+
+/** A timeout of a Kafka client does not name its cause, which is often a node that the test itself has broken. */
+function withAbsentNodes(error: unknown, { nodes }: Target): unknown {
+  if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || explained.has(error)) return error;
+  const absent = (nodes?.nodes ?? []).flatMap(({ id, state }) => (state === 'running' ? [] : `${id} (${state})`));
+  if (absent.length === 0) return error;
+  const named = new KafkaError(error.errorName, `${error.message}\nThese nodes do not run: ${absent.join(', ')}`, {
+    cause: error,
+  });
+  explained.add(named);
+  return named;
 }
 
 /** Gives calls their Kafka clients, and ends them all at once: when the broker closes, or when the caller has gone. */
@@ -64,7 +79,7 @@ export class Session {
       return await work();
     } catch (error) {
       this.checkOpen();
-      throw error;
+      throw withAbsentNodes(error, this.target);
     } finally {
       this.#clients.delete(client);
     }

@@ -1,4 +1,5 @@
 /** Waits with a time limit. A wait that fails says what was missing, which clients were refused, and what the doctor finds. */
+import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Finding } from '../doctor/types.ts';
 import { findings, isRefusal, refusalsAmong } from './findings.ts';
@@ -17,6 +18,8 @@ const GRACE_MS = 250;
 const TEST_LIMIT_MS = 4700;
 const MIN_DOCTOR_MS = 400;
 const MAX_DOCTOR_MS = 3000;
+const OUTAGES: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION', 'BROKER_NOT_AVAILABLE']);
+const OUTAGE_PAUSE_MS = 50;
 const SHOWN_REFUSALS = 10;
 const SHOWN_FINDINGS = 6;
 
@@ -44,9 +47,15 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
   const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
   const timer = clock.schedule(wait.timeoutMs + GRACE_MS, () => wait.client.close());
   const isLate = (): boolean => clock.monotonicMs() > deadlineMs;
+  // Brokers that are down may come back within the time limit.
+  const afterOutage = async (error: unknown): Promise<undefined> => {
+    if (!(error instanceof KafkaError) || !OUTAGES.has(error.errorName) || session.isEnded) throw error;
+    await sleep(clock, OUTAGE_PAUSE_MS);
+    return undefined;
+  };
   try {
     for (;;) {
-      const result = await wait.attempt();
+      const result = await wait.attempt().catch(afterOutage);
       if (result !== undefined) return result;
       if (isLate()) break;
     }

@@ -7,7 +7,7 @@ import { type ClientOptions, clientOptionsOf } from '../control/client-options.t
 import { findings, refusals } from '../control/findings.ts';
 import type { ForceCalls } from '../control/force/types.ts';
 import { type GroupExpectation, waitForGroup } from '../control/groups.ts';
-import { checkOptions } from '../control/options.ts';
+import { checkOptions, shown } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
 import { readRecords, waitForRecords } from '../control/records/read.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from '../control/records/records.ts';
@@ -108,6 +108,11 @@ export function suiteHelpers(session: Session): SuiteHelpers {
     },
     async waitForRecords(topic, count = 1, options = {}) {
       checkOptions('waitForRecords', options, ['timeoutMs']);
+      if (Number.isNaN(Number(count)))
+        throw new KafkaError(
+          'INVALID_REQUEST',
+          `waitForRecords takes a count before its options, received ${shown(count)}`,
+        );
       return waitForRecords(session, topic, count, timeoutOf(options));
     },
     async waitForGroup(groupId, expected = {}) {

@@ -50,7 +50,7 @@ beforeEach(async () => {
   io = new TerminalIo();
   const directory = join(folder, 'cluster');
   cluster = await Cluster.create(directory, { brokers: 1, controllers: 1, port: 0 }, environment);
-  context = { io, environment, directory, output: 'text', open: () => cluster };
+  context = { io, environment, directory, isOfExec: false, output: 'text', open: () => cluster };
   await cluster.start();
 });
 afterEach(async () => {

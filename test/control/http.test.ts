@@ -152,6 +152,25 @@ describe('records', () => {
   });
 });
 
+test.each([
+  ['retention.bytes', '9007199254740993', '9007199254740993'],
+  ['max.compaction.lag.ms', ' +09223372036854775806', '9223372036854775806'],
+])('%s=%s is described with all its digits', async (name, written, described) => {
+  const topic = { name: `long-${++topicCount}`, configs: { [name]: written } };
+  await broker.createTopic(topic);
+  const server = ['--bootstrap-server', broker.bootstrapServers];
+  expect((await runTool('kafka-configs', [...server, '--describe', '--topic', topic.name])).stdout).toContain(
+    `${name}=${described} `,
+  );
+});
+
+test('the library names a count that is none, and a BigInt in JSON', async () => {
+  await expect(broker.waitForRecords('t', { timeoutMs: 100 } as never)).rejects.toThrow(
+    'takes a count before its options',
+  );
+  await expect(broker.produce('t', [{ value: { id: 1n } }])).rejects.toMatchObject({ errorName: 'INVALID_RECORD' });
+});
+
 const DISTURBING = Object.values<Call>(CALLS)
   .filter(({ disturbs }) => disturbs)
   .map(({ method, path }) => `${method} ${path.replaceAll(/:\w+/g, '1')}`);
@@ -242,16 +261,35 @@ describe('guards', () => {
 
 describe('commands', () => {
   test.each([
-    [[], 'name a --topic or a --group'],
+    [[], 'name a --topic, a --group or a --fault'],
     [['--topic', 't', '--group', 'g'], 'cannot be used with'],
     [['--group', 'g', '--count', '1'], 'cannot be used with'],
     [['--topic', 't', '--lag', '0'], 'cannot be used with'],
     [['--topic', 't', '--count', '-1'], 'whole number'],
+    [['--topic', 't', '--timeout', '2000'], 'It needs a unit, such as 2000ms or 2000s.'],
   ])('ottla wait %j is refused', async (args, message) => {
     expect(await runTool('wait', args, { OTTLA_URL: broker.url })).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(message),
     });
+  });
+
+  test.each([
+    ['fault', 'add --api Produce --delay 2000'],
+    ['force', 'apply-retention t --after 691200000'],
+  ])('ottla %s does not guess the unit of a duration', async (name, line) => {
+    expect(await runTool(name, line.split(' '), { OTTLA_URL: broker.url })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('It needs a unit'),
+    });
+  });
+
+  test('a wait for a fault with a misspelled topic names the right one', async () => {
+    const own = await ownBroker({ topics: ['orders'] });
+    const { id } = await own.fault({ topic: 'ordres', delayMs: 1 });
+    await expect
+      .poll(async () => (await call(own.url, `GET /faults/${id}?hits=1&timeoutMs=1`)).json.message)
+      .toContain('There is no topic ordres; did you mean orders?');
   });
 
   test('a wrong OTTLA_URL, and a broker without HTTP, are named', async () => {

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startCluster } from '../../src/index.ts';
-import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { ottla, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { http } from '../support/secured-http.ts';
 import { until } from '../support/wait.ts';
 import { call, startOwned } from './harness.ts';
@@ -47,6 +47,28 @@ test('OTTLA_URL has the logins and the TLS of its cluster, and outlives all node
 
   await owned.close();
   expect(existsSync(dirname(started.json.nodes[0].logFile))).toBe(false);
+});
+
+test('inside ottla exec, ottla cluster breaks its nodes, and a wait outlasts the outage', async () => {
+  const owned = await startOwned('--topic', 'orders');
+  onTestFinished(owned.close);
+  const home = temporaryFolder();
+  onTestFinished(() => removeFolder(home));
+  const env = { ...owned.variables, XDG_DATA_HOME: home };
+  const run = (line: string) => ottla('ottla', line.split(' '), { env });
+  expect(await run('cluster kill 1')).toMatchObject({ code: 0 });
+  expect(statesOf(await call(owned.url, 'GET /nodes'))).toEqual(['stopped']);
+  expect((await run('cluster purge --yes')).stderr).toContain(`there is no cluster in ${home}`);
+  expect((await run('wait --topic orders --timeout 1ms')).stderr).toContain(
+    'no broker answered about orders after 1 ms',
+  );
+  const waiting = call(owned.url, 'GET /topics/orders/records?count=1&timeoutMs=100000');
+  // This call fails when a client gives up. So has the client of the wait by then.
+  expect((await call(owned.url, 'GET /topics/orders/records')).json.message).toContain('do not run: 1 (stopped)');
+  expect(await run('cluster start 1')).toMatchObject({ code: 0 });
+  await call(owned.url, 'POST /topics/orders/records', { records: ['back'] });
+  expect((await waiting).json).toMatchObject({ records: [{ value: 'back' }] });
+  expect(await run('cluster pause 1')).toMatchObject({ code: 0 });
 });
 
 test('without ACLs each user may call, and learns only the own password', async () => {

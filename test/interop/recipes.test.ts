@@ -11,7 +11,9 @@ const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.ca
 const project = temporaryFolder();
 
 function blocks(language: string): string {
-  return Array.from(page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms')), ([, code]) => code).join('\n');
+  return Array.from(page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms')), ([, code]) => code).join(
+    '\n',
+  );
 }
 
 beforeAll(() => {

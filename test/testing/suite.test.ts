@@ -1,6 +1,8 @@
-/** Goal: the ready-made broker of a test runner has the schema registry that its options ask for. */
+/** Goal: the ready-made broker of a test runner has the schema registry that its options ask for, and all calls for tests. */
 import { afterAll, expect, test } from 'vitest';
+import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { broker, endLastRun, prepareFile, rememberOptions, startRun } from '../../src/testing/setups/suite.ts';
+import { clientOf } from '../support/secured-http.ts';
 
 afterAll(() => endLastRun());
 
@@ -14,4 +16,22 @@ test('its address is in broker.url and in SCHEMA_REGISTRY_URL', async () => {
   expect(await (await fetch(`${broker.url}/subjects`)).json()).toEqual(['a-value']);
   await broker.clear({ schemas: true });
   expect(await (await fetch(`${broker.url}/subjects`)).json()).toEqual([]);
+});
+
+test('it takes faults and forced actions, although its broker runs in another process', async () => {
+  await endLastRun();
+  rememberOptions({ topics: [{ name: 'prices', configs: { 'cleanup.policy': 'compact' } }] });
+  await startRun();
+  await prepareFile();
+  await broker.produce(
+    'prices',
+    ['1', '2'].map((value) => ({ key: 'tea', value })),
+  );
+  expect(await broker.compact('prices')).toMatchObject({ removedRecords: 1 });
+  const fault = await broker.fault({ api: 'Metadata', clientId: 'app' });
+  const client = await clientOf(broker.bootstrapServers, { 'client.id': 'app' });
+  await listTopics(client).finally(() => client.close());
+  await fault.waitForHits(1, { timeoutMs: 60_000 });
+  expect(await broker.requests({ api: 'Metadata', last: 1 })).toMatchObject([{ clientId: 'app', faults: [fault.id] }]);
+  await expect(broker.rebalance('nobody')).rejects.toMatchObject({ errorName: 'GROUP_ID_NOT_FOUND' });
 });

@@ -263,7 +263,8 @@ export class NodeProcess {
       if (this.#clock.monotonicMs() > deadline) return false;
       await sleep(this.#clock, POLL_MS);
     }
-    this.#removeFile();
+    // Another launcher may have started the node again meanwhile.
+    if ((this.#readFile()?.pid ?? identity.pid) === identity.pid) this.#removeFile();
     return true;
   }
 

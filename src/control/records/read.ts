@@ -38,7 +38,7 @@ export function waitForRecords(
   );
 }
 
-function noneWithoutTopic(error: unknown): undefined {
+export function noneWithoutTopic(error: unknown): undefined {
   if (error instanceof KafkaError && error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return undefined;
   throw error;
 }

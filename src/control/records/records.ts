@@ -53,11 +53,16 @@ export interface StoredRecord {
 
 const RECORD_OPTIONS = ['key', 'value', 'headers', 'partition', 'timestamp', 'schema'];
 
+function refuseBigInt(_name: string, value: unknown): unknown {
+  if (typeof value !== 'bigint') return value;
+  throw new KafkaError('INVALID_RECORD', `JSON.stringify cannot write the BigInt ${value}; give the JSON as a text`);
+}
+
 function bytesOf(content: Content | undefined): Buffer | null {
   if (content === undefined || content === null) return null;
   // `instanceof` would fail, because test runners give each file its own global classes.
   if (ArrayBuffer.isView(content)) return Buffer.from(content.buffer, content.byteOffset, content.byteLength);
-  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content));
+  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, refuseBigInt));
 }
 
 /** Converts a test's record to the producer's form. Throws KafkaError INVALID_RECORD for an invalid record. */

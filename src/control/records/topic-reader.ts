@@ -121,16 +121,18 @@ export class TopicReader {
     const topic = this.#topic;
     const description = (await describeTopics(this.#fetcher.client, [topic])).get(topic);
     if (description === undefined || description instanceof KafkaError) {
+      if (description?.errorName === 'REQUEST_TIMED_OUT') throw description;
       throw new KafkaError(description?.errorName ?? 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${topic}`);
     }
-    this.#partitions = description.partitions.map(({ partition }) => ({ topic, partition }));
-    const starts = await this.#offsets(OffsetSpec.EARLIEST);
+    const partitions = description.partitions.map(({ partition }) => ({ topic, partition }));
+    const starts = await this.#offsets(OffsetSpec.EARLIEST, partitions);
+    this.#partitions = partitions;
     const startOf = ({ partition }: TopicPartition) => starts.get(partitionName(topic, partition))?.offset ?? 0;
     this.#fetcher.assign(this.#partitions.map((found) => ({ ...found, offset: startOf(found) })));
   }
 
-  async #offsets(timestamp: number) {
-    return allSucceeded(await listOffsetsAt(this.#client, this.#partitions, timestamp, { readCommitted: true }));
+  async #offsets(timestamp: number, partitions = this.#partitions) {
+    return allSucceeded(await listOffsetsAt(this.#client, partitions, timestamp, { readCommitted: true }));
   }
 }
 

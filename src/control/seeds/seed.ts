@@ -1,5 +1,7 @@
 /** Writes a seed, and remembers it: once for a call, and once in the life of a folder for a start. */
+import { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaClient } from '../../client/index.ts';
+import { noneWithoutTopic, readRecords } from '../records/read.ts';
 import type { Session } from '../session.ts';
 import { deleteEverywhere } from '../topic-changes.ts';
 import {
@@ -69,14 +71,29 @@ async function write(
   return count;
 }
 
-/** The same seed again writes no records to a topic that has some. Throws KafkaError. */
+/** Throws KafkaError when a changed seed would put its records behind those of its earlier version. */
+async function checkReplaceable(session: Session, before: ParsedSeed, after: ParsedSeed): Promise<void> {
+  const changed = changedParts(before, after).topics;
+  for (const { name } of after.topics) {
+    if (!changed.includes(name) && before.topics.some((topic) => topic.name === name)) continue;
+    if (((await readRecords(session, name).catch(noneWithoutTopic))?.length ?? 0) === 0) continue;
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      `the seed has changed for the topic ${name}, which has records; clear, and seed again`,
+    );
+  }
+}
+
+/** A seed that comes again, changed or not, writes no records to a topic that has some. Throws KafkaError. */
 export async function seed(session: Session, source: SeedSource): Promise<SeedResult> {
-  const { topics, schemas, groups } = await parseSource(source);
+  const parsed = await parseSource(source);
+  const { topics, schemas, groups } = parsed;
   const before = readMemory(session.target).seeds.find(isVersionOf({ origin: 'call', source }));
   const entry = { origin: before?.origin ?? 'call', source, written: before?.written };
   const isSame = before !== undefined && digestOf(before.source) === digestOf(source);
   const ends = isSame ? before.unfinished?.ends : undefined;
-  const options = { ends, fillsOnlyEmpty: isSame && ends === undefined };
+  if (before !== undefined && !isSame) await checkReplaceable(session, await parseSource(before.source), parsed);
+  const options = { ends, fillsOnlyEmpty: before !== undefined && ends === undefined };
   const records = await session.withClient((client) => write(session, client, entry, options));
   return { topics: topics.length, schemas: schemas.length, records, groups: groups.length };
 }

@@ -23,7 +23,7 @@ import { deleteEverywhere } from '../topic-changes.ts';
 export const OWN_TOPICS_FILE_NAME = 'own-topics';
 /** Both configs are "never" by default, and a mark means the same: it is more than 200,000 years. */
 const MARK_CONFIGS = ['max.compaction.lag.ms', 'flush.ms'];
-/** A fixed start, then the machine, the process and a random number. It is below 2^53, so every broker keeps its digits. */
+/** A fixed start, then the machine, the process and a random number. It is below 2^53, so that earlier releases of ottla keep its digits, too. */
 const MARK = /^807(\d{3})(\d{7})\d{3}$/;
 /** The marks of the open runs of this process. All bundles share them. */
 const OPEN_RUNS = Symbol.for('ottla.open-runs');

@@ -119,7 +119,7 @@ export function describeGroupConfigs(
 ): DescribedConfig[] {
   return selectDefinitions(GROUP_TABLE, own, names).map((definition) => {
     const { name, brokerName, defaultValue, type } = definition;
-    const value = configText(groupConfigValue(name, own, broker), type);
+    const value = configText(groupConfigValue(name, own, broker), type, own.get(name));
     const fallback = typeof defaultValue === 'string' ? [{ name, value: defaultValue, source: SOURCE_DEFAULT }] : [];
     const sources = brokerName === undefined ? fallback : sourcesFrom(brokerName, broker);
     if (own.has(name)) sources.unshift({ name, value: value ?? '', source: SOURCE_GROUP });
@@ -134,7 +134,7 @@ export function describeClientMetricsConfigs(
 ): DescribedConfig[] {
   return selectDefinitions(CLIENT_METRICS_TABLE, own, names).map((definition) => {
     const { name, type } = definition;
-    const value = configText(readConfig(definition, own.get(name)), type);
+    const value = configText(readConfig(definition, own.get(name)), type, own.get(name));
     const sources = own.has(name) ? [{ name, value: value ?? '', source: SOURCE_CLIENT_METRICS }] : [];
     return described(name, definition, value, sources, includeSynonyms, false);
   });
@@ -165,7 +165,7 @@ export function describeBrokerConfigs(
 
 function brokerText(definition: ConfigDefinition | undefined, text: string | undefined): string | null {
   if (definition === undefined || text === undefined) return text ?? null;
-  return configText(readConfig(definition, text), definition.type);
+  return configText(readConfig(definition, text), definition.type, text);
 }
 
 /** The dynamic default configs of all brokers. */

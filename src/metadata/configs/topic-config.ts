@@ -89,7 +89,7 @@ export class TopicConfig {
 
   /** The value as DescribeConfigs shows it. */
   text(name: string): string | null {
-    return configText(this.value(name), TOPIC_TABLE.get(name)?.type ?? 'STRING');
+    return configText(this.value(name), TOPIC_TABLE.get(name)?.type ?? 'STRING', this.effective(name).value);
   }
 
   /** A numeric value. The largest LONG is returned as Infinity. */

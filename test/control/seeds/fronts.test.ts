@@ -78,7 +78,7 @@ test('a protected serve gets its seed', async () => {
 
 test('exec reseeds at OTTLA_URL', async () => {
   const args = ['exec', '--seed', seedFile(SEED), '--', process.execPath, OTTLA, 'clear', '--reseed'];
-  expect(await ottla('ottla', args)).toMatchObject({ code: 0, stdout: 'cleared\n' });
+  expect(await ottla('ottla', args)).toMatchObject({ code: 0, stdout: 'cleared and seeded\n' });
 });
 
 test('cluster start seeds once, and purge removes all of its folder', async () => {

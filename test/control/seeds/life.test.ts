@@ -56,6 +56,20 @@ test('a changed seed adds its new topics, names the changed ones, and is what a 
   expect(await valuesOf(broker, 'orders')).toEqual(['x', 'b', 'c']);
 });
 
+test('an edited seed doubles no record, and is refused where it would mix old and new ones', async () => {
+  const broker = await started({});
+  const path = seedFile(SEED);
+  await broker.seed(path);
+  writeFileSync(path, SEED.replace('topics:', 'topics:\n  - { name: new, records: [n] }'));
+  expect(await broker.seed(path)).toMatchObject({ records: 1 });
+  writeFileSync(path, SEED.replace('[a, b,', '[x, b,'));
+  await expect(broker.seed(path)).rejects.toThrow('the seed has changed for the topic orders, which has records');
+  expect(await valuesOf(broker, 'orders')).toEqual(['a', 'b', 'c']);
+  await broker.clear();
+  await broker.seed(path);
+  expect(await valuesOf(broker, 'orders')).toEqual(['x', 'b', 'c']);
+});
+
 test('a start goes on where a killed one has stopped', async () => {
   const dataDir = folderWith();
   await (await started({ dataDir, seed: { topics: [{ name: 'orders', records: ['a'] }] } })).close();

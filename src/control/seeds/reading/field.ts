@@ -35,7 +35,8 @@ const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
 export function hintFor(word: string, known: readonly string[]): string {
   const plain = (name: string): string => name.toLowerCase().replaceAll(/[-_. ]/g, '');
   const same = known.find((name) => plain(name) === plain(word) || OTHER_WORDS.get(name)?.includes(plain(word)));
-  const similar = same ?? closest(word.slice(0, 100), known)[0];
+  // Any two short words are near each other.
+  const similar = same ?? (word.length > 2 ? closest(word.slice(0, 100), known)[0] : undefined);
   if (similar !== undefined) return `; did you mean ${similar}?`;
   return known.length === 0 || known.length > 12 ? '' : `; there are ${known.join(', ')}`;
 }

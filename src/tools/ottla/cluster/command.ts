@@ -33,17 +33,22 @@ export interface VerbContext {
   readonly io: ToolIo;
   readonly environment: ClusterEnvironment;
   readonly directory: string;
+  /** True when the cluster is that of an `ottla exec` around this command. */
+  readonly isOfExec: boolean;
   readonly output: 'text' | 'json';
   /** Opens the cluster in the folder. Throws ClusterError when there is none. */
   open(): Cluster;
 }
+
+type Scope = 'cluster' | 'nodes';
 
 interface CommonOptions {
   readonly dataDir?: string;
   readonly output: 'text' | 'json';
 }
 
-async function makeContext(io: ToolIo, options: CommonOptions): Promise<VerbContext> {
+/** @param scope `nodes` for a verb that a test may use on the cluster of `ottla exec` */
+async function makeContext(io: ToolIo, options: CommonOptions, scope: Scope): Promise<VerbContext> {
   const [{ Cluster }, { requireDefaultFolder }, { ottlaCommand }] = await Promise.all([
     import('../../../cluster/cluster.ts'),
     import('../../../cluster/layout.ts'),
@@ -56,8 +61,17 @@ async function makeContext(io: ToolIo, options: CommonOptions): Promise<VerbCont
     random: io.random,
     command: ottlaCommand(),
   };
-  const directory = resolve(io.cwd, options.dataDir ?? requireDefaultFolder('cluster', io.env));
-  return { io, environment, directory, output: options.output, open: () => Cluster.open(directory, environment) };
+  const { execFolder } = await import('./inside-exec.ts');
+  const ofExec = scope === 'nodes' && options.dataDir === undefined ? execFolder(io) : undefined;
+  const directory = resolve(io.cwd, options.dataDir ?? ofExec ?? requireDefaultFolder('cluster', io.env));
+  return {
+    io,
+    environment,
+    directory,
+    isOfExec: ofExec !== undefined,
+    output: options.output,
+    open: () => Cluster.open(directory, environment),
+  };
 }
 
 type Verbs = typeof import('./verbs.ts');
@@ -92,10 +106,10 @@ class ClusterProgram {
   }
 
   // The code of a verb is loaded when it runs. An error that the user can correct is printed as one plain message.
-  async #runVerb(options: CommonOptions, run: Act): Promise<void> {
+  async #runVerb(options: CommonOptions, run: Act, scope: Scope = 'nodes'): Promise<void> {
     let context: VerbContext | undefined;
     try {
-      context = await makeContext(this.#io, options);
+      context = await makeContext(this.#io, options, scope);
       this.#exitCode = await run(context, await import('./verbs.ts'));
     } catch (error) {
       let why = error instanceof ClusterError ? error.message : systemFailureOf(error);
@@ -112,9 +126,10 @@ class ClusterProgram {
     name: string,
     description: string,
     run: (context: VerbContext, verbs: Verbs, id: number) => Promise<number>,
+    scope: Scope = 'nodes',
   ): Command {
     return this.#verb(`${name} <node>`, description).action((node: string, options: CommonOptions) =>
-      this.#runVerb(options, (context, verbs) => run(context, verbs, nodeId(node))),
+      this.#runVerb(options, (context, verbs) => run(context, verbs, nodeId(node)), scope),
     );
   }
 
@@ -148,23 +163,31 @@ class ClusterProgram {
       .option('--allow-control', 'let tests clear the data, add faults and force actions, although the data is kept')
       .option('--detach', 'leave the cluster running in the background')
       .action((node: string | undefined, options: CommonOptions) =>
-        this.#runVerb(options, (context, verbs) => {
-          if (node === undefined) return verbs.start(context, start.opts());
-          // The word is not repeated: it may be the password in `--user alice secret`.
-          if (['user', 'users', 'tls', 'acls'].some((name) => start.getOptionValueSource(name) === 'cli'))
-            throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
-          if (start.getOptionValueSource('fault') === 'cli')
-            throw new ClusterError('--fault is for the whole cluster; name no node, or use ottla fault add');
-          if (start.getOptionValue('seed') !== undefined)
-            throw new ClusterError('--seed is for the whole cluster; name no node');
-          if (start.opts()['containers'] !== undefined)
-            throw new ClusterError('--containers is for the whole cluster; name no node');
-          return verbs.startNode(context, nodeId(node));
-        }),
+        this.#runVerb(
+          options,
+          (context, verbs) => {
+            if (node === undefined) return verbs.start(context, start.opts());
+            // The word is not repeated: it may be the password in `--user alice secret`.
+            if (['user', 'users', 'tls', 'acls'].some((name) => start.getOptionValueSource(name) === 'cli'))
+              throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
+            if (start.getOptionValueSource('fault') === 'cli')
+              throw new ClusterError('--fault is for the whole cluster; name no node, or use ottla fault add');
+            if (start.getOptionValue('seed') !== undefined)
+              throw new ClusterError('--seed is for the whole cluster; name no node');
+            if (start.opts()['containers'] !== undefined)
+              throw new ClusterError('--containers is for the whole cluster; name no node');
+            return verbs.startNode(context, nodeId(node));
+          },
+          node === undefined ? 'cluster' : 'nodes',
+        ),
       );
     this.#verb('stop [node]', 'stop a node, or all, cleanly').action(
       (node: string | undefined, options: CommonOptions) =>
-        this.#runVerb(options, (context, verbs) => verbs.stop(context, node === undefined ? undefined : nodeId(node))),
+        this.#runVerb(
+          options,
+          (context, verbs) => verbs.stop(context, node === undefined ? undefined : nodeId(node)),
+          node === undefined ? 'cluster' : 'nodes',
+        ),
     );
     this.#nodeVerb('restart', 'stop a node cleanly and start it again', (context, verbs, id) =>
       verbs.restart(context, id),
@@ -173,17 +196,18 @@ class ClusterProgram {
     add
       .option('--port <port>', 'its port, 0 for a free one (default: the one after the last)', wholeNumber(0, 65_535))
       .action((options: CommonOptions) =>
-        this.#runVerb(options, (context, verbs) => verbs.addBroker(context, add.opts().port)),
+        this.#runVerb(options, (context, verbs) => verbs.addBroker(context, add.opts().port), 'cluster'),
       );
     this.#nodeVerb(
       'remove-broker',
       'move the partitions of a broker to the others and remove it',
       (context, verbs, id) => verbs.removeBroker(context, id),
+      'cluster',
     );
     this.#verb('purge', 'kill what runs and remove the cluster with all its data')
       .option('--yes', 'do not ask')
       .action((options: CommonOptions & { yes?: boolean }) =>
-        this.#runVerb(options, (context, verbs) => verbs.purge(context, options.yes === true)),
+        this.#runVerb(options, (context, verbs) => verbs.purge(context, options.yes === true), 'cluster'),
       );
   }
 
@@ -210,10 +234,14 @@ class ClusterProgram {
       );
     this.#verb('list', 'the clusters in your data folder, including those of compose projects').action(
       (options: CommonOptions) =>
-        this.#runVerb(options, async (context) => {
-          const { list } = await import('./list.ts');
-          return list(context);
-        }),
+        this.#runVerb(
+          options,
+          async (context) => {
+            const { list } = await import('./list.ts');
+            return list(context);
+          },
+          'cluster',
+        ),
     );
     const logs = this.#nodeVerb('logs', 'print the log of a node', (context, verbs, id) =>
       verbs.logs(context, id, logs.opts()),

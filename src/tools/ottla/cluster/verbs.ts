@@ -25,6 +25,7 @@ import { LiveView } from '../../shared/terminal/live-view.ts';
 import { askBeforeDeletion, canAsk, draw } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { VerbContext } from './command.ts';
+import { restartByExec } from './inside-exec.ts';
 import { Interruption } from './interruption.ts';
 import { LiveStatus, VIEW_POLL_MS } from './live-status.ts';
 import { clientsText, startedJson, startedText, statusJson, statusTable } from './print.ts';
@@ -205,12 +206,12 @@ export async function kill(context: VerbContext, id: number): Promise<number> {
 export async function startNode(context: VerbContext, id: number): Promise<number> {
   const cluster = context.open();
   if (cluster.runningIds().includes(cluster.node(id).id)) return done(context, `node ${id} runs already`);
-  await cluster.restartNode(id);
+  await (context.isOfExec ? restartByExec(context.io, id) : cluster.restartNode(id));
   return done(context, `node ${id} started`);
 }
 
 export async function restart(context: VerbContext, id: number): Promise<number> {
-  await context.open().restartNode(id);
+  await (context.isOfExec ? restartByExec(context.io, id) : context.open().restartNode(id));
   return done(context, `node ${id} restarted`);
 }
 

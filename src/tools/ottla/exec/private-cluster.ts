@@ -19,7 +19,7 @@ import {
   containerAddressesOf,
   missingBridgeText,
 } from '../../shared/local-nodes/container-access.ts';
-import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
+import { EXEC_CLUSTER_VARIABLE, EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ContainerOptions } from '../../shared/options/container-options.ts';
 import type { TopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -110,6 +110,7 @@ export async function startPrivateCluster(
       OTTLA_CONTAINER_SCHEMA_REGISTRY_URL: containers?.registryUrl,
       OTTLA_CONTAINER_URL: containers?.registryUrl,
       [EXEC_CLUSTER_VARIABLE]: cluster.spec.clusterId,
+      [EXEC_FOLDER_VARIABLE]: folder,
     };
     const close = async (): Promise<void> => {
       control.close();

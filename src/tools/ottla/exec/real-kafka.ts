@@ -7,7 +7,7 @@ import { joinRealKafka, settingsOf } from '../../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../../control/use/refusal.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
-import { EXEC_CLUSTER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
+import { EXEC_CLUSTER_VARIABLE, EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { openControlPort } from './control-port.ts';
 import type { PrivateCluster, PrivateClusterOptions } from './private-cluster.ts';
@@ -69,6 +69,7 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
         ...login,
         OTTLA_URL: control.url,
         [EXEC_CLUSTER_VARIABLE]: undefined,
+        [EXEC_FOLDER_VARIABLE]: undefined,
       },
       containers: undefined,
       close() {

@@ -5,7 +5,7 @@ import type { CallName, ResultOf } from '../../../control/calls.ts';
 import type { Cleanup } from '../../../control/force/types.ts';
 import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { duration } from '../../shared/options/duration.ts';
+import { durationWithUnit } from '../../shared/options/duration.ts';
 import { type Example, notEmpty, ottlaProgram, runProgram, wholeNumber } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
@@ -45,7 +45,7 @@ function addVerb<Name extends CallName>(program: Command, io: ToolIo, definition
 const withGroup = (command: Command): Command => command.argument('<group>', 'the id of the group', notEmpty);
 const withTopic = (command: Command): Command => command.argument('<topic>', 'the name of the topic', notEmpty);
 const withPassedTime = (command: Command): Command =>
-  withTopic(command).option('--after <duration>', 'act as if this time had passed, such as 8d', duration);
+  withTopic(command).option('--after <duration>', 'act as if this time had passed, such as 8d', durationWithUnit);
 const removed = ({ removedRecords }: Cleanup): string => `removed ${counted(removedRecords, 'record')}`;
 
 function addGroupVerbs(program: Command, io: ToolIo): void {
@@ -88,7 +88,7 @@ function addOtherVerbs(program: Command, io: ToolIo): void {
     verb: 'retention',
     call: 'applyRetention',
     does: 'delete the records that the retention of a topic does not keep',
-    takes: withPassedTime,
+    takes: (command) => withPassedTime(command.alias('apply-retention')),
     says: removed,
   });
   addVerb(program, io, {

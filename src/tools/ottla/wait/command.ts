@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import { type ControlOptions, withControlOptions } from '../../shared/control/options.ts';
-import { duration } from '../../shared/options/duration.ts';
+import { durationWithUnit } from '../../shared/options/duration.ts';
 import { type Example, notEmpty, ottlaProgram, runAction, wholeNumber } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
@@ -65,7 +65,9 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
         .conflicts(['topic', 'group']),
     )
     .addOption(
-      new Option('--timeout <duration>', 'fail after this time').argParser(duration).default(DEFAULT_TIMEOUT_MS, '30s'),
+      new Option('--timeout <duration>', 'fail after this time')
+        .argParser(durationWithUnit)
+        .default(DEFAULT_TIMEOUT_MS, '30s'),
     );
   withControlOptions(program).addHelpText(
     'after',

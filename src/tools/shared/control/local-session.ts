@@ -35,8 +35,9 @@ export async function withLocalSession<T>(
   const bootstrapServers =
     url === undefined
       ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
-      : (await sendCall(command, 'describe', {}, options, io)).bootstrapServers;
-  await checkReachable(command, bootstrapServers, io);
+      : ((await sendCall(command, 'clientOptions', {}, options, io)).properties['bootstrap.servers'] ?? '');
+  // The brokers of OTTLA_URL may be down for a while.
+  if (url === undefined) await checkReachable(command, bootstrapServers, io);
   const properties = new Map([
     ...readCommandConfig(options.commandConfig, io),
     ['bootstrap.servers', bootstrapServers],

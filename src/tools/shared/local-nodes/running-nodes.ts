@@ -37,6 +37,8 @@ export interface RunningNode extends ProcessIdentity {
 
 /** The variable in which `ottla exec` gives its command the id of its cluster. */
 export const EXEC_CLUSTER_VARIABLE = 'OTTLA_EXEC_CLUSTER_ID';
+/** The variable with the folder of that cluster. */
+export const EXEC_FOLDER_VARIABLE = 'OTTLA_EXEC_CLUSTER_DIR';
 
 /** The maximum number of notes to read. A tool must start quickly, no matter how many files are in the folder. */
 const MAX_NOTES = 100;

@@ -7,3 +7,9 @@ export function duration(text: string): number {
   if (durationMs === undefined) throw new InvalidArgumentError('It must be a duration, such as 500ms, 10s or 5m.');
   return durationMs;
 }
+
+/** Parses a duration whose field in the library counts milliseconds. A plain number could mean either, so it is refused. */
+export function durationWithUnit(text: string): number {
+  if (!/^[\d.]+$/.test(text.trim()) || Number(text) === 0) return duration(text);
+  throw new InvalidArgumentError(`It needs a unit, such as ${text.trim()}ms or ${text.trim()}s.`);
+}

@@ -1,0 +1,26 @@
+/** Inside `ottla exec`, a test that breaks a node means the cluster of that command, and not the one that its user keeps. */
+import { statSync } from 'node:fs';
+import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { defaultFolder } from '../../../base/system/files/user-folders.ts';
+import { ClusterLayout } from '../../../cluster/layout.ts';
+import { EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+/** Every start of a cluster writes its consent. */
+function startedAtMs(folder: string | undefined): number | undefined {
+  if (!folder) return undefined;
+  return statSync(new ClusterLayout(folder, nodeFileSystem).consentPath, { throwIfNoEntry: false })?.mtimeMs;
+}
+
+/** The folder of that cluster; undefined outside of `ottla exec`, and after the script has started the default cluster itself. */
+export function execFolder({ env }: ToolIo): string | undefined {
+  const execMs = startedAtMs(env[EXEC_FOLDER_VARIABLE]);
+  if (execMs === undefined || (startedAtMs(defaultFolder('cluster', env)) ?? 0) > execMs) return undefined;
+  return env[EXEC_FOLDER_VARIABLE];
+}
+
+/** Lets `ottla exec` start the node, so that the node ends with it. Throws ToolExit. */
+export async function restartByExec(io: ToolIo, node: number): Promise<void> {
+  const { sendCall } = await import('../../shared/control/send-call.ts');
+  await sendCall('ottla cluster', 'restart', { node }, {}, io);
+}
