@@ -139,6 +139,12 @@ export class Cluster {
     return this.nodes.flatMap(({ id }) => this.process(id).startWarnings(SLOWER_TEXT))[0];
   }
 
+  /** The warnings of the nodes' start about unknown properties and native packages, each once. */
+  startWarnings(): string[] {
+    const unknown = new Set(this.nodes.flatMap(({ id }) => this.process(id).startWarnings()));
+    return [...unknown, this.slowerWarning() ?? []].flat();
+  }
+
   /** The ids of the nodes whose processes run. */
   runningIds(): number[] {
     return this.nodes.filter((node) => this.process(node.id).state() !== 'stopped').map((node) => node.id);

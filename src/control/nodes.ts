@@ -34,7 +34,10 @@ async function changing(
     // With OTTLA_USE this throws the better error.
     target.brokers();
     const launchers = 'startCluster, ottla exec, ottla cluster start or ottla compose up';
-    throw new KafkaError('UNSUPPORTED_VERSION', `only the nodes of ${launchers} can be listed, stopped and started`);
+    throw new KafkaError(
+      'UNSUPPORTED_VERSION',
+      `only the nodes of ${launchers} can be listed, stopped and started; this is a broker on its own, so ask for several`,
+    );
   }
   await change(target.nodes);
   return { nodes: target.nodes.nodes.map((node) => ({ ...node, roles: [...node.roles] })) };

@@ -10,6 +10,7 @@ const REQUEST_TIMEOUT_MS = 2500;
 /** A real Kafka may be far away or busy, so it gets Kafka's usual time. */
 const REAL_KAFKA_TIMEOUT_MS = 30_000;
 
+const FAILOVER = 'Their partitions and groups move after some seconds, if a majority of the controllers runs.';
 /** The errors that name the absent nodes already. */
 const explained = new WeakSet<KafkaError>();
 
@@ -23,9 +24,13 @@ function withAbsentNodes(error: unknown, { nodes }: Target): unknown {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || explained.has(error)) return error;
   const absent = (nodes?.nodes ?? []).flatMap(({ id, state }) => (state === 'running' ? [] : `${id} (${state})`));
   if (absent.length === 0) return error;
-  const named = new KafkaError(error.errorName, `${error.message}\nThese nodes do not run: ${absent.join(', ')}`, {
-    cause: error,
-  });
+  const named = new KafkaError(
+    error.errorName,
+    `${error.message}\nThese nodes do not run: ${absent.join(', ')}. ${FAILOVER}`,
+    {
+      cause: error,
+    },
+  );
   explained.add(named);
   return named;
 }

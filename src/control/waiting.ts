@@ -1,6 +1,8 @@
 /** Waits with a time limit. A wait that fails says what was missing, which clients were refused, and what the doctor finds. */
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { similarName } from '../base/text/closest.ts';
+import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
 import { findings, isRefusal, refusalsAmong } from './findings.ts';
 import type { Closable, Session } from './session.ts';
@@ -85,4 +87,16 @@ async function explanation(session: Session, { timeoutMs, about }: Wait<unknown>
 
 function listed(heading: string, sentences: readonly string[]): string {
   return sentences.length === 0 ? '' : [heading, ...sentences].join('\n  ');
+}
+
+/** Throws the error of a wait that has seen nothing in a topic, with the name that the test or its application may have misspelled. */
+export async function withSimilarTopic(session: Session, topic: string, error: unknown): Promise<never> {
+  if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
+  const topics = await session.withClient((client) => listTopics(client, { timeoutMs: MIN_DOCTOR_MS })).catch(() => []);
+  const similar = similarName(
+    topic,
+    topics.map(({ name }) => name),
+  );
+  if (similar === undefined) throw error;
+  throw new KafkaError(error.errorName, `${error.message}\nThere is a topic with a similar name: ${similar}`);
 }

@@ -284,12 +284,15 @@ describe('commands', () => {
     });
   });
 
-  test('a wait for a fault with a misspelled topic names the right one', async () => {
+  test('a wait for a fault or for records names a topic with a similar name', async () => {
     const own = await ownBroker({ topics: ['orders'] });
     const { id } = await own.fault({ topic: 'ordres', delayMs: 1 });
     await expect
+      .poll(async () => (await call(own.url, 'GET /topics/ordres/records?count=1&timeoutMs=100')).json.message)
+      .toContain('a similar name: orders');
+    await expect
       .poll(async () => (await call(own.url, `GET /faults/${id}?hits=1&timeoutMs=1`)).json.message)
-      .toContain('There is no topic ordres; did you mean orders?');
+      .toContain('a similar name: orders');
   });
 
   test('a wrong OTTLA_URL, and a broker without HTTP, are named', async () => {

@@ -50,8 +50,9 @@ test('OTTLA_URL has the logins and the TLS of its cluster, and outlives all node
 });
 
 test('inside ottla exec, ottla cluster breaks its nodes, and a wait outlasts the outage', async () => {
-  const owned = await startOwned('--topic', 'orders');
+  const owned = await startOwned('--topic', 'orders', '--override', 'num.partition=3');
   onTestFinished(owned.close);
+  await until('the unknown property is named', () => owned.process.stderr.includes('num.partition'));
   const home = temporaryFolder();
   onTestFinished(() => removeFolder(home));
   const env = { ...owned.variables, XDG_DATA_HOME: home };

@@ -1,12 +1,10 @@
 /** Adds, lists and removes the rules of a broker or a cluster. Any broker of a local cluster knows them all. */
 import { KafkaError } from '../../base/kafka-error.ts';
-import { similarName } from '../../base/text/closest.ts';
 import { counted } from '../../base/text/counts.ts';
 import type { FaultRule, FaultState } from '../../broker/faults/types.ts';
-import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { Session } from '../session.ts';
 import type { SteeredBroker, Steering } from '../target.ts';
-import { waitUntil } from '../waiting.ts';
+import { waitUntil, withSimilarTopic } from '../waiting.ts';
 
 /** A broker answers a wait after this time at the latest, so that another one takes over soon when it dies. */
 const MAX_ORDER_MS = 250;
@@ -82,19 +80,6 @@ export async function waitForHits(session: Session, id: number, hits: number, ti
   const missing = (): string =>
     `fault ${id} has ${counted(state.hits, 'hit')} after ${timeoutMs} ms, expected ${hits}; it ${state.description}`;
   const about = { ...(topic !== undefined && { topic }), ...(group !== undefined && { group }) };
-  try {
-    return await session.using(client, () => waitUntil(session, { client, timeoutMs, about, attempt, missing }));
-  } catch (error) {
-    if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || topic === undefined) throw error;
-    throw new KafkaError(error.errorName, error.message + (await missingTopicText(session, topic)));
-  }
-}
-
-/** A rule for a misspelled topic never hits. */
-async function missingTopicText(session: Session, topic: string): Promise<string> {
-  const listed = session.withClient((client) => listTopics(client, { listInternal: true, timeoutMs: CONFIRM_MS }));
-  const names = (await listed.catch(() => undefined))?.map(({ name }) => name);
-  if (names === undefined || names.includes(topic)) return '';
-  const similar = similarName(topic, names);
-  return `\nThere is no topic ${topic}${similar === undefined ? '.' : `; did you mean ${similar}?`}`;
+  const waiting = session.using(client, () => waitUntil(session, { client, timeoutMs, about, attempt, missing }));
+  return topic === undefined ? waiting : waiting.catch((error) => withSimilarTopic(session, topic, error));
 }

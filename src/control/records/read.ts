@@ -1,6 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Session } from '../session.ts';
-import { waitUntil } from '../waiting.ts';
+import { waitUntil, withSimilarTopic } from '../waiting.ts';
 import type { ReadRecord } from './records.ts';
 import { TopicReader } from './topic-reader.ts';
 
@@ -20,7 +20,8 @@ export function waitForRecords(
 ): Promise<ReadRecord[]> {
   let found = `no broker answered about ${topic}`;
   let hint = '';
-  return TopicReader.using(session, topic, (reader) =>
+  let isEmpty = false;
+  const waiting = TopicReader.using(session, topic, (reader) =>
     waitUntil(session, {
       client: reader,
       timeoutMs,
@@ -30,12 +31,14 @@ export function waitForRecords(
         const records = await reader.readAll().catch(noneWithoutTopic);
         if (records !== undefined && records.length >= count) return records;
         found = describe(topic, records);
+        isEmpty = !records?.length;
         hint = reader.isHeldBack ? '; an open transaction holds back further records' : '';
         await reader.waitForMore();
         return undefined;
       },
     }),
   );
+  return waiting.catch((error) => (isEmpty ? withSimilarTopic(session, topic, error) : Promise.reject(error)));
 }
 
 export function noneWithoutTopic(error: unknown): undefined {

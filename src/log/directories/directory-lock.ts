@@ -11,7 +11,9 @@ export function lockDirectory(fileSystem: FileSystem, directory: string, logger:
   const path = `${directory}/${LOCK_FILE}`;
   const lock = acquireLock(directory, () => fileSystem.lock(path));
   if (lock.weakness !== undefined) {
-    logger.warn(`${path} only keeps other ottlas out, not Apache Kafka: file locks do not work (${lock.weakness})`);
+    // Node follows a missing module with the list of its importers.
+    const [cause] = lock.weakness.split('\n');
+    logger.warn(`${path} only keeps other ottlas out, not Apache Kafka: file locks do not work (${cause})`);
   }
   try {
     const second = lockIdentity(fileSystem, directory);

@@ -94,7 +94,8 @@ async function findOrCreate(
   } finally {
     endSeeding?.();
   }
-  if (runningBefore < cluster.nodes.length) printWarnings(cluster, io);
+  const warnings = runningBefore < cluster.nodes.length ? cluster.startWarnings() : [];
+  for (const warning of warnings) io.stderr.write(`ottla cluster: ${warning}\n`);
   const hint = recoveryAdvice(cluster);
   if (hint !== undefined) io.stderr.write(`ottla cluster: ${hint}\n`);
   // These lines go out first. Otherwise they would take later lines of stderr along, before the ready line.
@@ -122,14 +123,6 @@ async function seedCluster(cluster: Cluster, seed: SeedSource, wasRunning: boole
     if (!wasRunning) await cluster.stop();
     asClusterError(error);
   }
-}
-
-/** Prints warnings about unknown broker properties. Each node reports the same warnings, so duplicates are removed. */
-function printWarnings(cluster: Cluster, io: ToolIo): void {
-  const warnings = new Set(cluster.nodes.flatMap(({ id }) => cluster.process(id).startWarnings()));
-  const slower = cluster.slowerWarning();
-  if (slower !== undefined) warnings.add(slower);
-  for (const warning of warnings) io.stderr.write(`ottla cluster: ${warning}\n`);
 }
 
 /** The parts of the protection that the user has named. */

@@ -96,8 +96,7 @@ export async function startPrivateCluster(
       await cluster.purge();
       throw error;
     }
-    const slower = cluster.slowerWarning();
-    if (slower !== undefined) stderr.write(`ottla exec: ${slower}\n`);
+    for (const warning of cluster.startWarnings()) stderr.write(`ottla exec: ${warning}\n`);
     const access = userAccess(cluster);
     const containers = containerAddressesOf(cluster.spec);
     const missingBridge = containers && missingBridgeText(containers);

@@ -64,7 +64,7 @@ final class Child {
             for (String line; (line = lines.readLine()) != null; ) {
                 if (line.startsWith("{\"event\":\"ready\"")) ready.complete(line);
                 // The jar never has the native packages, so their absence explains no failure.
-                else if (!line.contains("native package")) output.append(line).append('\n');
+                else if (!line.contains("native package") && !line.contains("file locks do not work")) output.append(line).append('\n');
                 output.delete(0, Math.max(0, output.length() - MAX_OUTPUT));
             }
         } catch (IOException e) {

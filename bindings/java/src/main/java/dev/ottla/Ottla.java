@@ -44,7 +44,7 @@ public final class Ottla {
         /** A broker property by Kafka's name. */
         public Builder config(String name, Object value) { return arguments("--override=" + name + "=" + value.toString()); }
         /** A YAML or JSON file with topics, schemas, records and group offsets. */
-        public Builder seed(Path file) { return arguments("--seed=" + file); }
+        public Builder seed(Path file) { return arguments("--seed=" + file.toAbsolutePath()); }
         /** Encrypts all traffic. */
         public Builder tls() { return arguments("--tls"); }
         /** Checks ACLs; the first user may do everything. */
@@ -67,6 +67,8 @@ public final class Ottla {
             Child child = new Child(command, Map.of());
             String ready = child.await();
             if (ready == null) throw OttlaException.unavailable("ottla has ended before it was ready\n" + child.output(), null);
+            // Warnings, such as that of a misspelled property.
+            child.output().lines().forEach(System.err::println);
             return new OttlaBroker(child, Json.parse(ready), firstLogin);
         }
     }

@@ -47,8 +47,7 @@ final class OttlaExtension implements BeforeAllCallback, TestInstancePostProcess
         List<String> lines = new ArrayList<>();
         try {
             OttlaBroker broker = sharedBroker(context).broker();
-            for (Finding finding : broker.doctor())
-                lines.add(finding.sentence() + (finding.command() == null ? "" : " Try: " + finding.command()));
+            for (Finding finding : broker.doctor()) lines.add(finding.sentence());
             lines.addAll(broker.refusals());
         } catch (OttlaException e) {
             lines.add(e.getMessage());
