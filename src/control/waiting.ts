@@ -2,6 +2,7 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { similarName } from '../base/text/closest.ts';
+import { safeLine } from '../base/text/escape.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
 import { findings, isRefusal, refusalsAmong } from './findings.ts';
@@ -66,7 +67,7 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
   } finally {
     timer.cancel();
   }
-  throw new KafkaError('REQUEST_TIMED_OUT', wait.missing() + (await explanation(session, wait)));
+  throw new KafkaError('REQUEST_TIMED_OUT', safeLine(wait.missing()) + (await explanation(session, wait)));
 }
 
 async function explanation(session: Session, { timeoutMs, about }: Wait<unknown>): Promise<string> {

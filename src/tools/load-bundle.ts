@@ -25,8 +25,10 @@ import { beforeFlagsChange } from './flags-change.ts';
  * does not notice that the code belongs to another source. Therefore the name of a cache file contains the digest of all bundles.
  */
 
-/** The size of the first line of the bundles' file: `// DIGEST INDEX`. */
+/** The size of the first line of the bundles' file: `// DIGEST INDEX BLOCK-SIZES`. */
 const HEAD_BYTES = 4096;
+/** The size of a block of its text, before the compression. */
+const BLOCK_BYTES = 64 * 1024;
 const CACHE_FILE = /-[0-9a-f]{16}-v\d.*\.cache(?:\.\d+)?$/;
 /** A cache file starts with the size of the source. */
 const SOURCE_AT = 4;
@@ -46,12 +48,13 @@ export function loadBundleFrom(
 ): unknown {
   const folder = dirname(file);
   const filename = join(folder, `${name}.cjs`);
-  const [, digest = '', index = ''] = readRanges(file, [0, HEAD_BYTES]).split(' ', 3);
+  const [, digest = '', index = '', blockSizes = ''] = readBytes(file, 0, HEAD_BYTES).toString('latin1').split(' ', 4);
   const cacheFile = cacheFileOf(name, digest);
   let script = cacheFile === undefined ? undefined : readCache(cacheFile, filename);
   if (script === undefined) {
-    const ranges: number[] = JSON.parse(readRanges(file, JSON.parse(index)[name]));
-    const source = `(function (exports, require, module, __filename, __dirname) {${readRanges(file, ranges)}\n})`;
+    const readRanges = rangeReader(file, blockSizes.split(',').map(Number), require('node:zlib'));
+    const ranges: number[] = JSON.parse(readRanges(JSON.parse(index)[name]));
+    const source = `(function (exports, require, module, __filename, __dirname) {${readRanges(ranges)}\n})`;
     const compiled = new Script(source, { filename });
     if (cacheFile !== undefined) keepLater(cacheFile, source, compiled, clock);
     script = compiled;
@@ -63,15 +66,45 @@ export function loadBundleFrom(
   return module.exports;
 }
 
-/** Reads ASCII text from ranges of a file: start, length, start, length. That is faster than reading all of the file. */
-function readRanges(file: string, ranges: readonly number[]): string {
-  const text = Buffer.allocUnsafe(ranges.reduce((sum, value, i) => sum + value * (i % 2), 0));
+function readBytes(file: string, position: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(length);
   const descriptor = openSync(file, 'r');
-  let at = 0;
-  for (let i = 0; i < ranges.length; i += 2) at += readSync(descriptor, text, at, ranges[i + 1] ?? 0, ranges[i] ?? 0);
+  const count = readSync(descriptor, bytes, 0, length, position);
   closeSync(descriptor);
-  if (at < text.length) throw new Error(`${file} is damaged; install ottla again`);
-  return text.toString('latin1');
+  if (count < length) throw new Error(`${file} is damaged; install ottla again`);
+  return bytes;
+}
+
+/** Returns a function that reads ASCII text from ranges: start, length, start, length. It unpacks only the blocks that they touch. */
+function rangeReader(
+  file: string,
+  blockSizes: readonly number[],
+  { inflateSync }: typeof import('node:zlib'),
+): (ranges: readonly number[]) => string {
+  const blocks: Buffer[] = [];
+  const unpack = (index: number): Buffer => {
+    const position = blockSizes.slice(0, index).reduce((sum, size) => sum + size, HEAD_BYTES);
+    try {
+      return inflateSync(readBytes(file, position, blockSizes[index] ?? 0), { chunkSize: BLOCK_BYTES + 1 });
+    } catch (cause) {
+      throw new Error(`${file} is damaged; install ottla again`, { cause });
+    }
+  };
+  return (ranges) => {
+    const text = Buffer.allocUnsafe(ranges.reduce((sum, value, i) => sum + value * (i % 2), 0));
+    let at = 0;
+    for (let i = 0; i < ranges.length; i += 2) {
+      const end = (ranges[i] ?? 0) + (ranges[i + 1] ?? 0);
+      for (let start = ranges[i] ?? 0; start < end; ) {
+        const index = Math.floor(start / BLOCK_BYTES);
+        const length = Math.min(end, (index + 1) * BLOCK_BYTES) - start;
+        blocks[index] ??= unpack(index);
+        at += blocks[index].copy(text, at, start % BLOCK_BYTES, (start % BLOCK_BYTES) + length);
+        start += length;
+      }
+    }
+    return text.toString('latin1');
+  };
 }
 
 function cacheFileOf(name: string, digest: string): string | undefined {

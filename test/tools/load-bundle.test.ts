@@ -26,7 +26,7 @@ import {
 } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 
-let shareLines: (bundles: Map<string, string>) => string;
+let shareLines: (bundles: Map<string, string>) => Buffer;
 let loaderText: string;
 beforeAll(async () => {
   ({ shareLines } = await import(pathToFileURL(join(repository, 'scripts/build/shared-lines.mjs')).href));
@@ -43,7 +43,7 @@ beforeEach(() => {
 });
 afterEach(() => removeFolder(folder));
 
-const bundles = () => join(folder, 'bundles.txt');
+const bundles = () => join(folder, 'bundles.bin');
 
 /** Writes a bundle that exports the given JavaScript expression, beside a longer one with which it shares lines. */
 function writeBundle(exported: string): void {
@@ -77,6 +77,18 @@ function onlyCache(): string {
   if (name === undefined || others.length > 0) throw new Error(`expected one file of compiled code: ${caches()}`);
   return join(cacheFolder(env), name);
 }
+
+test('a bundle is put together from many blocks, and a damaged block is named', async () => {
+  const lines = Array.from({ length: 40_000 }, (_, i) => `sum += ${i};\n`);
+  const sumOf = (parts: string[]) => `let sum = 0;\n${parts.join('')}module.exports = async () => sum;`;
+  const small = sumOf([...lines.slice(20_000), ...lines.slice(0, 20_000).filter((_, i) => i % 2 === 0)]);
+  const file = shareLines(new Map(Object.entries({ small, large: sumOf(lines) })));
+  env['NODE_DISABLE_COMPILE_CACHE'] = '1';
+  writeFileSync(bundles(), file);
+  expect((await runBundle()).stdout).toBe('699980000\n');
+  writeFileSync(bundles(), file.fill(0, 5000, 5100));
+  expect((await runBundle()).stderr).toContain('is damaged; install ottla again');
+});
 
 describe('cached compiled code', () => {
   test('is written by the first run and used by the next', async () => {
