@@ -7,6 +7,7 @@
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { seedFile } from '../control/seeds/harness.ts';
 import type { FolderState, WrittenState } from '../support/folder-state.ts';
 import {
   apacheKafka,
@@ -70,11 +71,11 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
   }
 
   async function startOttla(dataDir: string): Promise<ServedBroker> {
-    const broker = await serve(
-      CONFIG.flatMap((line) => ['--override', line]),
-      { dataDir },
-    );
+    // A seed leaves a file of ottla's own in the folder.
+    const seed = ['--seed', seedFile('topics: [seeded]')];
+    const broker = await serve([...seed, ...CONFIG.flatMap((line) => ['--override', line])], { dataDir });
     processes.push(broker.process);
+    expect(existsSync(join(dataDir, 'ottla-seeds.json'))).toBe(true);
     return broker;
   }
 
