@@ -1,5 +1,5 @@
 // Builds dist/ and the tools' launchers in bin/. Each command becomes one bundle with everything that it needs. That starts faster
-// than thirty shared chunks (measured), and a fast start is a feature; dist/bundles.bin stores them without their repetitions. All
+// than thirty shared chunks (measured), and a fast start is a feature; dist/bundles.dat stores them without their repetitions. All
 // bundles are CommonJS: their compiled code can then be kept (src/tools/load-bundle.ts), and every test runner can load the API.
 // --types also writes the type declarations of the API.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -89,7 +89,8 @@ function writePrograms(outputFiles) {
     bundles.set(name, content);
     if (PARTS_WITH_FILES.includes(name)) writeFileSync(path, content);
   }
-  writeFileSync(join(root, 'dist/bundles.bin'), shareLines(bundles));
+  // Yarn would unpack a package that has a file named *.bin.
+  writeFileSync(join(root, 'dist/bundles.dat'), shareLines(bundles));
 }
 
 rmSync(join(root, 'dist'), { recursive: true, force: true });

@@ -4,7 +4,7 @@ import type { ToolModule } from './shared/tool.ts';
 export interface ToolEntry {
   /** The folder of its command.ts, from src/tools. */
   readonly folder: string;
-  /** The name of its bundle in dist/bundles.bin. */
+  /** The name of its bundle in dist/bundles.dat. */
   readonly bundle: string;
   /** A second name, for a common typing mistake. */
   readonly alias?: string;

@@ -13,7 +13,7 @@ interface Command {
 
 /** Returns the exports of one of the package's bundles. The bundles load one another with this. */
 export function loadBundle(name: string): unknown {
-  return loadBundleFrom(`${__dirname}/bundles.bin`, name, require);
+  return loadBundleFrom(`${__dirname}/bundles.dat`, name, require);
 }
 
 /** Runs `ottla`, or the tool of a bundle, with the arguments of this process. */

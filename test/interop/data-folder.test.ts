@@ -70,12 +70,9 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     return { bootstrap, process };
   }
 
-  async function startOttla(dataDir: string): Promise<ServedBroker> {
-    // A seed leaves a file of ottla's own in the folder.
-    const seed = ['--seed', seedFile('topics: [seeded]')];
-    const broker = await serve([...seed, ...CONFIG.flatMap((line) => ['--override', line])], { dataDir });
+  async function startOttla(dataDir: string, ...options: string[]): Promise<ServedBroker> {
+    const broker = await serve([...options, ...CONFIG.flatMap((line) => ['--override', line])], { dataDir });
     processes.push(broker.process);
-    expect(existsSync(join(dataDir, 'ottla-seeds.json'))).toBe(true);
     return broker;
   }
 
@@ -189,7 +186,9 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
   test('Apache Kafka serves every record, offset, topic id and config of a folder that ottla wrote', async () => {
     const directory = folder();
     const dataDir = join(directory, 'data');
-    const ours = await startOttla(dataDir);
+    // A seed leaves a file of ottla's own in the folder.
+    const ours = await startOttla(dataDir, '--seed', seedFile('topics: [seeded]'));
+    expect(existsSync(join(dataDir, 'ottla-seeds.json'))).toBe(true);
     const states = await writeStates(ours.bootstrap);
     const { contents, topics } = await fill(ours.bootstrap);
     const offsets = await committed(ours.bootstrap);

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { inflateSync } from 'node:zlib';
 import type TypeScript from '../../node_modules/dts-bundle-generator/node_modules/typescript/lib/typescript.js';
 import { repository, run } from '../support/processes.ts';
 import type { Build } from './builds.ts';
@@ -61,15 +62,28 @@ async function exportedValues(path: string): Promise<string[]> {
   return stdout.trim().split(',');
 }
 
+/** The file of bundles has compressed blocks; its first line ends with their sizes. */
+function codeIn(path: string): string {
+  const bytes = readFileSync(path);
+  if (!path.endsWith('.dat')) return bytes.toString('latin1');
+  let end = bytes.indexOf('\n') + 1;
+  const sizes = bytes.toString('latin1', 0, end).trimEnd().split(' ').at(-1)?.split(',') ?? [];
+  const blocks = sizes.map(Number).map((size) => {
+    end += size;
+    return inflateSync(bytes.subarray(end - size, end));
+  });
+  return Buffer.concat(blocks).toString('latin1');
+}
+
 /** The names of variables that the code mentions. */
 function variablesOf({ root }: Build): string[] {
   const files = readdirSync(join(root, 'dist'), { recursive: true, encoding: 'utf8' });
   const names = files
-    .filter((path) => /\.(?:[cm]?js|txt)$/.test(path) && !path.startsWith('packages'))
+    .filter((path) => /\.(?:[cm]?js|txt|dat)$/.test(path) && !path.startsWith('packages'))
     // The build wraps long lines, also inside a name.
     .flatMap(
       (path) =>
-        readFileSync(join(root, 'dist', path), 'latin1')
+        codeIn(join(root, 'dist', path))
           .replaceAll('\\\n', '')
           .match(VARIABLE) ?? [],
     );

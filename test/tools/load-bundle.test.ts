@@ -43,7 +43,7 @@ beforeEach(() => {
 });
 afterEach(() => removeFolder(folder));
 
-const bundles = () => join(folder, 'bundles.bin');
+const bundles = () => join(folder, 'bundles.dat');
 
 /** Writes a bundle that exports the given JavaScript expression, beside a longer one with which it shares lines. */
 function writeBundle(exported: string): void {
