@@ -1,0 +1,43 @@
+/** Measures what processes use while nobody asks them for anything. Linux only. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** The length of one measurement of idle processes. */
+export const IDLE_MS = 20_000;
+
+export interface IdleCost {
+  readonly cpuSeconds: number;
+  /** The bytes of files that the processes changed. The kernel counts whole pages. */
+  readonly writtenBytes: number;
+}
+
+/** The nanoseconds that each thread of the processes has run. The times in /proc/PID/stat have steps of 10 ms. */
+function threadTimes(pids: readonly number[]): Map<string, number> {
+  const times = new Map<string, number>();
+  for (const pid of pids) {
+    for (const thread of readdirSync(`/proc/${pid}/task`)) {
+      try {
+        times.set(thread, Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10));
+      } catch {
+        // The thread has ended since the folder was listed.
+      }
+    }
+  }
+  return times;
+}
+
+function writtenBytes(pids: readonly number[]): number {
+  const bytesOf = (pid: number): number =>
+    Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1] ?? 0);
+  return pids.reduce((sum, pid) => sum + bytesOf(pid), 0);
+}
+
+/** Waits for `durationMs`, and returns what all threads of the processes have used together meanwhile. */
+export async function idleCost(pids: readonly number[], durationMs = IDLE_MS): Promise<IdleCost> {
+  const bytesBefore = writtenBytes(pids);
+  const before = threadTimes(pids);
+  await sleep(durationMs);
+  let nanoseconds = 0;
+  for (const [thread, time] of threadTimes(pids)) nanoseconds += time - (before.get(thread) ?? 0);
+  return { cpuSeconds: nanoseconds / 1e9, writtenBytes: writtenBytes(pids) - bytesBefore };
+}
