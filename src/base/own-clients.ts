@@ -7,3 +7,6 @@ const OWN_CLIENT_ID = /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-regist
 export function isOwnClientId(clientId: string): boolean {
   return OWN_CLIENT_ID.test(clientId);
 }
+
+/** The client id with which the page reads. */
+export const PAGE_CLIENT_ID = 'ottla-page';

@@ -16,10 +16,12 @@ import type { ClientProblem } from './listeners/client-problems.ts';
 import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.ts';
 import type { RequestObserver } from './listeners/listeners.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
+import type { RecentView } from './recent-view.ts';
 import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';
 import type { SharePartitionView } from './share/partition-view.ts';
 
 export type { ClientProblemKind, Denied } from './listeners/client-problems.ts';
+export type { Changing, RecentLogs, RecentPositions, RecentTopic, Steps } from './recent-view.ts';
 export type { ClientProblem, ListenerInfo, QuorumStatus, Quota, ReportingClient, RequestObserver };
 
 export interface BrokerView {
@@ -53,6 +55,8 @@ export interface BrokerView {
   replicas(): Iterable<ReplicaView>;
   replica(topic: string, partition: number): ReplicaView | undefined;
   readonly traffic: Pick<TopicTraffic, 'topics' | 'total'>;
+  /** The last 15 minutes. */
+  readonly recent: RecentView;
   /** The client that wrote a record through this broker; undefined when it is not remembered. */
   writerOf(topic: string, partition: number, offset: number): Writer | undefined;
   /** The remembered writers of all partitions. A client can appear several times. */

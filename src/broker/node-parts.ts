@@ -161,6 +161,7 @@ function buildFeatures(
   const endOffsets = endOffsetsThrough(brokers.open('share-lag'));
   const groups = new Groups(context, { coordinators, persister, endOffsets });
   const shareDelivery = new ShareDelivery({
+    recent: replicaManager.recent,
     clock,
     logger,
     config,

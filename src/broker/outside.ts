@@ -8,6 +8,7 @@ import type { HttpGateway } from './http-gateway.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
 import type { NodeParts } from './node-parts.ts';
 import { ownConnection } from './peers/broker-channel.ts';
+import { recentView } from './recent-view.ts';
 
 export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
   const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = parts;
@@ -38,6 +39,7 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     replicas: () => replicaManager.partitions(),
     replica: (topic, partition) => replicaManager.get(topic, partition),
     traffic: replicaManager.traffic,
+    recent: recentView(image, parts),
     writerOf(topic, partition, offset) {
       const replica = replicaManager.get(topic, partition);
       return replica && replicaManager.writers.find(replica, offset);

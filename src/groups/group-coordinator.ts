@@ -53,6 +53,7 @@ import {
   resolveTopics,
   withTopicIds,
 } from './offsets/fetch-request.ts';
+import { RecentCommits } from './offsets/recent-commits.ts';
 import { commitInTransaction, type VerifyProducer } from './offsets/transactional-commit.ts';
 import { GroupShard } from './shard.ts';
 import { ShareRequests } from './share/share-requests.ts';
@@ -75,6 +76,7 @@ export class GroupCoordinator {
   readonly runtime: CoordinatorRuntime<GroupShard>;
   /** The newest events of the groups. */
   readonly events: GroupEvents;
+  readonly recentCommits: RecentCommits;
   readonly streams: StreamsRequests;
   readonly share: ShareRequests;
   readonly #options: GroupCoordinatorOptions;
@@ -84,13 +86,16 @@ export class GroupCoordinator {
     const topicHashes = new TopicHashes(metadata);
     this.#options = options;
     this.events = new GroupEvents(options.clock, options.logger);
+    const recentCommits = new RecentCommits(options.clock);
+    this.recentCommits = recentCommits;
     this.runtime = new CoordinatorRuntime({
       ...options,
       topic: OFFSETS_TOPIC,
       commitTimeoutMs: config.offsetsCommitTimeoutMs,
       messageMaxBytes: () => config.messageMaxBytes,
       partitionCount: () => metadata.partitionCount(OFFSETS_TOPIC) || config.offsetsTopicNumPartitions,
-      createState: (services) => new GroupShard(services, { ...options, topicHashes, events: this.events }),
+      createState: (services) =>
+        new GroupShard(services, { ...options, topicHashes, events: this.events, recentCommits }),
     });
     this.streams = new StreamsRequests(this.runtime, config.streamsTasks);
     this.share = new ShareRequests(this.runtime, options);

@@ -9,17 +9,19 @@ import type { Group } from './group.ts';
 import { REPLAYS, replaceGroup } from './group-kinds.ts';
 import { type DecodedRecord, decodeRecord, valueVersion } from './group-records.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
+import type { RecentCommits } from './offsets/recent-commits.ts';
 
 type OffsetRecord = Extract<DecodedRecord, { kind: 'offsetCommit' }>;
 
 /** The groups and offsets of one partition of `__consumer_offsets`. */
 export class GroupState {
   readonly groups = new Map<string, Group>();
-  readonly offsets = new OffsetStore();
+  readonly offsets: OffsetStore;
   readonly #clock: Clock;
   readonly #logger: Logger;
 
-  constructor(clock: Clock, logger: Logger) {
+  constructor(clock: Clock, logger: Logger, recentCommits: RecentCommits) {
+    this.offsets = new OffsetStore(recentCommits);
     this.#clock = clock;
     this.#logger = logger;
   }

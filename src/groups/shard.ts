@@ -12,12 +12,14 @@ import { GroupState } from './group-state.ts';
 import type { TopicHashes } from './modern/metadata-hash.ts';
 import { expiredRecords } from './offsets/expiry.ts';
 import type { OffsetStore } from './offsets/offset-store.ts';
+import type { RecentCommits } from './offsets/recent-commits.ts';
 import type { ShardContext } from './shard-context.ts';
 import type { GroupCoordinatorOptions, GroupMetadataView } from './types.ts';
 
 interface GroupShardOptions extends GroupCoordinatorOptions {
   readonly topicHashes: TopicHashes;
   readonly events: GroupEvents;
+  readonly recentCommits: RecentCommits;
 }
 
 /** The groups and offsets of one partition of `__consumer_offsets`. */
@@ -48,7 +50,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.metadata = options.metadata;
     this.persister = options.persister;
     this.topicHashes = options.topicHashes;
-    this.#state = new GroupState(options.clock, options.logger);
+    this.#state = new GroupState(options.clock, options.logger, options.recentCommits);
   }
 
   get groups(): Map<string, Group> {

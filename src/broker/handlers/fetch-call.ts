@@ -1,9 +1,11 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
+import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
 import type { FetchContext, FetchPartition } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
@@ -360,10 +362,14 @@ export class FetchCall {
 
   #countConsumed(answers: readonly Answer[]): void {
     const { replicaManager } = this.#services;
-    for (const { request, recordsSizeBytes } of answers) {
+    for (const { request, recordsSizeBytes, chunks } of answers) {
       if (recordsSizeBytes === 0) continue;
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
-      if (partition !== undefined) partition.traffic.bytesOut += recordsSizeBytes;
+      if (partition === undefined) continue;
+      partition.traffic.bytesOut += recordsSizeBytes;
+      // The page must not draw its own reads.
+      if (this.#context.clientId !== PAGE_CLIENT_ID)
+        partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
     }
   }
 

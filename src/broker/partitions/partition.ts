@@ -14,6 +14,8 @@ import {
 } from '../../log/partition-log-types.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import { checkCondition } from '../../records/conditional-batch.ts';
+import { isControl } from '../../records/record-batch.ts';
+import type { RecentTraffic, ReplicaEnds } from './recent-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
 import type { ReplicaState } from './replication/replica-state.ts';
@@ -25,6 +27,7 @@ export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';
 
 export interface PartitionEnvironment extends LeadershipEnvironment {
   readonly traffic: TopicTraffic;
+  readonly recent: RecentTraffic;
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
   alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
@@ -54,6 +57,8 @@ export class Partition {
   /** Belongs to {@link WriterHistory}. */
   newestWriter: WriterRun | undefined;
   readonly traffic: Traffic;
+  /** Belongs to {@link RecentTraffic}. */
+  readonly ends: ReplicaEnds;
   readonly #environment: PartitionEnvironment;
   #registration: PartitionRegistration;
   #leadership: Leadership | undefined;
@@ -72,6 +77,7 @@ export class Partition {
     this.partition = partition;
     this.log = log;
     this.traffic = environment.traffic.of(topic);
+    this.ends = environment.recent.replicaAdded(topic, log);
     this.#registration = registration;
   }
 
@@ -143,6 +149,11 @@ export class Partition {
     this.#environment.alterIsr(this, update, done);
   }
 
+  /** Counts records that were sent to a consumer, for the curves. */
+  consumed(recordCount: number, sizeBytes: number): void {
+    this.#environment.recent.consumed(this.ends, recordCount, sizeBytes);
+  }
+
   /** Reports that offsets of the log have changed, so that waiting requests are checked. */
   moved(): void {
     this.#environment.changed(this);
@@ -189,8 +200,11 @@ export class Partition {
         ? this.log.appendBatchesAsLeader(batches, this.leaderEpoch, options)
         : this.log.appendAsLeader(singleBatch, this.leaderEpoch, options);
     if (!result.isDuplicate) {
-      traffic.recordsIn += result.lastOffset - result.baseOffset + 1;
+      const recordCount = result.lastOffset - result.baseOffset + 1;
+      traffic.recordsIn += recordCount;
       traffic.bytesIn += result.sizeBytes;
+      const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
+      this.#environment.recent.produced(this.ends, isMarker ? 0 : recordCount, result.sizeBytes);
     }
     leadership.advanceHighWatermark();
     this.#environment.changed(this);

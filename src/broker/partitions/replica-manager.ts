@@ -13,6 +13,7 @@ import { DiskErrorLog } from './disk-errors.ts';
 import { FullDisk } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
 import { Purgatory } from './purgatory.ts';
+import { RecentTraffic } from './recent-traffic.ts';
 import type { Replication } from './replication/replication.ts';
 import { TopicTraffic } from './topic-traffic.ts';
 import { WriterHistory } from './writer-history.ts';
@@ -54,6 +55,7 @@ export class ReplicaManager {
   readonly diskErrors: DiskErrorLog;
   readonly writers = new WriterHistory();
   readonly traffic = new TopicTraffic();
+  readonly recent: RecentTraffic;
   readonly #fullDisk: FullDisk;
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
   #creationTimer: Timer | undefined;
@@ -62,6 +64,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, logger } = options;
     this.#options = options;
+    this.recent = new RecentTraffic(clock);
     this.#fullDisk = new FullDisk({
       clock,
       logger,
@@ -78,6 +81,7 @@ export class ReplicaManager {
       clock,
       logger,
       traffic: this.traffic,
+      recent: this.recent,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       minInsyncReplicas: options.minInsyncReplicas,
       brokerEpoch: () => options.brokerEpoch(),
@@ -89,6 +93,7 @@ export class ReplicaManager {
   }
 
   #changed(partition: Partition): void {
+    this.recent.logMoved(partition.ends, partition.log);
     this.purgatory.touch(partition);
     const listeners = this.#highWatermarkListeners.get(partition);
     if (listeners !== undefined) for (const listener of [...listeners]) listener(partition);
@@ -161,6 +166,7 @@ export class ReplicaManager {
    * metadata that is current at that time.
    */
   applyChanges(changes: MetadataChanges): void {
+    if (changes.partitions.size > 0) this.recent.metadataChanged(this.#options.image, changes);
     for (const topic of changes.deletedTopics.values()) this.#deleteTopic(topic.name);
     let createdCount = 0;
     for (const [topicId, partitions] of changes.partitions) {
@@ -273,6 +279,7 @@ export class ReplicaManager {
     if (partitions === undefined) return;
     this.#partitions.delete(topic);
     this.traffic.topicDeleted(topic);
+    this.recent.topicDeleted(topic);
     for (const partition of partitions) if (partition !== undefined) this.#stop(partition, true);
   }
 

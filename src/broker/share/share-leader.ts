@@ -10,11 +10,13 @@ import { sizeOf, Window } from '../../share/partition/window.ts';
 import type { Persister, SharePartitionKey, StoredShareState } from '../../share/persister.ts';
 import type { BufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
+import type { RecentTraffic, ShareProgress } from '../partitions/recent-traffic.ts';
 import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.ts';
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
   readonly buffers: BufferPool;
+  readonly recent: RecentTraffic;
 }
 
 /** The group of a share partition. */
@@ -58,6 +60,7 @@ export class ShareLeader {
   readonly #options: ShareLeaderOptions;
   readonly #group: LeaderOwner;
   readonly #key: SharePartitionKey;
+  readonly #progress: ShareProgress;
   #leaderEpoch: number;
   #stateEpoch = 0;
   #share: SharePartition | undefined;
@@ -75,6 +78,7 @@ export class ShareLeader {
     this.#options = options;
     this.#group = group;
     this.#key = { groupId: group.groupId, topicId: partition.topicId, partition: partition.partition };
+    this.#progress = { ...this.#key, notedStep: 0, position: -1 };
     this.#leaderEpoch = partition.leaderEpoch;
     options.persister.read(this.#key, this.#leaderEpoch, (stored) => {
       if (stored instanceof KafkaError) this.close(clientError(stored));
@@ -103,7 +107,7 @@ export class ShareLeader {
       settings: () => this.#group.settings,
       write: (state, done) => this.#write(state, done),
       sendDeadLetters: (records, done) => this.deadLetters.send(records, done),
-      changed: () => this.#group.changed(this),
+      changed: () => this.#changed(),
     };
     try {
       this.#stateEpoch = stateEpoch;
@@ -111,10 +115,16 @@ export class ShareLeader {
         host,
         new Window(startOffset < 0 ? this.#chooseStart() : startOffset, stateBatches),
       );
-      this.#group.changed(this);
+      this.#changed();
     } catch (error) {
       this.close(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));
     }
+  }
+
+  #changed(): void {
+    const window = this.#share?.window;
+    if (window !== undefined) this.#options.recent.shareMoved(this.#progress, window.startOffset + window.doneCount);
+    this.#group.changed(this);
   }
 
   #chooseStart(): number {
@@ -187,6 +197,10 @@ export class ShareLeader {
     }
     const records = batches.slice(first.firstOffset, last.lastOffset);
     traffic.bytesOut += records.length;
+    this.partition.consumed(
+      acquiredRecords.reduce((sum, range) => sum + sizeOf(range), 0),
+      records.length,
+    );
     return { records, acquiredRecords };
   }
 

@@ -1,5 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import type { Noted } from '../../base/recent-values.ts';
 import type { OffsetCommitFields } from '../group-records.ts';
+import type { RecentCommits } from './recent-commits.ts';
 
 /** A committed offset, with the log offset of its record. */
 export interface StoredOffset extends OffsetCommitFields {
@@ -7,7 +9,7 @@ export interface StoredOffset extends OffsetCommitFields {
 }
 
 /** The offset of one group for one partition. */
-export interface OffsetSlot {
+export interface OffsetSlot extends Noted {
   /** The offset in the newest record, replicated or not. Decisions use this value. Null when there is none. */
   latest: StoredOffset | null;
   /** The newest replicated offset, for readers that do not wait for replication. */
@@ -36,6 +38,11 @@ export class OffsetStore {
   readonly #openTransactions = new Map<string, Set<number>>();
   /** The number of offsets in open transactions, by group id. */
   readonly #openCounts = new Map<string, number>();
+  readonly #recent: RecentCommits;
+
+  constructor(recent: RecentCommits) {
+    this.#recent = recent;
+  }
 
   /** All offsets of a group by topic and partition. Every slot contains an offset. */
   ofGroup(groupId: string): OffsetsByTopic | undefined {
@@ -66,6 +73,8 @@ export class OffsetStore {
   commit(groupId: string, topic: string, partition: number, offset: StoredOffset | null): void {
     if (offset === null && this.get(groupId, topic, partition) === undefined) return;
     const slot = this.#slot(groupId, topic, partition);
+    if (offset !== null && offset.offset !== slot.committed?.offset)
+      this.#recent.beforeCommit(slot, offset.commitTimestampMs);
     slot.committed = offset;
     this.#removeIfUnused(groupId, topic, partition, slot);
   }
@@ -119,7 +128,7 @@ export class OffsetStore {
   #slot(groupId: string, topic: string, partition: number): OffsetSlot {
     const topics = getOrInsert(this.#groups, groupId, () => new Map());
     const partitions = getOrInsert(topics, topic, () => new Map());
-    const slot = getOrInsert(partitions, partition, () => ({ latest: null, committed: null }));
+    const slot = getOrInsert(partitions, partition, () => ({ latest: null, committed: null, notedStep: 0 }));
     return slot;
   }
 

@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
+import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { ALL_ALLOWED, allowedTo } from '../../client/refusals/allowed.ts';
@@ -16,7 +17,6 @@ import { MOUNTS } from './mounts.ts';
 import { openRegistry } from './registry.ts';
 import type { HttpServiceOptions } from './service.ts';
 
-const CLIENT_ID = 'ottla-page';
 /** Another Kafka can be gone, and a cluster can be without a controller. A person wants to know it soon. */
 const TIMEOUT_MS = 8000;
 const TIMEOUT_OF_OTHER_KAFKA_MS = 4000;
@@ -48,13 +48,13 @@ export class Site {
   constructor(options: HttpServiceOptions) {
     const { clock, random, logger, broker, terminal } = options;
     const properties = options.clientProperties ?? (broker === undefined ? [] : innerProperties(broker.view));
-    const clientProperties = new Map([['client.id', CLIENT_ID], ...properties]);
+    const clientProperties = new Map([['client.id', PAGE_CLIENT_ID], ...properties]);
     const clientEnvironment = {
       isInBackground: options.isInBackground,
       clock,
       random,
       logger: silentLogger,
-      ...(broker === undefined ? {} : innerEnvironment(broker, CLIENT_ID, clock)),
+      ...(broker === undefined ? {} : innerEnvironment(broker, PAGE_CLIENT_ID, clock)),
     };
     this.#context = {
       clock,
