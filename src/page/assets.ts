@@ -7,9 +7,13 @@ import type { Answer, RequestHead } from '../http/answer.ts';
 import { SECURITY_HEADERS } from '../http/cross-site.ts';
 import { type AccessRule, asksForJson, type Mount } from '../http/mount.ts';
 
+const SCRIPT = 'text/javascript; charset=utf-8';
+
+/** The scripts are those that screens load with `import()`. */
 export const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/index.html': 'text/html; charset=utf-8',
   '/favicon.svg': 'image/svg+xml',
+  '/cluster.js': SCRIPT,
 };
 
 /** The first parts of the addresses that people see. The registry has other ones, such as /schemas. */
@@ -54,13 +58,14 @@ function load(name: string): Asset {
   return asset;
 }
 
-/** The content security policy of the page. It allows the script and the styles inside the file, and no others. */
+/** The content security policy of the page. It allows the script and the styles inside the file, the scripts whose hashes it lists, and no others. */
 function pagePolicy(html: string): string {
   const hashOf = (element: string): string => {
     const content = new RegExp(`<${element}\\b[^>]*>(.*?)</${element}>`, 's').exec(html)?.[1] ?? '';
     return `'sha256-${createHash('sha256').update(content).digest('base64')}'`;
   };
-  const allowed = `script-src ${hashOf('script')}; style-src ${hashOf('style')}; connect-src 'self'; img-src 'self' data:`;
+  const later = /<meta name="later-scripts" content="([^"]*)">/.exec(html)?.[1] ?? '';
+  const allowed = `script-src ${hashOf('script')} ${later}; style-src ${hashOf('style')}; connect-src 'self'; img-src 'self' data:`;
   return `${allowed}; ${SECURITY_HEADERS['Content-Security-Policy']}`;
 }
 

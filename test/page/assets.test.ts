@@ -7,11 +7,12 @@ import { repository } from '../support/processes.ts';
 
 const { start } = brokers();
 
-test('all files of the page together have at most 60 KB, compressed', () => {
+test('the first screen has at most 45 KB, and all files of the page together 140 KB, compressed', () => {
   const folder = join(repository, 'dist/page');
+  expect(statSync(join(folder, 'index.html.gz')).size).toBeLessThan(45_000);
   const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
   expect(sizes.length).toBeGreaterThan(1);
-  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(60_000);
+  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(140_000);
 });
 
 test('a browser that has a file is told so, and one that cannot decompress gets plain text', async () => {

@@ -1,7 +1,7 @@
 import type { ComponentType } from 'preact';
 import type { Hello } from '../api.ts';
+import { later } from './parts/later.tsx';
 import { Clients } from './screens/clients/clients.tsx';
-import { Cluster } from './screens/cluster/cluster.tsx';
 import { Doctor } from './screens/doctor.tsx';
 import { Faults } from './screens/faults.tsx';
 import { Groups } from './screens/groups/groups.tsx';
@@ -18,6 +18,8 @@ export interface Screen {
   readonly component: ComponentType<{ readonly hello: Hello }>;
   readonly isShown: (hello: Hello) => boolean;
 }
+
+const Cluster = later(async () => (await import('./screens/cluster/cluster.tsx')).Cluster);
 
 export const SCREENS: readonly Screen[] = [
   { path: 'records', title: 'Records', key: 'r', component: Records, isShown: () => true },

@@ -113,6 +113,7 @@ function Rows({ list, current, isUsed, empty }: RowsProps): JSX.Element {
       <List
         label="Records, newest first"
         columns="var(--record-columns)"
+        head={list.records.value.length > 0 ? <Head /> : undefined}
         items={list.records.value}
         keyOf={keyOf}
         hrefOf={(record) => to('topics', record.topic, record.partition, record.offset) + searchPart()}
@@ -148,8 +149,21 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
   );
 }
 
+function Head(): JSX.Element {
+  return (
+    <>
+      <span>Time</span>
+      <span>Topic:partition</span>
+      <span class="number">Offset</span>
+      <span class="record-key">Key</span>
+      <span>Value</span>
+      <span class="number record-size">Size</span>
+    </>
+  );
+}
+
 function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew: boolean }): JSX.Element {
-  const { topic, partition, timestampMs, key, value, sizeBytes, transaction } = record;
+  const { topic, partition, offset, timestampMs, key, value, sizeBytes, transaction } = record;
   return (
     <>
       <span class={isNew ? 'faint arrived' : 'faint'}>{time(timestampMs)}</span>
@@ -157,6 +171,7 @@ function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew
         <span>{topic}</span>
         <span class="faint">:{partition}</span>
       </span>
+      <span class="number faint">{count(offset)}</span>
       <span class="record-key">{key}</span>
       <span>
         {transaction?.state === 'open' && <span class="badge transaction open">open transaction</span>}
