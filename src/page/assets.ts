@@ -14,6 +14,8 @@ export const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/index.html': 'text/html; charset=utf-8',
   '/favicon.svg': 'image/svg+xml',
   '/cluster.js': SCRIPT,
+  '/curves.js': SCRIPT,
+  '/log-bars.js': SCRIPT,
 };
 
 /** The first parts of the addresses that people see. The registry has other ones, such as /schemas. */

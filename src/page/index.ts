@@ -5,13 +5,14 @@ import { pageAccess } from './access.ts';
 import { clients } from './clients/clients.ts';
 import { cluster } from './cluster/cluster.ts';
 import type { PageContext, PagePart } from './context.ts';
+import { curves } from './curves/curves.ts';
 import { doctor } from './doctor.ts';
 import { groups } from './groups/groups.ts';
 import { hello } from './hello.ts';
 import { records } from './records/index.ts';
 import { topics } from './topics/topics.ts';
 
-const PARTS: readonly PagePart[] = [clients, cluster, doctor, hello, groups, records, topics];
+const PARTS: readonly PagePart[] = [clients, cluster, curves, doctor, hello, groups, records, topics];
 
 /** The data of the page, below `/_/`. Its files for the browser are in `assets.ts`. */
 export function pageData(context: PageContext): Mount {

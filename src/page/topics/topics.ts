@@ -2,6 +2,7 @@ import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { Answer, Route, RouteRequest } from '../../http/answer.ts';
 import type { PagePart } from '../context.ts';
 import { addPartitions, changeConfigs, createTopic, deleteTopic, emptyTopic } from './changes.ts';
+import { readPositions } from './positions.ts';
 import { TopicReaders } from './readers.ts';
 import { followTopic } from './topic-detail.ts';
 import { TopicFeed } from './topic-feed.ts';
@@ -37,6 +38,15 @@ export const topics: PagePart = (context) => {
       method: 'GET',
       path: '/_/topics/:topic/live',
       handle: (request) => ({ events: (stream) => followTopic(context, readers, nameOf(request), stream) }),
+    },
+    {
+      method: 'GET',
+      path: '/_/topics/:topic/positions',
+      handle: async (request) => {
+        const only = request.query.get('group') ?? '';
+        const groupIds = only === '' ? ((await readers.known()).get(nameOf(request)) ?? []) : [only];
+        return { json: await readPositions(context, nameOf(request), groupIds) };
+      },
     },
     change('POST', '/_/topics', async (client, request) => createTopic(client, await request.json())),
     change('PUT', '/_/topics/:topic/configs', async (client, request) =>

@@ -8,6 +8,7 @@ import { query, setQuery } from '../../route.ts';
 import { useAnswer, useLive } from '../../server.ts';
 import { exactTime, time } from '../../times.ts';
 import { Nodes, OtherPages } from './nodes.tsx';
+import { Replicas } from './replicas.tsx';
 
 const MAX_EVENTS = 500;
 
@@ -41,6 +42,7 @@ export function Cluster({ hello }: { readonly hello: Hello }): JSX.Element {
       </div>
       {events.length > 0 && <Moment events={events} at={at} />}
       {past.problem !== undefined && <p class="problem">{past.problem}</p>}
+      {view !== undefined && <Replicas view={view} />}
       <div class="sides">
         <div>
           {view !== undefined && <Nodes view={view} hello={hello} isPast={at !== null} />}

@@ -16,6 +16,7 @@ import { Ago, Command, Findings, Lost, Missing, OtherPages } from '../../parts/b
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
+import { CurvesPanel, LogBars } from '../../pictures/pictures.ts';
 import { go, to } from '../../route.ts';
 import { request, useAnswer, useLive } from '../../server.ts';
 import { ForceButtons } from './force-buttons.tsx';
@@ -24,6 +25,7 @@ import { SharePartitions } from './share-partitions.tsx';
 import { Timeline } from './timeline.tsx';
 
 const FIRST_PARTITIONS = 50;
+const MAX_DRAWN_TOPICS = 3;
 const MAX_MEMBERS = 100;
 const MAX_EVENTS = 2000;
 const FINDINGS_MS = 3000;
@@ -93,6 +95,10 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
           {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} />}
         </section>
       )}
+      {detail != null && <CurvesPanel path={`/_/curves${to('groups', groupId)}`} />}
+      {detail?.topics.slice(0, MAX_DRAWN_TOPICS).map((topic) => (
+        <LogBars key={topic} topic={topic} groupIds={[groupId]} title={`The log of ${topic}`} />
+      ))}
       {detail != null &&
         detail.partitions.length > 0 &&
         (detail.type === 'Share' ? <SharePartitions group={detail} /> : <Partitions group={detail} />)}

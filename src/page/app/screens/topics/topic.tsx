@@ -6,6 +6,7 @@ import { Links, Lost, Missing } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { ReplicaCells, TablePanel } from '../../parts/table.tsx';
+import { CurvesPanel, LogBars } from '../../pictures/pictures.ts';
 import { go, to } from '../../route.ts';
 import { request, useLatest } from '../../server.ts';
 import { Configs } from './configs.tsx';
@@ -40,6 +41,8 @@ export function Topic({ name, isInside }: { readonly name: string; readonly isIn
       {detail !== undefined && (
         <>
           <Facts topic={detail} />
+          <LogBars topic={name} groupIds={detail.groups} title="The log" />
+          <CurvesPanel path={`/_/curves${to('topics', name)}`} />
           <Partitions partitions={detail.partitions} />
           <Configs topic={detail} />
         </>

@@ -1,0 +1,5 @@
+/** The pictures of topics and groups. They are loaded when a screen first shows them. */
+import { later } from '../parts/later.tsx';
+
+export const LogBars = later(async () => (await import('./log-bars.tsx')).LogBars);
+export const CurvesPanel = later(async () => (await import('./curves.tsx')).CurvesPanel);

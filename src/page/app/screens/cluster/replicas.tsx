@@ -1,0 +1,86 @@
+import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
+import { getOrInsert } from '../../../../base/get-or-insert.ts';
+import { count, counted } from '../../../../base/text/counts.ts';
+import type { ClusterView } from '../../../api.ts';
+import { to } from '../../route.ts';
+import './replicas.css';
+
+type Partition = ClusterView['partitions'][number];
+
+const nameOf = ({ topic, partition }: Partition): string => `${topic} ${partition}`;
+
+/** The partitions whose leader is another one than when the screen first showed them. */
+function useMoved(partitions: readonly Partition[]): ReadonlySet<Partition> {
+  const first = useRef(new Map<string, number>());
+  const hasMoved = (entry: Partition): boolean =>
+    getOrInsert(first.current, nameOf(entry), () => entry.leader) !== entry.leader;
+  return new Set(partitions.filter(hasMoved));
+}
+
+/** The brokers side by side, with their replicas of each topic. */
+export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element {
+  const moved = useMoved(view.partitions);
+  const topics = new Map<string, Partition[]>();
+  for (const entry of view.partitions)
+    if (!entry.topic.startsWith('__')) getOrInsert(topics, entry.topic, () => []).push(entry);
+  const shownCount = [...topics.values()].flat().length;
+  const chip = (entry: Partition, id: number): JSX.Element => {
+    const role = entry.leader === id ? 'leader' : entry.isr.includes(id) ? 'follower' : 'out of sync';
+    const isNew = role === 'leader' && moved.has(entry);
+    return (
+      <span
+        key={`${entry.partition} ${role}`}
+        class={`replica ${role.replaceAll(' ', '-')}${isNew ? ' moved' : ''}`}
+        title={role}
+      >
+        {entry.partition}
+        <span class="unseen"> {isNew ? 'new leader' : role}, </span>
+      </span>
+    );
+  };
+  return (
+    <section class="panel replicas" aria-label="Replicas">
+      <div class="brokers">
+        {view.nodes
+          .filter(({ isBroker }) => isBroker)
+          .map(({ id, state, process, partitionsLed, partitionsFollowed, partitionsOutOfSync }) => {
+            const trouble =
+              process !== null && process.state !== 'running' ? process.state : state === 'fenced' ? state : '';
+            return (
+              <section key={id} class={trouble === '' ? 'broker' : 'broker down'} aria-label={`Broker ${id}`}>
+                <h2>
+                  Broker {id} <span class="problem">{trouble}</span>
+                </h2>
+                <p class="faint">
+                  leads {count(partitionsLed)}, follows {count(partitionsFollowed)}
+                  {partitionsOutOfSync > 0 && `, ${count(partitionsOutOfSync)} behind`}
+                </p>
+                {[...topics.keys()].sort().map((topic) => {
+                  const own = (topics.get(topic) ?? [])
+                    .filter(({ replicas }) => replicas.includes(id))
+                    .sort((a, b) => a.partition - b.partition);
+                  return (
+                    own.length > 0 && (
+                      <p key={topic} class="chips">
+                        <a href={to('topics', topic)}>{topic}</a>
+                        {own.map((entry) => chip(entry, id))}
+                      </p>
+                    )
+                  );
+                })}
+              </section>
+            );
+          })}
+      </div>
+      <p class="chips faint">
+        <span class="replica leader">leader</span>
+        <span class="replica leader moved">new leader</span>
+        <span class="replica follower">follower</span>
+        <span class="replica out-of-sync">out of sync</span>
+        {shownCount < view.partitionCount &&
+          `The counts include ${counted(view.partitionCount - shownCount, 'more partition')}.`}
+      </p>
+    </section>
+  );
+}

@@ -1,0 +1,168 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { STEP_COUNT, STEP_MS, stepOf } from '../../base/recent-values.ts';
+import { counted } from '../../base/text/counts.ts';
+import type { BrokerView, Changing, Steps } from '../../broker/broker-view.ts';
+import { HttpError } from '../../http/answer.ts';
+import type { PageContext, PagePart } from '../context.ts';
+import { readGroups } from '../groups/group-summary.ts';
+import { TopicReaders } from '../topics/readers.ts';
+import type { Curves, Mark } from './api.ts';
+import { allParts, ownPart, type Part, type Question } from './parts.ts';
+
+/** The limit of topics and of groups in one question. */
+const MAX_NAMES = 100;
+
+const nothing = (note: string): Curves => ({ timesMs: [], values: {}, marks: [], notes: [note] });
+const valueAt = ({ past, present }: Changing, index: number): number => past[index] ?? present;
+const OUTSIDE = nothing(
+  'Only the page of an ottla broker has curves: another Kafka does not tell its last 15 minutes.',
+);
+
+/** The curves of the last 15 minutes, for a topic and for a group. */
+export const curves: PagePart = (context) => {
+  const { broker } = context;
+  const readers = new TopicReaders(context);
+  return [
+    {
+      method: 'GET',
+      path: '/_/curves/topics/:topic',
+      handle: async ({ params: { topic = '' } }) => ({
+        json: broker ? await topicCurves(context, broker, topic, (await readers.known()).get(topic) ?? []) : OUTSIDE,
+      }),
+    },
+    {
+      method: 'GET',
+      path: '/_/curves/groups/:group',
+      handle: async ({ params: { group = '' } }) => ({
+        json: broker ? await lagCurve(context, broker, group) : OUTSIDE,
+      }),
+    },
+    {
+      method: 'POST',
+      path: '/_/curves/part',
+      handle: async (request) => {
+        if (broker === undefined) throw new HttpError(404, 'only a broker of ottla knows its last 15 minutes');
+        return { json: ownPart(broker, parseQuestion(await request.json())) };
+      },
+    },
+  ];
+};
+
+function parseQuestion({ steps, topics, groupIds, isForLag }: Readonly<Record<string, unknown>>): Question {
+  const areNames = (list: unknown): list is string[] =>
+    Array.isArray(list) && list.length <= MAX_NAMES && list.every((name) => typeof name === 'string');
+  const first: unknown = Array.isArray(steps) ? steps[0] : undefined;
+  if (typeof first !== 'number' || !Number.isSafeInteger(first) || !areNames(topics) || !areNames(groupIds))
+    throw new HttpError(400, `a question needs steps, and at most ${MAX_NAMES} topics and groupIds`);
+  return { steps: [first, first + STEP_COUNT], topics, groupIds, isForLag: isForLag === true };
+}
+
+function presentSteps({ clock }: PageContext): Steps {
+  const last = stepOf(clock.nowMs());
+  return [last - STEP_COUNT, last];
+}
+
+function marksOf(broker: BrokerView, parts: readonly Part[], { steps, topics }: Question): Mark[] {
+  const name = (id: number): string => (id < 0 ? 'nobody' : `broker ${id}`);
+  const failovers = topics.flatMap((topic) =>
+    broker.recent.leaderChanges(topic).map(({ timeMs, from, to, count }): Mark => {
+      const text = `${name(to)} leads ${counted(count, 'partition')} of ${topic} (before: ${name(from)})`;
+      return { timeMs, kind: 'failover', text };
+    }),
+  );
+  return [...failovers, ...parts.flatMap(({ rebalances }) => rebalances)]
+    .filter(({ timeMs }) => timeMs >= steps[0] * STEP_MS)
+    .sort((a, b) => a.timeMs - b.timeMs);
+}
+
+/** True when a broker has led a partition of the topic during a step. */
+function hasLed(broker: BrokerView, topic: string, id: number): (step: number) => boolean {
+  const changes = broker.recent.leaderChanges(topic).filter(({ from, to }) => from === id || to === id);
+  const present = broker.metadata.topic(topic)?.partitions.filter(({ leader }) => leader === id).length ?? 0;
+  return (step) => {
+    const since = changes.filter(({ timeMs }) => stepOf(timeMs) >= step);
+    const before = since.reduce((sum, { from, count }) => sum + (from === id ? count : -count), present);
+    return before > 0 || since.some(({ timeMs }) => stepOf(timeMs) === step);
+  };
+}
+
+async function topicCurves(
+  context: PageContext,
+  broker: BrokerView,
+  topic: string,
+  groupIds: readonly string[],
+): Promise<Curves> {
+  const steps = presentSteps(context);
+  const question = { steps, topics: [topic], groupIds: groupIds.slice(0, MAX_NAMES), isForLag: false };
+  const parts = await allParts(context, broker, question);
+  const leaders = [...broker.metadata.brokers.keys()].map((id) => ({ id, ledIn: hasLed(broker, topic, id) }));
+  const missing = new Set<number>();
+  const rows = Array.from({ length: STEP_COUNT }, (_, index): number[] | undefined => {
+    const step = steps[0] + index;
+    const known = parts.filter(({ sums }) => sums !== null && sums.firstKnownStep <= step);
+    if (known.length === 0) return undefined;
+    const lost = leaders.filter(({ id, ledIn }) => !known.some(({ nodeId }) => nodeId === id) && ledIn(step));
+    for (const { id } of lost) missing.add(id);
+    if (lost.length > 0) return undefined;
+    const growth = (sum: Changing | undefined): number => (sum ? valueAt(sum, index + 1) - valueAt(sum, index) : 0);
+    return [0, 1, 2, 3].map(
+      (column) => (known.reduce((total, { sums }) => total + growth(sums?.sums[column]), 0) * 1000) / STEP_MS,
+    );
+  });
+  const column = (at: number): (number | null)[] => rows.map((row) => row?.[at] ?? null);
+  return {
+    timesMs: rows.map((_, index) => (steps[0] + index + 1) * STEP_MS),
+    values: { recordsIn: column(0), bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
+    marks: marksOf(broker, parts, question),
+    notes: [...missing].map(
+      (id) =>
+        `The curves have a gap where the counts of broker ${id} are missing: it does not answer, or has started later.`,
+    ),
+  };
+}
+
+async function lagCurve(context: PageContext, broker: BrokerView, groupId: string): Promise<Curves> {
+  const [group] = await readGroups(await context.admin(), groupId);
+  const read = group?.partitions.filter(({ committed }) => committed !== null) ?? [];
+  if (group === undefined || read.length === 0) return nothing('The lag has a curve after the first commit.');
+  const topics = [...new Set(read.map(({ topic }) => topic))];
+  if (topics.length > MAX_NAMES) return nothing(`A group that reads more than ${MAX_NAMES} topics has no curve.`);
+  const steps = presentSteps(context);
+  const question = { steps, topics, groupIds: [groupId], isForLag: true };
+  const parts = await allParts(context, broker, question);
+  const replicas = new Map<string, { firstKnownStep: number; start: Changing; end: Changing }[]>();
+  const pasts = new Map<string, (readonly number[])[]>();
+  for (const { logs, positions } of parts) {
+    logs.forEach(({ firstKnownStep, replicas: own }, at) => {
+      for (const replica of own)
+        getOrInsert(replicas, `${topics[at]} ${replica.partition}`, () => []).push({ ...replica, firstKnownStep });
+    });
+    for (const { topic, partition, past } of positions.flatMap(({ changes }) => changes))
+      getOrInsert(pasts, `${topic} ${partition}`, () => []).push(past);
+  }
+  const coordinator = parts.find(({ nodeId }) => nodeId === group.coordinator?.id);
+  const firstKnownStep = coordinator?.positions[0]?.firstKnownStep ?? Number.POSITIVE_INFINITY;
+  const sources = read.map(({ topic, partition, committed, unfinishedCount }) => {
+    const logs = replicas.get(`${topic} ${partition}`) ?? [];
+    const finished =
+      unfinishedCount === undefined ? 0 : Math.max(...logs.map(({ end }) => end.present)) - unfinishedCount;
+    return { logs, pasts: pasts.get(`${topic} ${partition}`) ?? [], present: Math.max(committed ?? 0, finished) };
+  });
+  // The last point is the present.
+  const lag = Array.from({ length: STEP_COUNT + 2 }, (_, index): number | null => {
+    const step = steps[0] + index;
+    let sum: number | null = null;
+    for (const source of step < firstKnownStep ? [] : sources) {
+      const logs = source.logs.filter((log) => log.firstKnownStep < step);
+      if (logs.length === 0) return null;
+      const earlier = source.pasts.flatMap((past) => past[index] ?? []);
+      const position = earlier.length === 0 ? source.present : Math.min(...earlier);
+      if (position < 0) continue;
+      const from = Math.max(position, ...logs.map(({ start }) => valueAt(start, index)));
+      sum = (sum ?? 0) + Math.max(0, ...logs.map(({ end }) => valueAt(end, index) - from));
+    }
+    return sum;
+  });
+  const timesMs = lag.map((_, index) => Math.min((steps[0] + index) * STEP_MS, context.clock.nowMs()));
+  return { timesMs, values: { lag }, marks: marksOf(broker, parts, question), notes: [] };
+}

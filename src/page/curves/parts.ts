@@ -1,0 +1,59 @@
+/** Collects the last 15 minutes from all brokers of the cluster. */
+import type { BrokerView, RecentLogs, RecentPositions, RecentTopic, Steps } from '../../broker/broker-view.ts';
+import { sendRequest } from '../../http/client.ts';
+import type { PageContext } from '../context.ts';
+import type { Mark } from './api.ts';
+
+/** A frozen broker must not hold up the answers of the others. */
+const PATIENCE_MS = 1500;
+
+export interface Question {
+  readonly steps: Steps;
+  readonly topics: readonly string[];
+  readonly groupIds: readonly string[];
+  /** True for the offsets of the topics and the positions of the first group, false for the sums of the first topic. */
+  readonly isForLag: boolean;
+}
+
+/** The answer of one broker. */
+export interface Part {
+  readonly nodeId: number;
+  readonly sums: RecentTopic | null;
+  /** One entry for each topic of the question. */
+  readonly logs: readonly RecentLogs[];
+  readonly positions: readonly RecentPositions[];
+  readonly rebalances: readonly Mark[];
+}
+
+export function ownPart(broker: BrokerView, { steps, topics, groupIds, isForLag }: Question): Part {
+  const { recent } = broker;
+  const [groupId = ''] = groupIds;
+  return {
+    nodeId: broker.node.nodeId,
+    sums: isForLag ? null : recent.topic(topics[0] ?? '', steps),
+    logs: isForLag ? topics.map((topic) => recent.logs(topic, steps)) : [],
+    positions: isForLag ? [recent.commits(groupId, steps), recent.shareProgress(groupId, steps)] : [],
+    rebalances: groupIds.flatMap((id) =>
+      broker
+        .groupEvents(id)
+        .flatMap(({ kind, timeMs, text }): Mark[] =>
+          kind === 'rebalance' ? [{ timeMs, kind, text: `group ${id} ${text}` }] : [],
+        ),
+    ),
+  };
+}
+
+/** The answers of the brokers that answer. */
+export async function allParts(context: PageContext, broker: BrokerView, question: Question): Promise<Part[]> {
+  const body = Buffer.from(JSON.stringify(question));
+  const call = { method: 'POST', path: '/_/curves/part', body, timeoutMs: PATIENCE_MS };
+  const parts = await Promise.all(
+    [...broker.metadata.brokers.keys()].map(async (id): Promise<Part[]> => {
+      if (id === broker.node.nodeId) return [ownPart(broker, question)];
+      const target = context.httpOf(id);
+      const response = target && (await sendRequest(target, call).catch(() => undefined));
+      return response?.status === 200 ? [JSON.parse(response.body) as Part] : [];
+    }),
+  );
+  return parts.flat();
+}

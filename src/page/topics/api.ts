@@ -1,0 +1,19 @@
+/** The answer to GET /_/topics/TOPIC/positions. */
+export interface TopicPositions {
+  readonly partitions: readonly {
+    readonly partition: number;
+    readonly hasLeader: boolean;
+    readonly startOffset: number;
+    readonly endOffset: number;
+  }[];
+  readonly groups: readonly {
+    readonly groupId: string;
+    readonly isRebalancing: boolean;
+    /** By partition number. In a share group, a partition can have several members. */
+    readonly positions: readonly {
+      readonly offset: number | null;
+      readonly lag: number | null;
+      readonly members: readonly string[];
+    }[];
+  }[];
+}

@@ -1,0 +1,50 @@
+import { partitionName } from '../../client/index.ts';
+import { succeeded } from '../../client/results.ts';
+import { memberName } from '../../doctor/member-name.ts';
+import { describeGroups, withOffsets } from '../../inspect/groups.ts';
+import { withLags } from '../../inspect/lag.ts';
+import type { PageContext } from '../context.ts';
+import type { TopicPositions } from './api.ts';
+import { readTopicStates } from './topic-state.ts';
+
+const MAX_GROUPS = 6;
+/** A coordinator that does not answer must not stop the picture. */
+const OPTIONS = { timeoutMs: 2000 };
+
+/** The partitions of a topic with the positions of the first groups. */
+export async function readPositions(
+  context: PageContext,
+  topic: string,
+  groupIds: readonly string[],
+): Promise<TopicPositions> {
+  const client = await context.admin();
+  const described = succeeded(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
+  const found = await withOffsets(client, [...described.values()], OPTIONS);
+  const [state] = await readTopicStates(context, topic);
+  const partitions = state?.partitions ?? [];
+  const logs = new Map(
+    partitions.flatMap((log) => (log.leader < 0 ? [] : [[partitionName(topic, log.partition), log] as const])),
+  );
+  const groups = (await withLags(client, found, logs)).toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  return {
+    partitions: partitions.map(({ partition, leader, startOffset, endOffset }) => ({
+      partition,
+      hasLeader: leader >= 0,
+      startOffset,
+      endOffset,
+    })),
+    groups: groups.map(({ groupId, state: groupState, members, partitions: all }) => {
+      const own = new Map(all.flatMap((entry) => (entry.topic === topic ? [[entry.partition, entry] as const] : [])));
+      const positions = partitions.map(({ partition }) => {
+        const { committed = null, lag = null } = own.get(partition) ?? {};
+        return { offset: committed, lag, members: [] as string[] };
+      });
+      for (const member of members) {
+        const name = memberName(member, members);
+        for (const place of member.assignment)
+          if (place.topic === topic) positions[place.partition]?.members.push(name);
+      }
+      return { groupId, isRebalancing: /Rebalance|Assigning|Reconciling/.test(groupState), positions };
+    }),
+  };
+}

@@ -1,0 +1,33 @@
+/** Goal: curves and positions show what happened before anybody looked, and a gap for the time before the broker started. */
+import { Kafka, logLevel } from 'kafkajs';
+import { expect, test } from 'vitest';
+import type { Curves } from '../../src/page/curves/api.ts';
+import type { TopicPositions } from '../../src/page/topics/api.ts';
+import { brokers } from '../broker/harness.ts';
+
+const { start } = brokers();
+const PATIENCE = { timeout: 30_000, interval: 250 };
+
+test('a topic and a group that nobody watched', async () => {
+  const { url } = await start({ page: true });
+  const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/_/${path}`)).json()) as T;
+  const kafka = new Kafka({ brokers: [new URL(url).host], logLevel: logLevel.NOTHING, retry: { retries: 10 } });
+  const [admin, producer] = [kafka.admin(), kafka.producer()];
+  await Promise.all([admin.connect(), producer.connect()]);
+  await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }] });
+  await producer.send({ topic: 'orders', messages: Array.from({ length: 50 }, () => ({ value: 'tea' })) });
+  await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '20' }] });
+  await Promise.all([admin.disconnect(), producer.disconnect()]);
+
+  const { values, marks } = await get<Curves>('curves/groups/billing');
+  expect([values.lag?.[0], values.lag?.at(-1)]).toEqual([null, 30]);
+  expect(marks.map(({ kind }) => kind)).toContain('rebalance');
+  const { groups } = await get<TopicPositions>('topics/orders/positions?group=billing');
+  expect(groups[0]?.positions).toMatchObject([{ offset: 20, lag: 30 }]);
+  const written = async (): Promise<number> => {
+    const rates = (await get<Curves>('curves/topics/orders')).values.recordsIn ?? [];
+    return rates.reduce((sum: number, rate) => sum + (rate ?? 0) * 5, 0);
+  };
+  await expect.poll(written, PATIENCE).toBe(50);
+  expect((await fetch(`${url}/_/curves/part`, { method: 'POST', body: '{}' })).status).toBe(400);
+}, 120_000);
