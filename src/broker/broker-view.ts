@@ -2,6 +2,7 @@
  * The facts that code outside the broker may read: the HTTP side, the metrics, the page and the test calls. Nothing here changes
  * the broker. This file has only types, because its users are bundles of their own; `outside.ts` implements it.
  */
+import type { Uuid } from '../base/uuid.ts';
 import type { GroupEvent } from '../groups/group-events.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { MetadataChanges } from '../metadata/metadata-changes.ts';
@@ -16,6 +17,7 @@ import type { ClientProblem } from './listeners/client-problems.ts';
 import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.ts';
 import type { RequestObserver } from './listeners/listeners.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
+import type { Written } from './partitions/writer-history.ts';
 import type { RecentView } from './recent-view.ts';
 import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';
 import type { SharePartitionView } from './share/partition-view.ts';
@@ -61,6 +63,10 @@ export interface BrokerView {
   writerOf(topic: string, partition: number, offset: number): Writer | undefined;
   /** The remembered writers of all partitions. A client can appear several times. */
   writers(): (Writer & { readonly partition: { readonly topic: string } })[];
+  /** The connections that have begun to write last. Some are closed. */
+  recentWriters(): readonly ConnectionView[];
+  /** The records that a connection has written, by the id of their topic; undefined when it has written none. */
+  writtenBy(connection: ConnectionView): ReadonlyMap<Uuid, Readonly<Written>> | undefined;
 
   /** The open connections of clients and other brokers. A connection is the same object for its whole life. */
   connections(): ConnectionView[];

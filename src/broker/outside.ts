@@ -48,6 +48,8 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
       ...[...replicaManager.partitions()].flatMap(({ newestWriter }) => newestWriter ?? []),
       ...replicaManager.writers.earlier,
     ],
+    recentWriters: () => replicaManager.writers.connections,
+    writtenBy: (connection) => replicaManager.writers.writtenBy(connection),
     connections: () => Array.from(listeners.connections(), ({ info }) => info),
     observeRequests: (observer) => listeners.observe(observer),
     clientProblems() {

@@ -174,6 +174,7 @@ class ProduceCall {
       knowsAbortable: apiVersion >= FIRST_VERSION_WITH_ABORTABLE,
       sizeBytes: requestSizeBytes,
     };
+    this.#context.connection.transactionalId = sender.transactionalId;
     let isWaiting = true;
     this.#services.transactions.verifier.verify(sender, writes, () => {
       isWaiting = false;
@@ -254,14 +255,7 @@ class ProduceCall {
       return;
     }
     if (!result.isDuplicate) {
-      const { clientId, connection } = this.#context;
-      this.#services.replicaManager.writers.note(
-        partition,
-        result.baseOffset,
-        result.lastOffset + 1,
-        clientId,
-        connection,
-      );
+      this.#services.replicaManager.writers.note(partition, result.baseOffset, result.lastOffset + 1, this.#context);
     }
     answer.baseOffset = result.baseOffset;
     answer.logAppendTimeMs = result.logAppendTimeMs;

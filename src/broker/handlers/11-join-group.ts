@@ -20,6 +20,7 @@ export const joinGroup = defineHandler({
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
+    context.connection.groupId = groupId;
     services.groups.joinGroup(request, context, (response) => {
       noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);

@@ -16,6 +16,7 @@ export const heartbeat = defineHandler({
   needs: [onGroup('READ')],
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
+    context.connection.groupId = groupId;
     services.groups.heartbeat(request, context, (response) => {
       noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);

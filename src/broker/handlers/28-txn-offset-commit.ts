@@ -26,6 +26,8 @@ export const txnOffsetCommit = defineHandler({
   handle({ groups, replicaManager, transactions }, request, context, reply) {
     const { apiVersion, requestSizeBytes } = context;
     const { transactionalId, producerId, producerEpoch } = request;
+    context.connection.groupId = request.groupId;
+    context.connection.transactionalId = transactionalId;
     const sender = {
       transactionalId,
       producerId,

@@ -24,6 +24,7 @@ export const consumerGroupHeartbeat = defineHandler({
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireVisibleTopics(context.access, request.subscribedTopicNames);
+    context.connection.groupId = request.groupId;
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
       noteFencing(services, context, request, response.errorCode);
       reply(response);

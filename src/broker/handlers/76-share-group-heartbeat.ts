@@ -25,6 +25,7 @@ export const shareGroupHeartbeat = defineHandler({
     if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
       throw new KafkaError('INVALID_REQUEST');
     requireVisibleTopics(context.access, request.subscribedTopicNames);
+    context.connection.groupId = request.groupId;
     services.groups.share.heartbeat(request, context, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),

@@ -43,6 +43,7 @@ export const shareFetch = defineHandler({
     }
     if (epoch !== FINAL_EPOCH) session.update(request, image);
     context.connection.lastFetchMs = context.receivedAtMs;
+    context.connection.groupId = request.groupId ?? undefined;
     const call = new ShareFetchCall({ services, request, context, reply, session, groupId: member.groupId });
     if (acknowledges) acknowledgeAll(services, context, member, request, (results) => call.runAfter(results));
     else call.run();

@@ -36,6 +36,7 @@ export const streamsGroupHeartbeat = defineHandler({
       return;
     }
     requireVisibleTopics(context.access, topics);
+    context.connection.groupId = request.groupId;
     services.groups.streams.heartbeat(request, context, (result) => {
       noteFencing(services, context, request, result.errorCode);
       reply(createMissingTopics(services, context.access, result));

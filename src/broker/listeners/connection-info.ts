@@ -46,6 +46,10 @@ export interface ConnectionInfo {
   fetched: readonly FetchedPartition[];
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;
+  /** The group for which the client has last worked: as a member, or by committing its offsets in a transaction. */
+  groupId?: string | undefined;
+  /** The id of the last transaction in which the client has written records or offsets. */
+  transactionalId?: string | undefined;
   /** The time at which the client connected. */
   readonly connectedMs: number;
   /** The user: ANONYMOUS until a certificate or a login names another one. */

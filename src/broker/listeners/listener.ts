@@ -329,6 +329,8 @@ export class Listener {
       hasWorked: false,
       lastFetchMs: -1,
       fetched: [],
+      groupId: undefined,
+      transactionalId: undefined,
       connectedMs: clock.nowMs(),
       principal: ANONYMOUS,
       ...(logins && { login: new Login(logins.mechanisms, clock) }),

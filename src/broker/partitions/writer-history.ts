@@ -1,3 +1,4 @@
+import type { Uuid } from '../../base/uuid.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Partition } from './partition.ts';
 
@@ -9,10 +10,29 @@ export interface WriterRun {
   endOffset: number;
   readonly clientId: string;
   readonly connection: ConnectionInfo;
+  /** The sum to which the range belongs. */
+  readonly written: Written;
+}
+
+/** The records that one connection has written to one topic. */
+export interface Written {
+  recordCount: number;
+  /** The monotonic time of the last write. */
+  lastMs: number;
+}
+
+/** The request that has written records. */
+interface Write {
+  readonly clientId: string;
+  readonly connection: ConnectionInfo;
+  readonly receivedAtMs: number;
 }
 
 /** The number of earlier ranges to remember, for all partitions together. */
 const MAX_EARLIER = 4096;
+/** The number of writing connections to remember after they are closed. */
+const MAX_CONNECTIONS = 500;
+const MAX_TOPICS_OF_CONNECTION = 1000;
 
 /**
  * Remembers which client wrote which records, for the page. The newest range of each partition is always known. It is kept in
@@ -22,25 +42,48 @@ export class WriterHistory {
   /** A ring of finished ranges. */
   readonly #earlier: WriterRun[] = [];
   #next = 0;
+  readonly #written = new WeakMap<ConnectionInfo, Map<Uuid, Written>>();
+  /** The connections that have begun to write last, the newest at the end. Some are closed. */
+  readonly connections: ConnectionInfo[] = [];
 
   /** Notes an append. Most of them continue the newest range. */
-  note(
-    partition: Partition,
-    baseOffset: number,
-    endOffset: number,
-    clientId: string,
-    connection: ConnectionInfo,
-  ): void {
-    const newest = partition.newestWriter;
-    if (newest?.connection === connection && newest.endOffset === baseOffset) {
-      newest.endOffset = endOffset;
-      return;
+  note(partition: Partition, baseOffset: number, endOffset: number, write: Write): void {
+    const { connection } = write;
+    let run = partition.newestWriter;
+    if (run?.connection === connection && run.endOffset === baseOffset) run.endOffset = endOffset;
+    else {
+      if (run !== undefined) {
+        this.#earlier[this.#next] = run;
+        this.#next = (this.#next + 1) % MAX_EARLIER;
+      }
+      const written = this.#sumOf(connection, partition.topicId);
+      run = { partition, baseOffset, endOffset, clientId: write.clientId, connection, written };
+      partition.newestWriter = run;
     }
-    if (newest !== undefined) {
-      this.#earlier[this.#next] = newest;
-      this.#next = (this.#next + 1) % MAX_EARLIER;
+    run.written.recordCount += endOffset - baseOffset;
+    run.written.lastMs = write.receivedAtMs;
+  }
+
+  #sumOf(connection: ConnectionInfo, topicId: Uuid): Written {
+    let topics = this.#written.get(connection);
+    if (topics === undefined) {
+      topics = new Map();
+      this.#written.set(connection, topics);
+      if (this.connections.push(connection) > MAX_CONNECTIONS) this.connections.shift();
     }
-    partition.newestWriter = { partition, baseOffset, endOffset, clientId, connection };
+    let written = topics.get(topicId);
+    if (written === undefined) {
+      const [oldest] = topics.keys();
+      if (oldest !== undefined && topics.size === MAX_TOPICS_OF_CONNECTION) topics.delete(oldest);
+      written = { recordCount: 0, lastMs: 0 };
+      topics.set(topicId, written);
+    }
+    return written;
+  }
+
+  /** The records that a connection has written, by the id of their topic. */
+  writtenBy(connection: ConnectionInfo): ReadonlyMap<Uuid, Readonly<Written>> | undefined {
+    return this.#written.get(connection);
   }
 
   /** The remembered ranges except the newest one of each partition, in no order. */
