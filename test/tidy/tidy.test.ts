@@ -144,7 +144,7 @@ describe('imports', () => {
   test('relative imports have the file extension', () => {
     const offenders = sourceFiles.flatMap((file) =>
       importsOf(file)
-        .filter(({ specifier }) => specifier.startsWith('.') && !/\.(?:tsx?|json)$/.test(specifier))
+        .filter(({ specifier }) => specifier.startsWith('.') && !/\.(?:tsx?|json|css)$/.test(specifier))
         .map(({ specifier, line }) => `${file.path}:${line} imports ${specifier}`),
     );
     expect(offenders).toEqual([]);
