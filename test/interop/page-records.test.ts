@@ -46,7 +46,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     expect(await page.getByText('produce --bootstrap-server').textContent()).toContain('first-topic');
     await broker.produce('orders', [{ key: 'k1', value: 'two teas', partition: 1 }]);
     await rows(page).filter({ hasText: 'two teas' }).waitFor();
-    expect(await rows(page).first().textContent()).toContain('orders:1k1two teas');
+    expect(await rows(page).first().textContent()).toContain('orders:10k1two teas');
     await page.locator('.arrived').waitFor({ state: 'attached' });
   });
 
