@@ -8,7 +8,7 @@ import { writeLaunchers } from './build/launchers.mjs';
 import { writeLicenses } from './build/licenses.mjs';
 import { buildPage } from './build/page.mjs';
 import {
-  childProcessWhenNeeded,
+  builtInsLoadLate,
   LATE_PARTS,
   LOADED_LATE,
   latePackages,
@@ -104,7 +104,7 @@ const built = await Promise.all([
       ...Object.fromEntries([...LATE_PARTS].map(([file, name]) => [name, file])),
     },
     outdir: 'dist',
-    plugins: [virtualTools, toolsStayOutside, packagesStayOutside, childProcessWhenNeeded, partsLoadLate('program')],
+    plugins: [virtualTools, toolsStayOutside, packagesStayOutside, builtInsLoadLate, partsLoadLate('program')],
   }),
   build({
     ...common,
@@ -118,13 +118,13 @@ const built = await Promise.all([
     ...api,
     entryPoints: { index: 'src/index.ts' },
     outdir: 'dist',
-    plugins: [partsLoadLate('api')],
+    plugins: [builtInsLoadLate, partsLoadLate('api')],
   }),
   build({
     ...api,
     entryPoints: ['suite', 'vitest', 'jest'].map((name) => `src/testing/setups/${name}.ts`),
     outdir: 'dist',
-    plugins: [partsStayOutside, partsLoadLate('api')],
+    plugins: [partsStayOutside, builtInsLoadLate, partsLoadLate('api')],
   }),
 ]);
 built.push(await buildPage());
@@ -142,6 +142,7 @@ await build({
   target: 'node12.20',
   supported: { 'node-colon-prefix-require': true },
   banner: { js: nodeCheck((text) => `console.error(${text}); process.exit(1);`) },
+  plugins: [builtInsLoadLate],
   define: { DIRECT_TOOLS: JSON.stringify(tools.filter(([, tool]) => tool.startsDirectly).map(([name]) => name)) },
 });
 

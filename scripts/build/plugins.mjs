@@ -27,18 +27,25 @@ export const virtualTools = {
   },
 };
 
+/** Modules of Node that take 1 to 6 ms each to load, and that a plain start of most commands does not need. */
+const LATE_BUILT_INS = /^(?:node:)?(child_process|crypto|dns\/promises|os|tls|tty|v8|worker_threads)$/;
+
 /**
- * commander loads node:child_process, which takes 2 ms, but uses it only for subcommands in separate files. With this, it
- * is loaded only when it is used.
+ * These modules are loaded when one of their exports is first read. esbuild reads an import of a CommonJS module at each use, and
+ * keeps the module's prototype.
  */
-export const childProcessWhenNeeded = {
-  name: 'child-process-when-needed',
+export const builtInsLoadLate = {
+  name: 'built-ins-load-late',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^node:child_process$/ }, ({ importer }) =>
-      /[\\/]commander[\\/]/.test(importer) ? { path: 'child_process', namespace: 'when-needed' } : undefined,
+    onResolve({ filter: LATE_BUILT_INS }, ({ path, namespace, kind }) =>
+      namespace === 'built-in' || kind === 'dynamic-import'
+        ? undefined
+        : { path: path.replace('node:', ''), namespace: 'built-in', sideEffects: false },
     );
-    onLoad({ filter: /.*/, namespace: 'when-needed' }, () => ({
-      contents: `exports.spawn = (...args) => require('node:child_process').spawn(...args);`,
+    onLoad({ filter: /.*/, namespace: 'built-in' }, ({ path }) => ({
+      contents: `let loaded;
+        const get = (_, name) => (name === '__esModule' ? undefined : (loaded ??= require('node:${path}'))[name]);
+        module.exports = Object.create(new Proxy({}, { get }));`,
     }));
   },
 };

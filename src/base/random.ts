@@ -1,4 +1,4 @@
-import { createRequire } from 'node:module';
+import { secureRandomBytes } from './system/random-bytes.ts';
 import { type Uuid, uuidFromBytes } from './uuid.ts';
 
 /** The only source of randomness. Components get it in their constructor, so a run can be repeated from one seed. */
@@ -11,17 +11,11 @@ export interface Random {
   bytes(count: number): Buffer;
 }
 
-// The module is loaded on first use, because this takes 4 ms and most tools need no random bytes.
-let randomBytes: typeof import('node:crypto').randomBytes | undefined;
-
 /** The machine's own randomness. */
 export const systemRandom: Random = {
   float: () => Math.random(),
   int: (bound) => Math.floor(Math.random() * bound),
-  bytes: (count) => {
-    randomBytes ??= (createRequire(import.meta.url)('node:crypto') as typeof import('node:crypto')).randomBytes;
-    return randomBytes(count);
-  },
+  bytes: secureRandomBytes,
 };
 
 /** A repeatable source of randomness from a 32-bit seed (mulberry32). Not for secrets. */

@@ -14,7 +14,7 @@ import { Cuts } from './faults/cuts.ts';
 import { type FirstRule, writeFirstRules } from './faults/first-rules.ts';
 import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, ClusterLayout, type ClusterSpec, type NodeSpec, portsOf } from './layout.ts';
-import { NodeProcess, type OttlaCommand } from './processes/node-process.ts';
+import { NodeProcess, type NodeStart, type OttlaCommand } from './processes/node-process.ts';
 import { waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { prepareFolder, withSecurity } from './security/access.ts';
@@ -34,6 +34,8 @@ export interface ClusterEnvironment {
   readonly command: OttlaCommand;
   /** True when the nodes must stop when this process ends; default false. */
   readonly endsWithUs?: boolean;
+  /** True when the nodes need not sync, because their data is removed with them; default false. */
+  readonly skipsSyncs?: boolean;
 }
 
 const STOP_TIMEOUT_MS = 30_000;
@@ -170,12 +172,10 @@ export class Cluster {
     await claimPorts(stopped.flatMap(portsOf));
     try {
       const changes = fileUsers ?? this.#userChanges();
-      for (const node of stopped) await this.#startNode(node, changes);
-      await waitUntilReady(
-        this,
-        this.#ids.filter((id) => !unavailable.has(id)),
-        isCancelled,
-      );
+      const starts: NodeStart[] = [];
+      for (const node of stopped) starts.push(await this.#startNode(node, changes));
+      const ids = this.#ids.filter((id) => !unavailable.has(id));
+      await waitUntilReady(this, ids, starts, isCancelled);
       return await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
@@ -257,8 +257,8 @@ export class Cluster {
     this.#writeSpec({ ...this.#spec, nodes });
   }
 
-  async #startNode(node: NodeSpec, userChanges: UserChanges | undefined): Promise<void> {
-    const { fileSystem, command, endsWithUs = false } = this.#environment;
+  async #startNode(node: NodeSpec, userChanges: UserChanges | undefined): Promise<NodeStart> {
+    const { fileSystem, command, endsWithUs = false, skipsSyncs = false } = this.#environment;
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
     const open = nodeProperties(this.#spec, node, this.layout.dataDir(node.id));
     const properties = withSecurity(open, this.#spec.security, prepareFolder(this, this.#environment));
@@ -277,21 +277,22 @@ export class Cluster {
       ]),
       ...allowedHosts.flatMap((name) => ['--allowed-host', name]),
       ...(node.containerPort === undefined ? [] : ['--containers']),
+      ...(skipsSyncs ? ['--unsynced'] : []),
       ...(hasPage ? [] : ['--no-page']),
       ...(this.#spec.isLikeKafka === true ? ['--like-kafka'] : []),
       // Outside of compose the launcher guards the protection itself, so its nodes need not refuse a weaker start.
       ...(fileSystem.exists(this.layout.composeNotesPath) ? this.consents : ['--no-users', '--no-acls', '--no-tls']),
     ];
-    await this.process(node.id).start(command, args, endsWithUs, userChanges);
+    return this.process(node.id).start(command, args, endsWithUs, userChanges);
   }
 
   /** Starts one node. Resolves when it is ready; a node that is cut off from the controllers is not waited for. */
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
-    await this.#startNode(node, this.#userChanges());
+    const start = await this.#startNode(node, this.#userChanges());
     if (unavailableNodes(this).has(id)) return;
-    await waitUntilReady(this, [id], () => false);
+    await waitUntilReady(this, [id], [start], () => false);
     await this.#finishUserChanges([node]);
   }
 

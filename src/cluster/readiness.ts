@@ -8,41 +8,57 @@ import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import { reachableBrokers, unavailableNodes } from './faults/unavailable-nodes.ts';
 import { ClusterError, type NodeSpec } from './layout.ts';
+import type { NodeStart } from './processes/node-process.ts';
 
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 15;
+/** A look at the size of a log costs next to nothing. */
+const LOG_POLL_MS = 1;
 
 /**
  * Waits until all the nodes answer and all the brokers are unfenced. Throws ClusterError when a node has ended (with its
  * reason), when `isCancelled` returns true, or after a minute.
+ * @param starts the nodes that were started just now; questions would only slow them down before they say that they are ready
  */
 export async function waitUntilReady(
   cluster: Cluster,
   ids: readonly number[],
+  starts: readonly NodeStart[],
   isCancelled: () => boolean,
 ): Promise<void> {
   const { clock } = cluster;
   const deadlineMs = clock.monotonicMs() + START_TIMEOUT_MS;
+  let starting = starts.filter(({ id }) => ids.includes(id));
+  const isAlone = cluster.nodes.length === 1 && starting.length === 1;
   let missing = ids;
-  let isAsking = false;
+  let nextCheckMs = 0;
+  let nextQuestionMs = 0;
   for (;;) {
+    const nowMs = clock.monotonicMs();
+    starting = starting.filter((start) => !start.hasAnnounced());
+    const isDone = isAlone ? starting.length === 0 : missing.length === 0;
     if (isCancelled()) throw new ClusterError('interrupted');
-    for (const id of ids) throwIfEnded(cluster, id);
-    if (missing.length === 0) return;
+    if (isDone || nowMs >= nextCheckMs) {
+      for (const id of ids) throwIfEnded(cluster, id);
+      nextCheckMs = nowMs + POLL_MS;
+    }
+    if (isDone) return;
     // An answer may take seconds. The loop goes on meanwhile, so that it notices a node that ends.
-    if (!isAsking) {
-      isAsking = true;
+    if (starting.length === 0 && nowMs >= nextQuestionMs) {
+      nextQuestionMs = Number.POSITIVE_INFINITY;
       void unreadyNodes(cluster, ids).then((found) => {
         missing = found;
-        isAsking = false;
+        nextQuestionMs = clock.monotonicMs() + POLL_MS;
       });
     }
-    if (clock.monotonicMs() > deadlineMs) {
-      const output = missing.map((id) => `last output of node ${id}:\n${cluster.process(id).lastLines()}`).join('\n');
-      throw new ClusterError(`not ready after ${START_TIMEOUT_MS} ms: node ${missing.join(', ')}\n${output}`);
-    }
-    await sleep(clock, POLL_MS);
+    if (nowMs > deadlineMs) throw notReady(cluster, starting.length > 0 ? starting.map(({ id }) => id) : missing);
+    await sleep(clock, isAlone ? LOG_POLL_MS : POLL_MS / 3);
   }
+}
+
+function notReady(cluster: Cluster, ids: readonly number[]): ClusterError {
+  const output = ids.map((id) => `last output of node ${id}:\n${cluster.process(id).lastLines()}`).join('\n');
+  return new ClusterError(`not ready after ${START_TIMEOUT_MS} ms: node ${ids.join(', ')}\n${output}`);
 }
 
 /** Waits until every broker that can be reached knows the topics, and their leaders serve them. Throws ClusterError. */

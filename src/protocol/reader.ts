@@ -238,15 +238,13 @@ export function nullArray(): KafkaError {
  * fixed, so that peers cannot fill the memory.
  */
 const SLOTS = 256;
-const slots: { bytes: Buffer; text: Uuid }[] = Array.from({ length: SLOTS }, () => ({
-  bytes: Buffer.alloc(16),
-  text: uuidFromBytes(Buffer.alloc(16)),
-}));
+const slots: ({ bytes: Buffer; text: Uuid } | undefined)[] = Array(SLOTS).fill(undefined);
 
 /** The UUID of the 16 bytes at `at`, which must be there. */
 function uuidAt(buffer: Buffer, at: number): Uuid {
-  const slot = slots[((buffer[at + 15] ?? 0) ^ (buffer[at + 1] ?? 0)) & (SLOTS - 1)];
-  if (slot === undefined) return uuidFromBytes(buffer, at);
+  const index = ((buffer[at + 15] ?? 0) ^ (buffer[at + 1] ?? 0)) & (SLOTS - 1);
+  slots[index] ??= { bytes: Buffer.alloc(16), text: uuidFromBytes(Buffer.alloc(16)) };
+  const slot = slots[index];
   const { bytes } = slot;
   for (let i = 0; i < 16; i++) {
     if (bytes[i] === buffer[at + i]) continue;

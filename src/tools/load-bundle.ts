@@ -15,7 +15,7 @@ import { Script } from 'node:vm';
 import { type Clock, systemClock } from '../base/clock.ts';
 import { cacheFolder, compilerName, makeCacheFolder } from '../base/system/files/cache-folder.ts';
 import { isPrivateFolder } from '../base/system/files/user-folders.ts';
-import { beforeFlagsChange } from './flags-change.ts';
+import { beforeFlagsChange, beforeKillIsLikely } from './keep-code.ts';
 
 /**
  * Loads the package's own bundles, and compiles as little as possible. Compiling would take a third of the start time.
@@ -131,10 +131,15 @@ function readCache(cacheFile: string, filename: string): Script | undefined {
 /** Stores the compiled code after a successful run or a while, when the functions that are really used are compiled. */
 function keepLater(cacheFile: string, source: string, script: Script, clock: Clock): void {
   let code: Buffer | undefined;
+  let isKept = false;
   beforeFlagsChange(() => {
-    code = script.createCachedData();
+    if (!isKept) code = script.createCachedData();
   });
-  const keep = (): void => writeCache(cacheFile, source, () => code ?? script.createCachedData());
+  const keep = (): void => {
+    if (!isKept) writeCache(cacheFile, source, () => code ?? script.createCachedData());
+    isKept = true;
+  };
+  beforeKillIsLikely(keep);
   const onExit = (exitCode: number) => {
     if (exitCode === 0 && !process.argv.some((argument) => SHORT_RUNS.has(argument))) keep();
   };

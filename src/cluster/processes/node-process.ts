@@ -1,18 +1,21 @@
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, realpathSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, realpathSync, writeSync } from 'node:fs';
 import { type Clock, sleep } from '../../base/clock.ts';
 import { logDate } from '../../base/java/log-date.ts';
 import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
+import { dropEarlyProcess, type EarlyOrder, sendOrder, takeEarlyProcess } from '../../base/system/processes/early-process.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
-import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
+import { findProcess, identifyChild, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../../base/system/processes/signals.ts';
 import { UNKNOWN_PROPERTY_ENDING } from '../../configs/unknown-property.ts';
 import { type UserChanges, userChangesVariable } from '../../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
+import { nodeEnvironment } from './node-environment.ts';
+import { READY_EVENT, watchForReadyEvent } from './ready-event.ts';
 
 /** The state of a node's process, seen from outside. */
 export type NodeState = 'running' | 'paused' | 'stopped';
@@ -21,6 +24,13 @@ export type NodeState = 'running' | 'paused' | 'stopped';
 export interface OttlaCommand {
   readonly program: string;
   readonly args: readonly string[];
+}
+
+/** A node that was started just now. */
+export interface NodeStart {
+  readonly id: number;
+  /** True when the node has said that it is ready. */
+  hasAnnounced(): boolean;
 }
 
 interface ProcessFile extends ProcessIdentity {
@@ -68,32 +78,41 @@ export class NodeProcess {
     args: readonly string[],
     endsWithUs = false,
     userChanges?: UserChanges,
-  ): Promise<void> {
+  ): Promise<NodeStart> {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
-    const log = openSync(this.#layout.logPath(this.id), 'a');
+    const logPath = this.#layout.logPath(this.id);
+    const log = openSync(logPath, 'a');
     this.#note(log, `node ${this.id} starts`);
-    const all = [...command.args, ...args, '--log-times', ...(endsWithUs ? ['--until-stdin-ends'] : [])];
+    const start = { id: this.id, hasAnnounced: watchForReadyEvent(logPath, fstatSync(log).size) };
+    const all = [...args, '--log-times', ...(endsWithUs ? ['--until-stdin-ends'] : [])];
     const stdin = endsWithUs ? 'pipe' : 'ignore';
-    // Node.js reads all root certificates at start when NODE_EXTRA_CA_CERTS is set. This takes longer than the rest of a node's
-    // start, and only an identity provider needs them. The users of a node are in its properties.
-    const extraCertificates = this.#asksOverHttps() ? process.env['NODE_EXTRA_CA_CERTS'] : undefined;
-    const env = {
-      ...process.env,
-      NODE_EXTRA_CA_CERTS: extraCertificates,
-      OTTLA_USERS: undefined,
-      ...userChangesVariable(userChanges),
-    };
+    const variables = userChangesVariable(userChanges);
+    const needsCertificates = process.env['NODE_EXTRA_CA_CERTS'] !== undefined && this.#asksOverHttps();
     try {
-      const { child, identity } = startDetached(command.program, all, { stdin, output: log, env });
+      if (needsCertificates || !endsWithUs) dropEarlyProcess();
+      if (this.#startEarlyProcess({ args: all, variables, outputPath: logPath })) return start;
+      const options = { stdin, output: log, env: { ...nodeEnvironment(needsCertificates), ...variables } } as const;
+      const { child, identity } = startDetached(command.program, [...command.args, ...all], options);
       if (identity !== undefined) this.#writeFile({ ...identity, isPaused: false, config: this.#configPath() });
       await once(child, 'spawn');
-      if (identity !== undefined) return;
+      if (identity !== undefined) return start;
     } catch (error) {
       throw new ClusterError(`node ${this.id} could not be started: ${(error as Error).message}`, { cause: error });
     } finally {
       closeSync(log);
     }
     throw new ClusterError(`node ${this.id} ended immediately: ${this.lastLines()}`);
+  }
+
+  /** Makes this node of the process that `ottla exec` has started ahead. False when there is none. */
+  #startEarlyProcess(order: EarlyOrder): boolean {
+    const child = takeEarlyProcess();
+    const identity = child && identifyChild(child, undefined);
+    if (child === undefined || identity === undefined) return false;
+    // The command line of this process does not name the node, so the file must be there before the process has any data.
+    this.#writeFile({ ...identity, isPaused: false, config: this.#configPath() });
+    sendOrder(child, order);
+    return true;
   }
 
   #configPath(): string {
@@ -234,7 +253,7 @@ export class NodeProcess {
   /** The warnings with this ending that the node printed between its last start and its ready event. */
   startWarnings(ending = UNKNOWN_PROPERTY_ENDING): string[] {
     const lines = this.#linesSinceStart();
-    const ready = lines.findIndex((line) => line.startsWith('{"event":"ready"'));
+    const ready = lines.findIndex((line) => line.startsWith(READY_EVENT));
     return lines
       .slice(0, Math.max(0, ready))
       .filter((line) => line.endsWith(ending))
@@ -259,9 +278,11 @@ export class NodeProcess {
   // Windows releases the lock of a killed process a moment after the process counts as ended.
   async #waitForEnd(identity: ProcessIdentity, timeoutMs: number): Promise<boolean> {
     const deadline = this.#clock.monotonicMs() + timeoutMs;
+    let looks = 0;
     while (findProcess(identity) !== undefined || holdsLock(identity.pid, this.#layout.lockPath(this.id))) {
       if (this.#clock.monotonicMs() > deadline) return false;
-      await sleep(this.#clock, POLL_MS);
+      // A killed process is gone after a few milliseconds.
+      await sleep(this.#clock, Math.min(1 + (looks++ >> 2), POLL_MS));
     }
     // Another launcher may have started the node again meanwhile.
     if ((this.#readFile()?.pid ?? identity.pid) === identity.pid) this.#removeFile();

@@ -285,14 +285,16 @@ export const nodeFileSystem: FileSystem = {
 };
 
 /**
- * The machine's own disk for data that is removed when its broker ends. It never syncs: that would promise nothing, and on
- * macOS each sync waits until the whole drive has emptied its cache.
+ * The machine's own disk for data that must outlast a killed process, but no power failure. It never syncs: that would promise
+ * nothing, and on macOS each sync waits until the whole drive has emptied its cache.
  */
-export const ephemeralFileSystem: FileSystem = {
+export const unsyncedFileSystem: FileSystem = {
   ...nodeFileSystem,
-  isEphemeral: true,
   open: (path, mode) => new UnsyncedFileHandle(path, openFile(path, mode)),
   writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, false),
   syncDirectory: () => {},
   syncDirectoryInBackground: (_path, done) => done(undefined),
 };
+
+/** The machine's own disk for data that is removed when its broker ends. */
+export const ephemeralFileSystem: FileSystem = { ...unsyncedFileSystem, isEphemeral: true };

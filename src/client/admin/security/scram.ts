@@ -57,14 +57,13 @@ export interface ScramDeletion {
 }
 
 const SALT_BYTES = 24;
-const pbkdf2Async = promisify(pbkdf2);
 
 // Only the salted password is sent, never the password itself.
 async function salted(client: KafkaClient, upsertion: ScramUpsertion) {
   const { user, mechanism, iterations, password } = upsertion;
   const salt = upsertion.salt ?? client.environment.random.bytes(SALT_BYTES);
   const [hash, length] = mechanism === ScramMechanism['SCRAM-SHA-512'] ? ['sha512', 64] : ['sha256', 32];
-  const saltedPassword = await pbkdf2Async(password, salt, iterations, Number(length), String(hash));
+  const saltedPassword = await promisify(pbkdf2)(password, salt, iterations, Number(length), String(hash));
   return { name: user, mechanism, iterations, salt, saltedPassword };
 }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { silentLogger } from '../../../base/logger.ts';
-import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { nodeFileSystem, unsyncedFileSystem } from '../../../base/system/files/file-system.ts';
 import { SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
 import type { FirstRule } from '../../../cluster/faults/first-rules.ts';
@@ -58,7 +58,7 @@ export async function startPrivateCluster(
   const { clock, random, stderr } = io;
   checkOverrides(override, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
   const command = ottlaCommand();
-  const environment = { fileSystem: nodeFileSystem, clock, random, command, endsWithUs: true };
+  const environment = { fileSystem: unsyncedFileSystem, clock, random, command, endsWithUs: true, skipsSyncs: true };
   const folder = await makeClusterFolder(environment);
   try {
     const cluster = await Cluster.create(

@@ -91,6 +91,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
         .argParser(initialControllers)
         .hideHelp(),
     )
+    .addOption(new Option('--unsynced', 'never sync, because the launcher removes the data').hideHelp())
     .addOption(new Option('--log-times', 'begin each message with its time').hideHelp())
     .option('--output <format>', 'text or json', outputFormat, 'text')
     .addHelpText(

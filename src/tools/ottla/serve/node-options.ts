@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Logger } from '../../../base/logger.ts';
+import { unsyncedFileSystem } from '../../../base/system/files/file-system.ts';
 import { warnOfMissingNatives } from '../../../base/system/native-packages.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
@@ -63,6 +64,7 @@ export async function nodeOptions(options: ServeOptions, logger: Logger, io: Too
       kindnesses: kindnessesOf(options.likeKafka),
       clock: io.clock,
       random: io.random,
+      ...(options.unsynced === true && { fileSystem: unsyncedFileSystem }),
       controllerAddresses: controllersAt ?? [],
     },
   };

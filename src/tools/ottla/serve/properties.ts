@@ -46,6 +46,8 @@ export interface ServeOptions extends SecurityOptions, ContainerOptions {
   readonly untilStdinEnds?: boolean;
   /** True to begin messages with the time instead of "ottla: ", because they are written to a log file. */
   readonly logTimes?: boolean;
+  /** True when the data need not outlast a power failure. */
+  readonly unsynced?: boolean;
   readonly output: 'text' | 'json';
 }
 

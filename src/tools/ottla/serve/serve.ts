@@ -10,7 +10,7 @@ import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import { loadSeed } from '../../../control/seeds/front.ts';
 import { type NodeOptions, startNode } from '../../../node/start-node.ts';
-import { announceFlagsChange } from '../../flags-change.ts';
+import { announceFlagsChange, announceLikelyKill } from '../../keep-code.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
@@ -111,7 +111,10 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
       onFatal: fatal,
       onOpened,
       prepare: seed && ((target) => writeStartSeed('ottla', target, seed, io, finished).then(endSeeding)),
-      announce: (ready) => announce(ready, options, io),
+      announce(ready) {
+        if (options.untilStdinEnds === true) announceLikelyKill();
+        return announce(ready, options, io);
+      },
     });
     compileSooner();
     await finished;
