@@ -23,6 +23,32 @@ export async function startTime(runs: number): Promise<Row[]> {
   return [{ name: 'spawn to first answered Metadata', unit: 'ms', ...found, goal: { atMost: 1 / 20 } }];
 }
 
+/** Measures `ottla exec -- true`, with and without compiled code, in turns with a Node that does nothing. */
+export async function execTime(runs: number): Promise<Row[]> {
+  const wallMs = async (args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<number> => {
+    const started = performance.now();
+    const { code, stderr } = await run(process.execPath, args, { env });
+    if (code !== 0) throw new Error(`${args.join(' ')} failed: ${stderr}`);
+    return performance.now() - started;
+  };
+  const exec = [join(repository, 'bin/ottla'), 'exec', '--', 'true'];
+  const [alone, warm, first]: [number[], number[], number[]] = [[], [], []];
+  await wallMs(exec);
+  for (let i = 0; i < Math.max(runs, 7); i++) {
+    const cache = temporaryFolder();
+    alone.push(await wallMs(['-e', '0']));
+    warm.push(await wallMs(exec));
+    first.push(await wallMs(exec, { XDG_CACHE_HOME: cache }));
+    removeFolder(cache);
+  }
+  const middle = (times: number[]): number => times.sort((a, b) => a - b)[times.length >> 1] ?? Number.NaN;
+  return [
+    { name: 'ottla exec -- true', unit: 'ms', ottla: middle(warm) },
+    { name: 'the same as a multiple of node -e 0 (goal: 4)', unit: 'times', ottla: middle(warm) / middle(alone) },
+    { name: 'the same without compiled code', unit: 'times', ottla: middle(first) / middle(alone) },
+  ];
+}
+
 export async function memory(runs: number): Promise<Row[]> {
   const loaded = { ottla: [] as number[], kafka: [] as number[] };
   const idle = await compare(Math.min(runs, 3), async (system) => {

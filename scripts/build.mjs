@@ -8,10 +8,10 @@ import { writeLaunchers } from './build/launchers.mjs';
 import { writeLicenses } from './build/licenses.mjs';
 import { buildPage } from './build/page.mjs';
 import {
-  builtInsLoadLate,
   LATE_PARTS,
   LOADED_LATE,
   latePackages,
+  modulesLoadLate,
   PARTS_WITH_FILES,
   packagesStayOutside,
   partsLoadLate,
@@ -104,7 +104,7 @@ const built = await Promise.all([
       ...Object.fromEntries([...LATE_PARTS].map(([file, name]) => [name, file])),
     },
     outdir: 'dist',
-    plugins: [virtualTools, toolsStayOutside, packagesStayOutside, builtInsLoadLate, partsLoadLate('program')],
+    plugins: [virtualTools, toolsStayOutside, packagesStayOutside, modulesLoadLate, partsLoadLate('program')],
   }),
   build({
     ...common,
@@ -118,13 +118,13 @@ const built = await Promise.all([
     ...api,
     entryPoints: { index: 'src/index.ts' },
     outdir: 'dist',
-    plugins: [builtInsLoadLate, partsLoadLate('api')],
+    plugins: [modulesLoadLate, partsLoadLate('api')],
   }),
   build({
     ...api,
     entryPoints: ['suite', 'vitest', 'jest'].map((name) => `src/testing/setups/${name}.ts`),
     outdir: 'dist',
-    plugins: [partsStayOutside, builtInsLoadLate, partsLoadLate('api')],
+    plugins: [partsStayOutside, modulesLoadLate, partsLoadLate('api')],
   }),
 ]);
 built.push(await buildPage());
@@ -142,7 +142,7 @@ await build({
   target: 'node12.20',
   supported: { 'node-colon-prefix-require': true },
   banner: { js: nodeCheck((text) => `console.error(${text}); process.exit(1);`) },
-  plugins: [builtInsLoadLate],
+  plugins: [modulesLoadLate],
   define: { DIRECT_TOOLS: JSON.stringify(tools.filter(([, tool]) => tool.startsDirectly).map(([name]) => name)) },
 });
 

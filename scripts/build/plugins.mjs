@@ -1,5 +1,5 @@
 // The plugins for esbuild. They decide what stays out of a bundle, and how it is loaded later.
-import { join, resolve } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
 import { root } from './project.mjs';
 
 /** Packages that only some commands need. Each is a separate file in dist/packages. */
@@ -27,26 +27,60 @@ export const virtualTools = {
   },
 };
 
+/**
+ * Returns a module that stands for another one, and loads it when an export is first read. This works because esbuild reads an
+ * import of a CommonJS module at each use, from an object with that module's prototype. The object then keeps the export.
+ * @param {string} specifier
+ */
+const standIn = (specifier) => `
+import { loadedLate } from 'loaded-late';
+module.exports = loadedLate(() => require(${JSON.stringify(specifier)}));`;
+
+const LOADED_LATE_SOURCE = `export const loadedLate = (load) => Object.create(new Proxy({}, {
+  get: (_, name, user) => (name === '__esModule' ? undefined : Object.defineProperty(user, name, { value: load()[name] })[name]),
+}));`;
+
 /** Modules of Node that take 1 to 6 ms each to load, and that a plain start of most commands does not need. */
-const LATE_BUILT_INS = /^(?:node:)?(child_process|crypto|dns\/promises|os|tls|tty|v8|worker_threads)$/;
+const LATE_BUILT_INS = /^(?:node:)?(?:child_process|crypto|dns\/promises|os|tls|tty|v8|worker_threads)$/;
 
 /**
- * These modules are loaded when one of their exports is first read. esbuild reads an import of a CommonJS module at each use, and
- * keeps the module's prototype.
+ * The features that a plain broker does without, by their folders. Their code is in the bundle, so that its classes are the same
+ * ones, but V8 neither compiles nor runs a module before something outside of the feature reads one of its exports.
  */
-export const builtInsLoadLate = {
-  name: 'built-ins-load-late',
+const LATE_FEATURES = {
+  transactions: ['transactions', 'broker/transactions'],
+  'share groups': ['share', 'groups/share', 'broker/share'],
+  'streams groups': ['groups/streams'],
+  logins: ['security/sasl', 'network/login'],
+  TLS: ['security/key-stores', 'security/certificates', 'security/certificate-users', 'network/tls'],
+  documentation: ['configs/documentation'],
+};
+
+/** @param {string} file */
+const featureOf = (file) =>
+  Object.entries(LATE_FEATURES).find(([, folders]) =>
+    folders.some((folder) => file.startsWith(join(root, 'src', folder, '/'))),
+  )?.[0];
+
+/** Imports of LATE_BUILT_INS, and imports that lead into one of LATE_FEATURES, get a stand-in. */
+export const modulesLoadLate = {
+  name: 'modules-load-late',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: LATE_BUILT_INS }, ({ path, namespace, kind }) =>
-      namespace === 'built-in' || kind === 'dynamic-import'
-        ? undefined
-        : { path: path.replace('node:', ''), namespace: 'built-in', sideEffects: false },
+    const isStatic = ({ namespace, kind }) => namespace !== 'stand-in' && kind !== 'dynamic-import';
+    const standInFor = (path) => ({ path, namespace: 'stand-in', sideEffects: false });
+    onResolve({ filter: LATE_BUILT_INS }, (use) =>
+      isStatic(use) ? standInFor(`node:${use.path.replace('node:', '')}`) : undefined,
     );
-    onLoad({ filter: /.*/, namespace: 'built-in' }, ({ path }) => ({
-      contents: `let loaded;
-        const get = (_, name) => (name === '__esModule' ? undefined : (loaded ??= require('node:${path}'))[name]);
-        module.exports = Object.create(new Proxy({}, { get }));`,
-    }));
+    const names = Object.values(LATE_FEATURES).flatMap((folders) => folders.map((folder) => basename(folder)));
+    onResolve({ filter: new RegExp(`^\\..*/(?:${names.join('|')})/`) }, (use) => {
+      const file = resolve(use.resolveDir, use.path);
+      const feature = featureOf(file);
+      const isLate = isStatic(use) && feature !== undefined && feature !== featureOf(use.importer);
+      return isLate ? standInFor(`./${relative(root, file).replaceAll('\\', '/')}`) : undefined;
+    });
+    onLoad({ filter: /.*/, namespace: 'stand-in' }, ({ path }) => ({ contents: standIn(path), resolveDir: root }));
+    onResolve({ filter: /^loaded-late$/ }, ({ path }) => ({ path, namespace: 'loaded-late' }));
+    onLoad({ filter: /.*/, namespace: 'loaded-late' }, () => ({ contents: LOADED_LATE_SOURCE }));
   },
 };
 

@@ -246,9 +246,9 @@ export class BrokerServer {
       replicaManager,
       listeners,
       authorizer: this.#parts.authorizer,
-      shareDelivery: this.#parts.shareDelivery,
+      shareDelivery: this.#parts.shareDelivery.get(),
       groups: groups.coordinator,
-      transactions: this.#parts.transactions.coordinator,
+      transactions: this.#parts.transactions.get().coordinator,
     };
   }
 

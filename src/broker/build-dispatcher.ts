@@ -50,8 +50,26 @@ export function buildDispatcher(
     autoTopics: parts.autoTopics,
     kindnesses: context.kindnesses,
     groups: parts.groups.coordinator,
-    share: { coordinator: parts.shareState.coordinator, delivery: parts.shareDelivery },
-    transactions: parts.transactions,
+    share: {
+      get coordinator() {
+        return parts.shareState.get().coordinator;
+      },
+      get delivery() {
+        return parts.shareDelivery.get();
+      },
+    },
+    transactions: {
+      producerIds: parts.producerIds,
+      get coordinator() {
+        return parts.transactions.get().coordinator;
+      },
+      get markers() {
+        return parts.transactions.get().markers;
+      },
+      get verifier() {
+        return parts.transactions.get().verifier;
+      },
+    },
     monitoring: { loggers, telemetry: parts.telemetry, kindnessNotes: parts.kindnessNotes },
   });
   return dispatcher;

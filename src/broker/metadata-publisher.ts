@@ -1,3 +1,4 @@
+import type { Lazy } from '../base/lazy.ts';
 import type { Logger } from '../base/logger.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataChanges } from '../metadata/metadata-changes.ts';
@@ -12,7 +13,7 @@ export interface MetadataPublisherOptions {
   readonly logManager: LogManager;
   readonly replicaManager: ReplicaManager;
   readonly groups: Groups;
-  readonly shareState: ShareState;
+  readonly shareState: Lazy<ShareState>;
 }
 
 /**
@@ -33,7 +34,7 @@ export class MetadataPublisher {
       this.#logTopics(image, changes);
       this.#options.replicaManager.applyChanges(changes);
       this.#options.groups.metadataChanged(changes);
-      this.#options.shareState.metadataChanged(changes);
+      this.#options.shareState.ifBuilt?.metadataChanged(changes);
       if (changes.createdTopics.size > 0) this.#options.replicaManager.purgatory.touch(image);
     }
   };

@@ -1,9 +1,12 @@
+import { SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../base/internal-topics.ts';
+import { Lazy } from '../base/lazy.ts';
 import { storageError } from '../base/system/files/storage-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
 import { RESOURCE_BROKER, RESOURCE_CLIENT_METRICS } from '../metadata/metadata-image.ts';
 import { supportsDirectoryAssignment } from '../metadata/record-versions.ts';
 import { NodeNetwork } from '../network/node-network.ts';
+import type { Persister } from '../share/persister.ts';
 import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
 import { Groups } from './groups/groups.ts';
@@ -86,7 +89,7 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
     shareState,
   });
   loader.addPublisher(publisher.publish);
-  loader.addPublisher((_, changes) => shareDelivery.metadataChanged(changes));
+  loader.addPublisher((_, changes) => shareDelivery.ifBuilt?.metadataChanged(changes));
 
   addressesOfNode.bind((id) => addressesOf(id, raft, image));
   startPartitions.bind(() => publisher.start(image));
@@ -128,7 +131,10 @@ function buildReplicaManager(
   });
 }
 
-/** Builds the features that keep their state in internal topics: transactions, share groups and groups. */
+/**
+ * Builds the features that keep their state in internal topics: groups now, and transactions and share groups when they are first
+ * used. The build leaves their modules unloaded until then.
+ */
 function buildFeatures(
   context: NodeContext,
   listeners: Listeners,
@@ -154,36 +160,49 @@ function buildFeatures(
     () => lifecycle.brokerEpoch,
     context.kindnesses.has('first-producer-id'),
   );
-  const transactions = new Transactions(context, { coordinators, replicaManager, producerIds, brokers });
+  const ofTransactions = { markerChannel: brokers.open('txn-markers'), verifierChannel: brokers.open('txn-verifier') };
+  const transactions = new Lazy(
+    () => new Transactions(context, { coordinators, replicaManager, producerIds, ...ofTransactions }),
+  );
   const autoTopics = new AutoTopics({ clock, logger, config, image, purgatory, channel });
-  const shareState = new ShareState(context, { coordinators, autoTopics, channel: brokers.open('share-state') });
-  const { persister } = shareState;
+  const stateChannel = brokers.open('share-state');
+  const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
+  const persister = persisterOf(shareState);
   const endOffsets = endOffsetsThrough(brokers.open('share-lag'));
   const groups = new Groups(context, { coordinators, persister, endOffsets });
-  const shareDelivery = new ShareDelivery({
+  const ofDelivery = {
     recent: replicaManager.recent,
-    clock,
-    logger,
-    config,
-    image,
-    channel,
-    persister,
-    purgatory,
     buffers: listeners.memory.buffers,
     leaders: brokers.open('dead-letters'),
-  });
+  };
+  const shareDelivery = new Lazy(
+    () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...ofDelivery }),
+  );
   replicaManager.onLeadership((partition, isLeader) => {
+    // Stored state has work of its own, such as the timeout of an open transaction.
+    if (isLeader && partition.topic === TRANSACTIONS_TOPIC) transactions.get();
+    if (isLeader && partition.topic === SHARE_STATE_TOPIC) shareState.get();
     coordinators.leadershipChanged(partition, isLeader);
-    shareDelivery.leadershipChanged(partition);
+    shareDelivery.ifBuilt?.leadershipChanged(partition);
   });
   const stopCoordinators = (): void => {
-    persister.close();
-    shareDelivery.clear();
+    shareState.whenBuilt((state) => state.persister.close());
+    shareDelivery.ifBuilt?.clear();
     coordinators.shutdown();
     brokers.close();
   };
   const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
-  return { transactions, autoTopics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
+  return { transactions, producerIds, autoTopics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
+}
+
+function persisterOf(state: Lazy<ShareState>): Persister {
+  return {
+    initialize: (...call) => state.get().persister.initialize(...call),
+    read: (...call) => state.get().persister.read(...call),
+    write: (...call) => state.get().persister.write(...call),
+    delete: (...call) => state.get().persister.delete(...call),
+    readSummary: (...call) => state.get().persister.readSummary(...call),
+  };
 }
 
 /** Runs `open`. When that throws, closes the logs, so that their data dirs do not stay locked. */

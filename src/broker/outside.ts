@@ -62,7 +62,7 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     quotas: () => listeners.clientQuotas.all(),
     hasQuota: (quota) => listeners.clientQuotas.tables[quota.key].has(quota),
     acceptThrottles: () => listeners.acceptThrottles,
-    shareDeliveries: (groupId) => shareDelivery.describe(groupId),
+    shareDeliveries: (groupId) => shareDelivery.ifBuilt?.describe(groupId) ?? [],
     ...groupsView(parts),
   };
 }

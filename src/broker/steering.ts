@@ -25,7 +25,7 @@ export function brokerSteering(context: NodeContext, parts: NodeParts, faults: F
   const { listeners } = parts;
   let forgottenMs = 0;
   return {
-    ...coordinatorOrders(clock, parts.groups.coordinator, parts.transactions.coordinator, parts.shareDelivery),
+    ...coordinatorOrders(clock, parts.groups.coordinator, parts.transactions, parts.shareDelivery),
     ...logOrders(context, parts.replicaManager, parts.logManager),
     ...faultOrders(context, faults),
     forget() {

@@ -77,9 +77,9 @@ export class GroupCoordinator {
   /** The newest events of the groups. */
   readonly events: GroupEvents;
   readonly recentCommits: RecentCommits;
-  readonly streams: StreamsRequests;
-  readonly share: ShareRequests;
   readonly #options: GroupCoordinatorOptions;
+  #streams: StreamsRequests | undefined;
+  #share: ShareRequests | undefined;
 
   constructor(options: GroupCoordinatorOptions) {
     const { config, metadata } = options;
@@ -97,8 +97,16 @@ export class GroupCoordinator {
       createState: (services) =>
         new GroupShard(services, { ...options, topicHashes, events: this.events, recentCommits }),
     });
-    this.streams = new StreamsRequests(this.runtime, config.streamsTasks);
-    this.share = new ShareRequests(this.runtime, options);
+  }
+
+  get streams(): StreamsRequests {
+    this.#streams ??= new StreamsRequests(this.runtime, this.#options.config.streamsTasks);
+    return this.#streams;
+  }
+
+  get share(): ShareRequests {
+    this.#share ??= new ShareRequests(this.runtime, this.#options);
+    return this.#share;
   }
 
   /** Deletes the offsets that groups committed for deleted topics. Share groups forget these topics. */

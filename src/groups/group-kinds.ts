@@ -19,12 +19,20 @@ interface GroupKind<R> {
 /** Applies a record to its group. It may create or delete the group. */
 type Replay = (groups: Map<string, Group>, keyReader: Reader, value: Buffer | null) => void;
 
-/** The functions that apply records, by record type. All these records have only version 0. */
-export const REPLAYS: ReadonlyMap<number, Replay> = new Map([
-  ...replaysOf({ recordTypes: ConsumerRecordType, groupClass: ConsumerGroup, decode: decodeConsumerRecord }),
-  ...replaysOf({ recordTypes: StreamsRecordType, groupClass: StreamsGroup, decode: decodeStreamsRecord }),
-  ...replaysOf({ recordTypes: ShareRecordType, groupClass: ShareGroup, decode: decodeShareRecord }),
-]);
+let replays: ReadonlyMap<number, Replay> | undefined;
+
+/**
+ * Returns the function that applies records of a type. All these records have only version 0. The table is built for the first
+ * record, so that a start does not load the kinds of groups.
+ */
+export function replayOf(recordType: number): Replay | undefined {
+  replays ??= new Map([
+    ...replaysOf({ recordTypes: ConsumerRecordType, groupClass: ConsumerGroup, decode: decodeConsumerRecord }),
+    ...replaysOf({ recordTypes: StreamsRecordType, groupClass: StreamsGroup, decode: decodeStreamsRecord }),
+    ...replaysOf({ recordTypes: ShareRecordType, groupClass: ShareGroup, decode: decodeShareRecord }),
+  ]);
+  return replays.get(recordType);
+}
 
 function replaysOf<R extends { readonly groupId: string }>(kind: GroupKind<R>): [number, Replay][] {
   return Object.values(kind.recordTypes).map((recordType) => [

@@ -6,7 +6,7 @@ import type { CoordinatorRecord } from '../coordinator/types.ts';
 import { Reader } from '../protocol/reader.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import type { Group } from './group.ts';
-import { REPLAYS, replaceGroup } from './group-kinds.ts';
+import { replaceGroup, replayOf } from './group-kinds.ts';
 import { type DecodedRecord, decodeRecord, valueVersion } from './group-records.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
 import type { RecentCommits } from './offsets/recent-commits.ts';
@@ -29,7 +29,7 @@ export class GroupState {
   /** Applies a record; see {@link CoordinatorState.apply}. Readers of replicated offsets see an offset after its commit. */
   apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined {
     const keyReader = new Reader(record.key);
-    const replay = REPLAYS.get(keyReader.int16());
+    const replay = replayOf(keyReader.int16());
     if (replay !== undefined && valueVersion(record.value) === 0) {
       replay(this.groups, keyReader, record.value);
       return undefined;

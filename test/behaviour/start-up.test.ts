@@ -36,6 +36,36 @@ describe('schemas', () => {
   });
 });
 
+describe('modules', () => {
+  /** Lets a broker note the modules of its bundle that it runs, and at its end those of Node that it has loaded. */
+  const HOOK = `
+    const note = (text) => require('node:fs').appendFileSync(__dirname + '/modules.txt', text);
+    const vm = require('node:vm');
+    const { Script } = vm;
+    globalThis.noteModule = (name) => note('runs ' + name + '\\n');
+    vm.Script = function (source, options) {
+      return new Script(source.replace(/("src\\/[^"]+")\\(\\)\\{/g, '$&noteModule($1);'), options);
+    };
+    process.on('exit', () => note(process.moduleLoadList.join('\\n')));`;
+
+  test('a plain broker runs no module of security, transactions, share or streams groups, but for their configs', async () => {
+    const hook = join(folder, 'hook.cjs');
+    writeFileSync(hook, HOOK);
+    const env = { NODE_OPTIONS: `--require=${hook}`, NODE_DISABLE_COMPILE_CACHE: '1', KAFKA_OPTS: undefined };
+    await (await serve([], { env, dataDir: join(folder, 'data') })).stop();
+    const notes = readFileSync(join(folder, 'modules.txt'), 'utf8');
+    const modules = [...notes.matchAll(/^runs src\/(.*)$/gm)].map(([, name = '']) => name);
+    const ofFeatures = /(?:^|\/)(?:transactions|share|streams|sasl|login|tls|key-stores|certificates|documentation)\//;
+    expect(modules).toContain('broker/broker-server.ts');
+    expect(modules.filter((name) => ofFeatures.test(name)).sort()).toEqual([
+      'groups/share/simple-assignor.ts',
+      'groups/streams/task-settings.ts',
+    ]);
+    expect(notes).toMatch(/^NativeModule net$/m);
+    expect(notes).not.toMatch(/^NativeModule (?:crypto|tls|worker_threads)$/m);
+  });
+});
+
 describe('packages', () => {
   /** Lets a process write a list of its loaded packages when it ends; `loaded` reads the list. */
   function watchPackages(): { env: NodeJS.ProcessEnv; loaded: () => string[] } {

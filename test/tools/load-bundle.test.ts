@@ -147,6 +147,12 @@ describe('cached compiled code', () => {
     expect(await inodeAfterStart()).toBe(await inodeAfterStart());
   });
 
+  test('is written by the broker of a short ottla exec, which is killed', async () => {
+    const args = [join(repository, 'bin/ottla'), 'exec', '--', process.execPath, '--version'];
+    expect((await run(process.execPath, args, { env })).code).toBe(0);
+    expect(caches().filter((name) => name.startsWith('serve-'))).toEqual([expect.stringMatching(/\.cache$/)]);
+  });
+
   test.runIf(process.getuid !== undefined)(
     'is neither run nor written in a folder that others can write to',
     async () => {

@@ -1,6 +1,7 @@
 /** The orders that let a timer of a group, a transaction or a share partition run out on this broker. */
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import type { Lazy } from '../../base/lazy.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { coordinatorError } from '../../coordinator/errors.ts';
 import type { Done } from '../../coordinator/types.ts';
@@ -11,6 +12,7 @@ import { errorNameOf } from '../../protocol/error-codes.ts';
 import { sizeOf } from '../../share/partition/window.ts';
 import type { TransactionCoordinator } from '../../transactions/transaction-coordinator.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
+import type { Transactions } from '../transactions/transactions.ts';
 
 const POLL_MS = 2;
 const SETTLE_TIMEOUT_MS = 10_000;
@@ -39,8 +41,8 @@ export interface CoordinatorOrders {
 export function coordinatorOrders(
   clock: Clock,
   groups: GroupCoordinator,
-  transactions: TransactionCoordinator,
-  shareDelivery: ShareDelivery,
+  transactions: Lazy<Transactions>,
+  shareDelivery: Lazy<ShareDelivery>,
 ): CoordinatorOrders {
   return {
     groupType: (groupId) => findGroup(groups.runtime.stateFor(groupId), groupId).type,
@@ -57,7 +59,7 @@ export function coordinatorOrders(
         return member;
       }),
     async expireTransaction(transactionalId) {
-      const shard = () => transactions.runtime.stateFor(transactionalId);
+      const shard = () => transactions.get().coordinator.runtime.stateFor(transactionalId);
       const { topics } = await new Promise<ReturnType<TransactionCoordinator['describe']>>((resolve, reject) =>
         shard().expire(transactionalId, (outcome) => {
           if (typeof outcome === 'number') reject(new KafkaError(errorNameOf(outcome)));
@@ -69,7 +71,7 @@ export function coordinatorOrders(
       return topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, partition })));
     },
     async expireLocks(groupId) {
-      const expired = shareDelivery.leadersOf(groupId).flatMap((leader) => {
+      const expired = (shareDelivery.ifBuilt?.leadersOf(groupId) ?? []).flatMap((leader) => {
         const ranges = leader.share?.expireAll() ?? [];
         const records = ranges.reduce((sum, range) => sum + sizeOf(range), 0);
         return records === 0 ? [] : { leader, ranges, records };

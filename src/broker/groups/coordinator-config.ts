@@ -11,8 +11,7 @@ import {
   MIGRATION_POLICIES,
 } from '../../groups/group-config.ts';
 import { validateShareAssignors } from '../../groups/share/simple-assignor.ts';
-import { STICKY_ASSIGNOR } from '../../groups/streams/sticky-assignor.ts';
-import type { StreamsTaskConfig } from '../../groups/streams/task-settings.ts';
+import { STICKY_ASSIGNOR, type StreamsTaskConfig } from '../../groups/streams/task-settings.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 
 const MINUTE_MS = 60_000;

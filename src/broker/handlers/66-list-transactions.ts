@@ -13,7 +13,6 @@ import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
-const STATES: ReadonlySet<string> = new Set(TRANSACTION_STATES);
 /** Matching a pattern pauses after this time, so that other requests are served. */
 const SLICE_MS = 4;
 
@@ -26,7 +25,8 @@ export const listTransactions = defineHandler({
     const { clock, transactions } = services;
     if (transactions.coordinator.runtime.isShutDown) throw new KafkaError('COORDINATOR_NOT_AVAILABLE');
     if (transactions.coordinator.runtime.isLoading) throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS');
-    const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !STATES.has(state));
+    const known: ReadonlySet<string> = new Set(TRANSACTION_STATES);
+    const unknownStateFilters = [...new Set(request.stateFilters)].filter((state) => !known.has(state));
     const candidates = filteredTransactions(services, request).filter(({ transactionalId }) =>
       access.has('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId),
     );

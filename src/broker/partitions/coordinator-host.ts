@@ -53,15 +53,17 @@ export class CoordinatorHost {
   readonly #unconfirmed = new Map<Partition, Unconfirmed[]>();
   readonly #confirming = new Set<Partition>();
   readonly #stopWatching = new Map<Partition, () => void>();
+  #isShutDown = false;
 
   constructor(options: CoordinatorHostOptions) {
     this.#options = options;
   }
 
-  /** Registers the coordinator of a topic. Must be called before this broker leads partitions. */
+  /** Registers the coordinator of a topic. Must be called before this broker leads a partition of it. */
   add(topic: string, runtime: HostedRuntime, loadOptions: LoadOptions = {}): void {
     this.#loadOptions.set(topic, loadOptions);
     this.#runtimes.set(topic, runtime);
+    if (this.#isShutDown) runtime.shutdown();
   }
 
   /** Returns the function that appends a coordinator's records to its topic. */
@@ -203,6 +205,7 @@ export class CoordinatorHost {
   }
 
   shutdown(): void {
+    this.#isShutDown = true;
     for (const runtime of this.#runtimes.values()) runtime.shutdown();
   }
 }

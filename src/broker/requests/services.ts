@@ -13,6 +13,7 @@ import type { Listeners } from '../listeners/listeners.ts';
 import type { AutoTopics } from '../partitions/auto-topics.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { Forwarder } from '../peers/forwarder.ts';
+import type { ProducerIds } from '../peers/producer-ids.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
 import type { Transactions } from '../transactions/transactions.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -67,7 +68,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
   readonly kindnesses: Kindnesses;
   readonly groups: GroupCoordinator;
   readonly share: { readonly coordinator: ShareCoordinator; readonly delivery: ShareDelivery };
-  readonly transactions: Transactions;
+  readonly transactions: Transactions & { readonly producerIds: ProducerIds };
   readonly monitoring: FromNode<'loggers'> & {
     readonly telemetry: ClientTelemetry;
     readonly kindnessNotes: KindnessNotes;

@@ -94,6 +94,7 @@ export async function openLogins(context: LoginContext): Promise<NodeLogins> {
 
 /** Warns of a JAAS file that Kafka would misread, or that cannot be read. With a SASL listener, the latter stops the start. */
 function checkJaasFile({ javaOptions, logger, node }: LoginContext): void {
+  if (javaOptions === undefined) return;
   try {
     readJaasFile(javaOptions, (message) => logger.warn(message));
   } catch (error) {

@@ -6,7 +6,7 @@ import type { TransactionConfig } from '../../transactions/types.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
-import type { BrokerChannels } from '../peers/broker-channel.ts';
+import type { BrokerChannel } from '../peers/broker-channel.ts';
 import type { ProducerIds } from '../peers/producer-ids.ts';
 import { TransactionMarkers } from './transaction-markers.ts';
 import { TransactionVerifier } from './transaction-verifier.ts';
@@ -21,7 +21,8 @@ export interface TransactionsParts {
   readonly coordinators: CoordinatorHost;
   readonly replicaManager: ReplicaManager;
   readonly producerIds: ProducerIds;
-  readonly brokers: BrokerChannels;
+  readonly markerChannel: BrokerChannel;
+  readonly verifierChannel: BrokerChannel;
 }
 
 /** The transaction coordinator of this broker, with the markers that it sends to partitions and the verifications that they ask of it. */
@@ -29,14 +30,11 @@ export class Transactions {
   readonly coordinator: TransactionCoordinator;
   readonly markers: TransactionMarkers;
   readonly verifier: TransactionVerifier;
-  readonly producerIds: ProducerIds;
 
   constructor({ nodeId, clock, loggers, config, image, kindnesses }: NodeContext, parts: TransactionsParts) {
     const logger = loggers.of('transactions');
-    const { coordinators, replicaManager, producerIds, brokers } = parts;
-    this.producerIds = producerIds;
+    const { coordinators, replicaManager, producerIds } = parts;
     const requestTimeoutMs = config.number('request.timeout.ms');
-    const channel = brokers.open('txn-markers');
     this.markers = new TransactionMarkers({
       nodeId,
       clock,
@@ -44,7 +42,7 @@ export class Transactions {
       requestTimeoutMs,
       replicaManager,
       coordinators,
-      channel,
+      channel: parts.markerChannel,
     });
     const isInstant = kindnesses.has('instant-transactions');
     const sendNow: SendMarkers = (marker, topics, report) => this.markers.send(marker, topics, report);
@@ -76,7 +74,7 @@ export class Transactions {
       config,
       coordinator: this.coordinator,
       purgatory: replicaManager.purgatory,
-      channel: brokers.open('txn-verifier'),
+      channel: parts.verifierChannel,
     });
     coordinators.add(TRANSACTIONS_TOPIC, this.coordinator.runtime, {
       readBytes: config.number('transaction.state.log.load.buffer.size'),

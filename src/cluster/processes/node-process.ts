@@ -6,7 +6,12 @@ import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
-import { dropEarlyProcess, type EarlyOrder, sendOrder, takeEarlyProcess } from '../../base/system/processes/early-process.ts';
+import {
+  dropEarlyProcess,
+  type EarlyOrder,
+  sendOrder,
+  takeEarlyProcess,
+} from '../../base/system/processes/early-process.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
 import { findProcess, identifyChild, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';

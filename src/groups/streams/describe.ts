@@ -5,9 +5,9 @@ import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { StreamsGroupDescribeResponseInput } from '../../protocol/messages/89-streams-group-describe.ts';
 import { notFoundText } from '../modern/refusals.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { STICKY_ASSIGNOR } from './sticky-assignor.ts';
 import { StreamsGroup } from './streams-group.ts';
 import type { StreamsGroupMember } from './streams-member.ts';
+import { STICKY_ASSIGNOR } from './task-settings.ts';
 import { compareNames, compareTasks, listTasks, NO_TASKS } from './tasks.ts';
 import { type InternalTopic, sortedById } from './topology.ts';
 

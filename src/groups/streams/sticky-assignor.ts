@@ -6,8 +6,6 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../base/java/hash.ts';
 import { type AssignedTask, compareTasks, inRole, type Task, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
 
-export const STICKY_ASSIGNOR = 'sticky';
-
 export interface MemberSpec {
   readonly memberId: string;
   readonly processId: string;

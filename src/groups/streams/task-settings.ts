@@ -1,5 +1,7 @@
 import type { ShardContext } from '../shard-context.ts';
 
+export const STICKY_ASSIGNOR = 'sticky';
+
 /** The settings that only streams groups have. Each is a broker config `group.streams.NAME` and a group config `streams.NAME`. */
 export interface TaskSettings {
   /** initial.rebalance.delay.ms: the time that an empty group waits for more members before it assigns tasks. */
