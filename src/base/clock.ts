@@ -63,7 +63,10 @@ class NextTurn implements Timer {
 
   constructor(run: () => void, isBackground: boolean) {
     this.#handle = setImmediate(run);
-    if (isBackground) this.#handle.unref();
+    if (!isBackground) return;
+    this.#handle.unref();
+    // Node does not wake up for such an immediate, so it would wait for the next request or timer.
+    setTimeout(() => {}, 1).unref();
   }
 
   cancel(): void {

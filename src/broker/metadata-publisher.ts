@@ -52,9 +52,7 @@ export class MetadataPublisher {
     const { nodeId, logManager } = this.#options;
     const brokers = changes.configs.get(RESOURCE_BROKER);
     const isForThisBroker = brokers !== undefined && (brokers.has('') || brokers.has(String(nodeId)));
-    const topics = isForThisBroker
-      ? new Set([...logManager.logs()].map(({ topic }) => topic))
-      : (changes.configs.get(RESOURCE_TOPIC) ?? []);
+    const topics = isForThisBroker ? logManager.topics() : (changes.configs.get(RESOURCE_TOPIC) ?? []);
     for (const topic of topics) logManager.updateConfig(topic);
   }
 
@@ -74,8 +72,7 @@ export class MetadataPublisher {
       const path = logManager.setAside(log);
       logger.warn(`${log.topicPartition} does not belong to this broker; its folder was renamed to ${path}`);
     }
-    const topics = new Set([...logManager.logs()].map(({ topic }) => topic));
-    for (const topic of topics) logManager.updateConfig(topic);
+    for (const topic of logManager.topics()) logManager.updateConfig(topic);
     this.#isStarted = true;
     replicaManager.takeUpAll();
   }

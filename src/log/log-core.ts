@@ -32,8 +32,8 @@ export class LogCore {
   readonly replication: ProducerAppendContext;
   directory: string;
   config: LogConfig;
-  clientRules: ValidationRules;
-  coordinatorRules: ValidationRules;
+  #clientRules: ValidationRules | undefined;
+  #coordinatorRules: ValidationRules | undefined;
   logStartOffset: number;
   logEndOffset: number;
   highWatermark: number;
@@ -51,6 +51,9 @@ export class LogCore {
   readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
+  /** True when the next change must be reported. */
+  isWatched = true;
+  onChanged: (() => void) | undefined;
 
   constructor(options: OpenLogOptions, loaded: LoadedLog, isNew: boolean, metadata: PartitionMetadata) {
     const { environment } = options;
@@ -71,15 +74,14 @@ export class LogCore {
     this.segments.onDamage = (segment, stretch) => {
       const isAtEnd = stretch.nextOffset === undefined && segment === this.segments.active;
       if (isAtEnd) segment.health.endAt(stretch, this.logEndOffset);
+      this.reportChange();
       this.onDamage?.();
     };
-    this.flusher = new LogFlusher(environment, this.segments, this.topicPartition, loaded.recoveryPoint);
+    this.flusher = new LogFlusher(this, loaded.recoveryPoint);
     this.epochs = loaded.epochs;
     this.producers = loaded.producers;
     if (!isNew) this.epochs.checkLater((entries) => this.#correctEpochs(entries));
     this.replication = { topicPartition: this.topicPartition, origin: 'replication', transactionVersion: 0 };
-    this.clientRules = validationRules(this.config, this.topicPartition, true);
-    this.coordinatorRules = validationRules(this.config, this.topicPartition, false);
     this.logStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
     this.highWatermark = loaded.logStartOffset;
@@ -102,10 +104,33 @@ export class LogCore {
     return [...epochsInRecords(source), ...entries.filter(({ startOffset }) => startOffset >= logEndOffset)];
   }
 
+  /**
+   * Must be called after each change of offsets, segments, producers or config. Checkpoints, retention and the cleaner look only
+   * at logs that have called it.
+   */
+  reportChange(): void {
+    if (!this.isWatched) return;
+    this.isWatched = false;
+    this.onChanged?.();
+  }
+
+  get clientRules(): ValidationRules {
+    this.#clientRules ??= validationRules(this.config, this.topicPartition, true);
+    return this.#clientRules;
+  }
+
+  get coordinatorRules(): ValidationRules {
+    this.#coordinatorRules ??= validationRules(this.config, this.topicPartition, false);
+    return this.#coordinatorRules;
+  }
+
   setConfig(config: LogConfig): void {
-    this.config = config;
-    this.clientRules = validationRules(config, this.topicPartition, true);
-    this.coordinatorRules = validationRules(config, this.topicPartition, false);
+    if (config !== this.config) {
+      this.config = config;
+      this.#clientRules = undefined;
+      this.#coordinatorRules = undefined;
+      this.reportChange();
+    }
     // Unsynced records of a killed process also count for `flush.messages`.
     this.flushIfDue();
   }
@@ -133,6 +158,7 @@ export class LogCore {
     this.isChanged = true;
     const former = this.segments.roll(baseOffset, this.config);
     if (former === undefined) return;
+    this.reportChange();
     this.producers.mapEndOffset = baseOffset;
     this.producers.takeSnapshot();
     this.flusher.flushInBackground(baseOffset, () => this.logEndOffset, undefined);
@@ -151,6 +177,16 @@ export class LogCore {
   flushIfDue(): void {
     if (this.logEndOffset - this.flusher.recoveryPoint < this.config.flushMessages) return;
     this.guarded('flushing', () => this.flusher.flush(this.logEndOffset));
+  }
+
+  /** Syncs the log, and writes the indexes and the producer snapshot, for a clean stop. */
+  writeState(recoveryPoint: number): void {
+    // The files of an unchanged log are already on the disk.
+    if (!this.isChanged) return;
+    this.segments.active.seal();
+    if (this.logEndOffset > recoveryPoint) this.flusher.flush(this.logEndOffset, true);
+    this.producers.mapEndOffset = this.logEndOffset;
+    this.producers.takeSnapshot();
   }
 
   /** Renames the producer snapshots of removed segments. The files are removed later. */

@@ -3,11 +3,19 @@ import type { LogEnvironment } from './partition-log-types.ts';
 import type { LogSegment } from './segments/log-segment.ts';
 import type { SegmentList } from './segments/segment-list.ts';
 
+/** The parts of a log that its flusher uses. */
+interface FlushedLog {
+  readonly environment: LogEnvironment;
+  readonly segments: SegmentList;
+  readonly topicPartition: string;
+  reportChange(): void;
+}
+
 /** Syncs a log to the disk, and knows up to which offset it is synced (the recovery point). */
 export class LogFlusher {
+  readonly #log: FlushedLog;
   readonly #environment: LogEnvironment;
   readonly #segments: SegmentList;
-  readonly #topicPartition: string;
   #recoveryPoint: number;
   #unflushedSinceMs: number | undefined;
   #hasNewFiles = false;
@@ -15,10 +23,10 @@ export class LogFlusher {
   // A sync that started before a truncation does not cover what was written afterwards.
   #generation = 0;
 
-  constructor(environment: LogEnvironment, segments: SegmentList, topicPartition: string, recoveryPoint: number) {
-    this.#environment = environment;
-    this.#segments = segments;
-    this.#topicPartition = topicPartition;
+  constructor(log: FlushedLog, recoveryPoint: number) {
+    this.#log = log;
+    this.#environment = log.environment;
+    this.#segments = log.segments;
     this.#recoveryPoint = recoveryPoint;
   }
 
@@ -34,6 +42,7 @@ export class LogFlusher {
 
   appended(nowMs: number): void {
     this.#unflushedSinceMs ??= nowMs;
+    this.#log.reportChange();
   }
 
   /** Must be called after files were created or removed, because the directory must be synced too. */
@@ -93,7 +102,7 @@ export class LogFlusher {
       });
       if (done !== undefined) done(failure);
       else if (failure !== undefined)
-        this.#environment.logger.error(`${this.#topicPartition} cannot be flushed`, failure);
+        this.#environment.logger.error(`${this.#log.topicPartition} cannot be flushed`, failure);
     };
     next(undefined);
   }
@@ -112,6 +121,7 @@ export class LogFlusher {
   #flushedUpTo(endOffset: number, logEndOffset: number): void {
     this.#recoveryPoint = Math.max(this.#recoveryPoint, endOffset);
     if (this.#recoveryPoint >= logEndOffset) this.#unflushedSinceMs = undefined;
+    this.#log.reportChange();
   }
 }
 

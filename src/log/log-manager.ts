@@ -1,4 +1,4 @@
-import type { Timer } from '../base/clock.ts';
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { METADATA_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type SystemError, systemErrorOf } from '../base/system/files/disk-error.ts';
@@ -17,11 +17,7 @@ import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
-
-const DEFAULT_RETENTION_CHECK_INTERVAL_MS = 5 * 60_000;
-const DEFAULT_INITIAL_TASK_DELAY_MS = 30_000;
-const DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS = 60_000;
-const DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS = 5000;
+import { LogUpkeep } from './upkeep/log-upkeep.ts';
 
 /**
  * All partition logs of a broker in all its data directories: opens, creates and deletes them, writes checkpoints, applies
@@ -31,7 +27,8 @@ export class LogManager {
   readonly #options: LogManagerOptions;
   readonly #directories: DataDirectories;
   readonly #logs = new Map<string, { readonly log: PartitionLog; readonly home: DataDirectory }>();
-  readonly #timers = new Set<Timer>();
+  readonly #logsByTopic = new Map<string, Set<PartitionLog>>();
+  readonly #upkeep: LogUpkeep;
   readonly #syncs: SyncQueue;
   readonly #environment: LogEnvironment;
   readonly #mustCheckpoint = new Set<DataDirectory>();
@@ -61,12 +58,19 @@ export class LogManager {
     this.#environment = this.#directories.environment;
     const { clock, logger } = this.#environment;
     this.#syncs = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
+    this.#upkeep = new LogUpkeep(options, {
+      attempt: (action, run) => this.#attempt(action, run),
+      forEachDirectory: (run) => this.#forEachDirectory(run),
+    });
     this.cleaner = new LogCleaner({
       environment: this.#environment,
       // Compaction would replace segments that a move has copied.
-      logs: () => [...this.logs()].filter((log) => this.futures.get(log) === undefined),
+      isHeld: (log) => this.futures.get(log) !== undefined,
       bytesPerSecond: options.cleanerBytesPerSecond,
-      onCheckpoint: (log) => this.#checkpointSoon(this.#logs.get(log.topicPartition)?.home),
+      onCheckpoint: (log) => {
+        this.#changed(log);
+        this.#checkpointSoon(this.#logs.get(log.topicPartition)?.home);
+      },
       syncRecoveryPoint: (log) => this.#logs.get(log.topicPartition)?.home.checkpointRecoveryPoints(),
       ...(options.cleanerBackoffMs === undefined ? {} : { backoffMs: options.cleanerBackoffMs }),
       ...(options.cleanerDedupeBufferBytes === undefined
@@ -146,6 +150,7 @@ export class LogManager {
   // Syncs the recovered logs, so they are not scanned again if the next stop is unclean too.
   #keepRecovered(directory: DataDirectory): void {
     for (const log of directory.logs.values()) {
+      if (log.recoveryPoint >= log.logEndOffset) continue;
       this.#syncs.add((done) => {
         if (log.recoveryPoint >= log.logEndOffset) return done();
         log.flushInBackground((error) => {
@@ -179,8 +184,10 @@ export class LogManager {
       onRecoveryPointLowered: () => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory),
       syncRecoveryPoint: () => this.#logs.get(name)?.home.checkpointRecoveryPoints(),
       onRecordsReplaced: (offset) => {
-        const home = this.#logs.get(name)?.home;
-        if (this.cleaner.rewind(name, offset)) home?.checkpointAll((log) => this.cleaner.checkpointOf(log));
+        const known = this.#logs.get(name);
+        if (!this.cleaner.rewind(name, offset) || known === undefined) return;
+        this.#changed(known.log);
+        known.home.checkpointAll(this.cleaner.checkpointOf);
       },
       environment: this.#environment,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,
@@ -190,8 +197,19 @@ export class LogManager {
   }
 
   #adopt(home: DataDirectory, log: PartitionLog): void {
-    home.logs.set(log.topicPartition, log);
+    home.add(log);
     this.#logs.set(log.topicPartition, { log, home });
+    getOrInsert(this.#logsByTopic, log.topic, () => new Set()).add(log);
+    log.onChanged = () => this.#changed(log);
+    log.watchChanges();
+    // A log that has never had a record has no work.
+    if (log.logEndOffset > 0) this.#changed(log);
+  }
+
+  #changed(log: PartitionLog): void {
+    this.#logs.get(log.topicPartition)?.home.changed(log);
+    this.#upkeep.changed(log);
+    this.cleaner.changed(log);
   }
 
   // Recovery trusts everything below the recovery point, and a new log must not find the offsets of a deleted one with the
@@ -202,7 +220,7 @@ export class LogManager {
     this.#environment.clock.schedule(0, () => {
       this.#mustCheckpoint.delete(home);
       if (this.#isClosed || home.hasFailed) return;
-      this.#attempt(`checkpoint of ${home.path}`, () => home.checkpointAll((log) => this.cleaner.checkpointOf(log)));
+      this.#attempt(`checkpoint of ${home.path}`, () => home.checkpointAll(this.cleaner.checkpointOf));
     });
   }
 
@@ -210,8 +228,12 @@ export class LogManager {
     const { topicPartition } = log;
     const home = this.#logs.get(topicPartition)?.home;
     this.#logs.delete(topicPartition);
-    this.cleaner.forget(topicPartition);
-    home?.logs.delete(topicPartition);
+    const siblings = this.#logsByTopic.get(log.topic);
+    if (siblings?.delete(log) && siblings.size === 0) this.#logsByTopic.delete(log.topic);
+    log.onChanged = undefined;
+    this.#upkeep.forget(log);
+    this.cleaner.forget(log);
+    home?.remove(log);
     this.futures.forget(log);
     for (const { found } of this.#directories.online) {
       for (const offsets of Object.values(found)) offsets.delete(topicPartition);
@@ -266,6 +288,11 @@ export class LogManager {
     for (const { log } of this.#logs.values()) yield log;
   }
 
+  /** The names of the topics that have logs. */
+  topics(): Iterable<string> {
+    return this.#logsByTopic.keys();
+  }
+
   /** The path of the data directory that contains a log; undefined when there is no such log. */
   directoryOf(topic: string, partition: number): string | undefined {
     return this.#logs.get(`${topic}-${partition}`)?.home.path;
@@ -293,7 +320,6 @@ export class LogManager {
     // A new log needs no recovery.
     const log = this.#openLog(home, topic, partition, topicId, true);
     this.#adopt(home, log);
-    this.#syncs.add((done) => log.syncMetadataInBackground(done));
     return log;
   }
 
@@ -331,50 +357,17 @@ export class LogManager {
 
   /** Applies the current result of `configOf` to a topic's logs. */
   updateConfig(topic: string): void {
+    const logs = this.#logsByTopic.get(topic);
+    if (logs === undefined) return;
     const config = this.#options.configOf(topic);
-    for (const log of this.logs()) {
-      if (log.topic === topic) this.#attempt(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
-    }
+    for (const log of logs) this.#attempt(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
   }
 
   // ---- periodic work ----
 
   start(): void {
-    const options = this.#options;
-    const initialMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
-    const retentionMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
-    this.#repeat(initialMs, retentionMs, () => this.#applyRetention());
-    const producersMs = options.producerIdCheckIntervalMs ?? retentionMs;
-    this.#repeat(producersMs, producersMs, () => {
-      for (const log of this.logs()) log.removeExpiredProducers();
-    });
-    const checkpointMs = options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
-    this.#repeat(initialMs, checkpointMs, () => this.#forEachDirectory((directory) => directory.checkpointOffsets()));
-    const watermarkMs = options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS;
-    this.#repeat(watermarkMs, watermarkMs, () => {
-      this.#forEachDirectory((directory) => directory.checkpointHighWatermarks());
-    });
-    const flushMs = options.flushSchedulerIntervalMs ?? Number.POSITIVE_INFINITY;
-    const flushOld = (): void => {
-      for (const log of this.logs()) if (log.unflushedMs >= log.config.flushMs) log.flushInBackground();
-    };
-    if (Number.isFinite(flushMs)) this.#repeat(initialMs, flushMs, flushOld);
-    if (options.isCleanerEnabled !== false) this.cleaner.start();
-  }
-
-  #repeat(delayMs: number, intervalMs: number, run: () => void): void {
-    const timer = this.#environment.clock.schedule(delayMs, () => {
-      this.#timers.delete(timer);
-      run();
-      this.#repeat(intervalMs, intervalMs, run);
-    });
-    this.#timers.add(timer);
-  }
-
-  #applyRetention(): void {
-    for (const log of [...this.logs()]) {
-      this.#attempt(`cleaning up ${log.topicPartition}`, () => log.applyRetention());
-    }
+    this.#upkeep.start();
+    if (this.#options.isCleanerEnabled !== false) this.cleaner.start();
   }
 
   #forEachDirectory(run: (directory: DataDirectory) => void): void {
@@ -407,8 +400,7 @@ export class LogManager {
     this.#isClosed = true;
     this.#syncs.stop();
     this.#directories.renames.stop();
-    for (const timer of this.#timers) timer.cancel();
-    this.#timers.clear();
+    this.#upkeep.stop();
   }
 
   /** Stops cleanly: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */

@@ -13,9 +13,12 @@ export class LogTrimmer {
 
   /** Moves the high watermark, but not out of the log. Returns the new value. */
   updateHighWatermark(offset: number): number {
+    const before = this.#core.highWatermark;
     this.#core.highWatermark = Math.min(Math.max(offset, this.#core.logStartOffset), this.#core.logEndOffset);
+    if (this.#core.highWatermark !== before) this.#core.reportChange();
     if (this.#core.producers.onHighWatermark(this.#core.highWatermark)) {
       this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
+      this.#core.reportChange();
     }
     return this.#core.highWatermark;
   }
@@ -31,6 +34,7 @@ export class LogTrimmer {
     if (offset <= this.#core.logStartOffset) return false;
     this.#core.logStartOffset = offset;
     this.#core.flusher.logStartMoved(offset);
+    this.#core.reportChange();
     this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
     this.#core.producers.onLogStartOffset(offset);
     this.#core.isChanged = true;
@@ -88,6 +92,7 @@ export class LogTrimmer {
     this.#core.generation++;
     const { recoveryPoint } = this.#core.flusher;
     this.#core.flusher.truncated(this.#core.logEndOffset);
+    this.#core.reportChange();
     if (this.#core.flusher.recoveryPoint < recoveryPoint) this.#core.onRecoveryPointLowered?.();
     this.#core.reader.reset();
     this.#core.isChanged = true;
@@ -121,6 +126,7 @@ export class LogTrimmer {
     });
     this.#core.generation++;
     this.#core.reader.reset();
+    this.#core.reportChange();
     return count;
   }
 }

@@ -3,6 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
+import { retentionDueMs } from './cleaning/retention.ts';
 import type { FolderRenames } from './directories/folder-renames.ts';
 import { PartitionMetadata } from './directories/partition-metadata.ts';
 import { markedPath, removeLater } from './directories/retired-directory.ts';
@@ -161,6 +162,20 @@ export class PartitionLog {
     this.#core.onDamage = listener;
   }
 
+  /** Sets a listener for changes. It is called once, in the middle of a change, and again only after {@link watchChanges}. */
+  set onChanged(listener: (() => void) | undefined) {
+    this.#core.onChanged = listener;
+  }
+
+  /** Must be called by everybody who takes the log from a list of changed logs. */
+  watchChanges(): void {
+    this.#core.isWatched = true;
+  }
+
+  get isClosed(): boolean {
+    return this.#core.isClosed;
+  }
+
   updateConfig(config: LogConfig): void {
     this.#core.setConfig(config);
   }
@@ -173,12 +188,6 @@ export class PartitionLog {
   /** Throws INCONSISTENT_TOPIC_ID when the records belong to another topic, KAFKA_STORAGE_ERROR when their topic is unknown. */
   assignTopicId(topicId: Uuid): void {
     this.#core.guarded('writing partition.metadata', () => this.#core.metadata.assign(topicId));
-  }
-
-  /** Syncs partition.metadata to the disk, so that the first append does not need to. */
-  syncMetadataInBackground(done: () => void): void {
-    if (this.#core.isClosed) done();
-    else this.#core.metadata.syncInBackground(this.#core.environment.filePool, done);
   }
 
   // ---- appending ----
@@ -328,6 +337,11 @@ export class PartitionLog {
     return this.#trimmer.applyRetention();
   }
 
+  /** The time from which retention has work if the log does not change; Infinity for never. */
+  get retentionDueMs(): number {
+    return retentionDueMs(this.#core.segments.all, this.#core.config);
+  }
+
   // ---- segments ----
 
   /** Starts a new segment at the log end. Does nothing when the active one is empty. */
@@ -376,6 +390,7 @@ export class PartitionLog {
     }
     if (this.hasOngoingTransaction(producerId, producerEpoch)) return undefined;
     const nowMs = this.#core.environment.clock.nowMs();
+    this.#core.reportChange();
     return this.#core.producers.startVerification(producerId, sequence, producerEpoch, supportsEpochBump, nowMs);
   }
 
@@ -388,8 +403,9 @@ export class PartitionLog {
     return this.#core.producers.activeProducers();
   }
 
-  removeExpiredProducers(): void {
-    this.#core.producers.removeExpired(this.#core.environment.clock.nowMs());
+  /** Returns the last use of the producer that will expire next; Infinity when none will. */
+  removeExpiredProducers(): number {
+    return this.#core.producers.removeExpired(this.#core.environment.clock.nowMs());
   }
 
   // ---- closing ----
@@ -398,20 +414,11 @@ export class PartitionLog {
   close(isClean = true): void {
     if (this.#core.isClosed) return;
     this.#core.guarded('closing', () => {
-      if (isClean) this.#writeState();
+      if (isClean) this.#core.writeState(this.recoveryPoint);
       for (const segment of this.#core.segments.all) segment.giveUp();
     });
     this.#core.isClosed = true;
     this.#core.flusher.close();
-  }
-
-  #writeState(): void {
-    // The files of an unchanged log are already on the disk.
-    if (!this.#core.isChanged) return;
-    this.#core.segments.active.seal();
-    if (this.#core.logEndOffset > this.recoveryPoint) this.#core.flusher.flush(this.#core.logEndOffset, true);
-    this.#core.producers.mapEndOffset = this.#core.logEndOffset;
-    this.#core.producers.takeSnapshot();
   }
 
   /**

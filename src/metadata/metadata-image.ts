@@ -22,6 +22,7 @@ import {
   controllerToRecord,
 } from './registrations.ts';
 import { SecurityImage } from './security-image.ts';
+import { unifyCollisionCharacters } from './topic-name.ts';
 
 /** A topic and its partitions; the index is the partition's number. */
 export interface TopicImage {
@@ -57,6 +58,10 @@ export class MetadataImage {
   #topicsByName = new Map<string, MutableTopic>();
   #topicsById = new Map<Uuid, MutableTopic>();
   #partitionCount = 0;
+  /** Topic id -> the number of its partitions that their preferred replica does not lead, if there are any. */
+  #unsettled = new Map<Uuid, number>();
+  /** The names of all topics by {@link similarNameKey}; made when it is first needed. */
+  #similarNames: Map<string, readonly string[]> | undefined;
   #brokers = new Map<number, BrokerRegistration>();
   #controllers = new Map<number, ControllerRegistration>();
   /** Resource type -> resource name -> config name -> value. */
@@ -76,6 +81,28 @@ export class MetadataImage {
   /** All topics, in the order of their creation. */
   topics(): IterableIterator<TopicImage> {
     return this.#topicsById.values();
+  }
+
+  /** The topics with a partition that has no leader, or another leader than its preferred replica. */
+  *unsettledTopics(): IterableIterator<TopicImage> {
+    for (const id of this.#unsettled.keys()) yield this.#topicOrThrow(id);
+  }
+
+  /** The names of the topics that differ from `name` at most in letter case, periods and underscores. */
+  similarNames(name: string): readonly string[] {
+    if (this.#similarNames === undefined) {
+      this.#similarNames = new Map();
+      for (const known of this.#topicsByName.keys()) this.#noteName(known, true);
+    }
+    return this.#similarNames.get(similarNameKey(name)) ?? [];
+  }
+
+  #noteName(name: string, exists: boolean): void {
+    if (this.#similarNames === undefined) return;
+    const others = this.similarNames(name).filter((other) => other !== name);
+    const names = exists ? [...others, name] : others;
+    if (names.length === 0) this.#similarNames.delete(similarNameKey(name));
+    else this.#similarNames.set(similarNameKey(name), names);
   }
 
   get topicCount(): number {
@@ -157,6 +184,8 @@ export class MetadataImage {
       this.#topicsByName.set(topic.name, copy);
     }
     this.#partitionCount = other.#partitionCount;
+    this.#unsettled = new Map(other.#unsettled);
+    this.#similarNames = undefined;
     this.#brokers = new Map(other.#brokers);
     this.#controllers = new Map(other.#controllers);
     this.#configs = new Map();
@@ -233,6 +262,7 @@ export class MetadataImage {
     const topic: MutableTopic = { name: record.name, id: record.topicId, partitions: [] };
     this.#topicsByName.set(topic.name, topic);
     this.#topicsById.set(topic.id, topic);
+    this.#noteName(topic.name, true);
     changes.topicCreated(topic.id);
   }
 
@@ -247,7 +277,7 @@ export class MetadataImage {
     const previous = topic.partitions[record.partitionId];
     if (record.partitionId < 0) throw inconsistent(`a partition of ${topic.name} has number ${record.partitionId}`);
     if (previous === undefined) this.#partitionCount++;
-    topic.partitions[record.partitionId] = partitionFromRecord(record);
+    this.#setPartition(topic, record.partitionId, partitionFromRecord(record));
     changes.partitionChanged(topic.id, record.partitionId, previous);
   }
 
@@ -255,14 +285,25 @@ export class MetadataImage {
     const topic = this.#topicOrThrow(record.topicId);
     const previous = topic.partitions[record.partitionId];
     if (previous === undefined) throw inconsistent(`${topic.name} has no partition ${record.partitionId} to change`);
-    topic.partitions[record.partitionId] = changedPartition(previous, record);
+    this.#setPartition(topic, record.partitionId, changedPartition(previous, record));
     changes.partitionChanged(topic.id, record.partitionId, previous);
+  }
+
+  #setPartition(topic: MutableTopic, index: number, partition: PartitionRegistration): void {
+    const change = Number(isUnsettled(partition)) - Number(isUnsettled(topic.partitions[index]));
+    topic.partitions[index] = partition;
+    if (change === 0) return;
+    const count = (this.#unsettled.get(topic.id) ?? 0) + change;
+    if (count === 0) this.#unsettled.delete(topic.id);
+    else this.#unsettled.set(topic.id, count);
   }
 
   #applyRemoveTopic(record: MetadataRecordBody<'RemoveTopicRecord'>, changes: MetadataChanges): void {
     const topic = this.#topicOrThrow(record.topicId);
     this.#topicsById.delete(topic.id);
     this.#topicsByName.delete(topic.name);
+    this.#noteName(topic.name, false);
+    this.#unsettled.delete(topic.id);
     this.#partitionCount -= topic.partitions.length;
     if (this.#configs.get(RESOURCE_TOPIC)?.delete(topic.name)) changes.configChanged(RESOURCE_TOPIC, topic.name);
     changes.topicDeleted(topic);
@@ -352,6 +393,14 @@ export class MetadataImage {
     records.push(...this.#security.otherRecords());
     return records;
   }
+}
+
+function isUnsettled(partition: PartitionRegistration | undefined): boolean {
+  return partition !== undefined && partition.leader !== partition.replicas[0];
+}
+
+function similarNameKey(name: string): string {
+  return unifyCollisionCharacters(name).toLowerCase();
 }
 
 // metadata.version comes first because it decides which records may follow.

@@ -284,7 +284,7 @@ describe('the cleaner', () => {
     expect(readFileSync(join(folder, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
     manager.close(1);
     const next = LogManager.open({ directories: [folder], configOf, environment });
-    expect(next.cleaner.checkpointOf(next.get('t', 0) ?? log)?.offset).toBe(5);
+    expect(next.cleaner.checkpointOf(next.get('t', 0) ?? log)).toBe(5);
     next.close(2);
   });
 

@@ -111,15 +111,6 @@ test.each(['delete', 'stray'])('a folder becomes -%s only after its sync, and a 
   expect(manager.getOrCreate('t', 0, OTHER_ID).logEndOffset).toBe(0);
 });
 
-test('a log can be deleted while its partition.metadata is synced', () => {
-  const { clock, start, folders } = machine();
-  const manager = start();
-  manager.getOrCreate('t', 0, TOPIC_ID, '/a').syncMetadataInBackground(() => {});
-  manager.delete('t', 0);
-  clock.advance(20);
-  expect(folders()).toEqual(['t-0-delete']);
-});
-
 test('a log that is deleted while its copy is synced keeps its folder until the copy has lost its own', () => {
   const { clock, start, folders } = machine();
   const manager = start();

@@ -116,7 +116,7 @@ test('a missing folder is logged, unless the broker has deleted the log itself',
   };
   readMissingFile();
   expect(errors).toEqual([]);
-  directories.first?.logs.set('t-0', open());
+  directories.first?.add(open({}, { topic: 't' }));
   readMissingFile();
   expect(errors.join()).toMatch(/t-0\/x cannot be used, though the disk of .* works/);
   directories.first?.closeUncleanly();

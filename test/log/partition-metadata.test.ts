@@ -4,7 +4,7 @@
  * that has lost its id belongs to no topic.
  */
 
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
 import { SimulatedClock } from '../simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
@@ -33,22 +33,6 @@ describe('a power failure', () => {
     const { fileSystem, open } = simulated(seed);
     open({}, { topicId: TOPIC_ID }).truncateFullyAndStartAt(8);
     fileSystem.crash();
-    expect(open().topicId).toBe(TOPIC_ID);
-  });
-
-  test('keeps a topic id that was synced in the background, which does not block the event loop', () => {
-    const clock = new SimulatedClock();
-    const disk = new SimulatedFileSystem({ clock, random: seededRandom(1) });
-    const syncDirectory = vi.spyOn(disk, 'syncDirectory');
-    const { open } = setUp({ fileSystem: disk, folder: '/data' });
-    const log = open({}, { topicId: TOPIC_ID });
-    const done = vi.fn();
-    log.syncMetadataInBackground(done);
-    expect(done).not.toHaveBeenCalled();
-    clock.runFor(100);
-    expect(done).toHaveBeenCalledOnce();
-    expect(syncDirectory).not.toHaveBeenCalled();
-    disk.crash();
     expect(open().topicId).toBe(TOPIC_ID);
   });
 

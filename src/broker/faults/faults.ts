@@ -15,8 +15,9 @@ import type { Rule } from './rule.ts';
 import { type Entry, RuleBook } from './rule-book.ts';
 import type { FaultRule } from './types.ts';
 
-/** A node that was frozen, or that no order reaches, finds changed rules by itself: with a request, or else with a timer. */
+/** A node that was frozen, or that no order reaches, finds changed rules by itself with a request. */
 const MAX_AGE_MS = 1;
+/** Without rules it looks less often. With rules it also has a timer, because a removed rule must release what it holds. */
 const POLL_MS = 250;
 /** A rule without an API lets clients connect and log in. */
 const HANDSHAKES: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate']);
@@ -88,7 +89,6 @@ export class Faults {
     for (const rule of this.book.rules.values()) added(rule);
     for (const add of rules) this.book.write({ add });
     this.#placeGate();
-    if (this.isShared) this.#poll();
   }
 
   /** Removes all rules, and the recorded requests of all brokers that share them. */
@@ -116,14 +116,27 @@ export class Faults {
   }
 
   #placeGate(): void {
-    const isNeeded = !this.#isClosed && (this.log !== undefined || this.book.rules.size > 0);
-    this.#dispatcher.serve = isNeeded ? this.#serve : serveRequest;
+    const hasRules = this.book.rules.size > 0;
+    if (this.#isClosed) this.#dispatcher.serve = serveRequest;
+    else if (this.log !== undefined || hasRules) this.#dispatcher.serve = this.#serve;
+    else this.#dispatcher.serve = this.isShared ? this.#lookAndServe : serveRequest;
+    if (!this.isShared || !hasRules || this.#isClosed) return;
+    this.#timer ??= this.#context.clock.schedule(POLL_MS, () => this.#poll(), true);
   }
 
   #poll(): void {
+    this.#timer = undefined;
     this.#useBook(undefined);
-    this.#timer = this.#context.clock.schedule(POLL_MS, () => this.#poll(), true);
+    this.#placeGate();
   }
+
+  readonly #lookAndServe: ServeRequest = (handler, services, reader, context, sink) => {
+    if (context.receivedAtMs - this.#readMs > POLL_MS && context.listener.type === 'broker') {
+      this.#readMs = context.receivedAtMs;
+      this.#useBook(undefined);
+    }
+    (this.book.rules.size === 0 ? serveRequest : this.#serve)(handler, services, reader, context, sink);
+  };
 
   /** Writes an entry, or only reads. Clients are served even when the shared file fails. */
   #useBook(entry: Entry | undefined): Rule | undefined {

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../../configs/topic-configs.ts';
@@ -10,6 +11,8 @@ import { effectiveTopicConfig } from '../../metadata/configs/topic-config.ts';
 import { type MetadataImage, RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { allDataDirs } from '../config/node-config.ts';
 import type { NodeContext } from '../config/node-context.ts';
+
+const MAX_SHARED_CONFIGS = 1000;
 
 /**
  * Opens the logs in a broker's data dirs. Throws KafkaError KAFKA_STORAGE_ERROR.
@@ -27,7 +30,7 @@ export function openLogs(
     isCordoned: (path) => config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(entry) === path),
     offlineDirectories,
     onDirectoryFailed,
-    configOf: (topic) => topicLogConfig(topic, image, config),
+    configOf: sharedLogConfigs(image, config),
     environment: {
       fileSystem,
       clock,
@@ -57,6 +60,19 @@ export function openLogs(
   } catch (error) {
     throw storageError(node.logDirs.join(', '), error);
   }
+}
+
+/** Returns the log configuration of a topic. Topics with equal configs get the same object, which is computed once. */
+function sharedLogConfigs(image: MetadataImage, config: BrokerConfig): (topic: string) => LogConfig {
+  const known = new Map<string, LogConfig>();
+  // Each change of the broker's configs replaces this map.
+  let brokerProperties = config.dynamicBrokerProperties;
+  return (topic) => {
+    if (brokerProperties !== config.dynamicBrokerProperties || known.size >= MAX_SHARED_CONFIGS) known.clear();
+    brokerProperties = config.dynamicBrokerProperties;
+    const key = JSON.stringify([topic === SCHEMAS_TOPIC, ...image.configs(RESOURCE_TOPIC, topic)]);
+    return getOrInsert(known, key, () => topicLogConfig(topic, image, config));
+  };
 }
 
 /** The log configuration of a topic. An option comes from the topic, then from the broker, then from Kafka's default. */

@@ -58,6 +58,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
       });
       core.flusher.filesChanged();
       core.reader.reset();
+      core.reportChange();
     },
   };
 }
@@ -108,6 +109,18 @@ export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, no
   }
   const total = cleanBytes + dirtyBytes;
   return { firstDirtyOffset, endOffset, dirtyRatio: total === 0 ? 0 : dirtyBytes / total, isOverdue };
+}
+
+/** The next time at which {@link dirtyRange} gives another result for an unchanged log; Infinity for never. */
+export function nextLagEndMs({ segments, config }: CleanableLog, firstDirtyOffset: number, nowMs: number): number {
+  let nextMs = Number.POSITIVE_INFINITY;
+  for (const segment of segments.slice(0, -1)) {
+    if (segment.baseOffset < firstDirtyOffset) continue;
+    const oldEnoughMs = config.minCompactionLagMs > 0 ? segment.largestTimestamp + config.minCompactionLagMs : nowMs;
+    const overdueMs = segment.largestTimestamp + config.maxCompactionLagMs + 1;
+    for (const timeMs of [oldEnoughMs, overdueMs]) if (timeMs > nowMs) nextMs = Math.min(nextMs, timeMs);
+  }
+  return nextMs;
 }
 
 /** The reason for a pause: other work may run ('turn'), or the compaction waits for the disk. */

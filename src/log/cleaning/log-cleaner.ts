@@ -1,9 +1,10 @@
 import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
-import type { CheckpointRow } from '../directories/checkpoint-files.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
+import { DueLogs } from '../upkeep/due-logs.ts';
+import { SLICE_MS } from '../upkeep/sliced-work.ts';
 import {
   BYTES_PER_STEP,
   background,
@@ -11,14 +12,15 @@ import {
   compact,
   type DirtyRange,
   dirtyRange,
+  nextLagEndMs,
 } from './compaction.ts';
 import { firstOffsetSince } from './record-limits.ts';
 
 /** The options of the cleaner, named like the broker's options without `log.cleaner.`. */
 export interface LogCleanerOptions {
   readonly environment: LogEnvironment;
-  /** Returns the current logs. */
-  readonly logs: () => Iterable<PartitionLog>;
+  /** True while a log must not be compacted. */
+  readonly isHeld: (log: PartitionLog) => boolean;
   /** `backoff.ms`, default 15 s: the pause when there is nothing to do. */
   readonly backoffMs?: number;
   /** `dedupe.buffer.size`, default 128 MiB: the memory limit for the keys of one pass. */
@@ -33,8 +35,6 @@ export interface LogCleanerOptions {
 
 const DEFAULT_BACKOFF_MS = 15_000;
 const DEFAULT_DEDUPE_BUFFER_BYTES = 128 * 1024 * 1024;
-// The longest time for which the event loop is blocked.
-const SLICE_MS = 5;
 // The interval at which a compaction checks if the disk has finished.
 const DISK_POLL_MS = 10;
 
@@ -60,6 +60,11 @@ export class LogCleaner {
   readonly #checkpoints = new Map<string, number>();
   /** The time until which a log is skipped, in monotonic ms. */
   readonly #skippedUntilMs = new Map<string, number>();
+  readonly #due = new DueLogs<PartitionLog>();
+  /** The due logs that the current round has not examined yet, the next one last. */
+  #unexamined: PartitionLog[] = [];
+  /** The logs that need a compaction, with their dirty ratios. */
+  readonly #dirty = new Map<PartitionLog, number>();
   #timer: Timer | undefined;
   #isStopped = true;
   #underWay: { readonly log: PartitionLog; readonly steps: Generator<CompactionPause, void, undefined> } | undefined;
@@ -73,10 +78,12 @@ export class LogCleaner {
     for (const [topicPartition, offset] of checkpoints) this.#checkpoints.set(topicPartition, offset);
   }
 
-  /** The row for a log in cleaner-offset-checkpoint; undefined when the log was never compacted. */
-  checkpointOf(log: PartitionLog): CheckpointRow | undefined {
-    const offset = this.#checkpoints.get(log.topicPartition);
-    return offset === undefined ? undefined : { topic: log.topic, partition: log.partition, offset };
+  /** The offset of a log in cleaner-offset-checkpoint; undefined when the log was never compacted. */
+  readonly checkpointOf = (log: PartitionLog): number | undefined => this.#checkpoints.get(log.topicPartition);
+
+  /** Must be called when a log or its checkpoint has changed. The cleaner does not look at other logs before their time. */
+  changed(log: PartitionLog): void {
+    this.#due.add(log);
   }
 
   /** Makes a log dirty again from `offset` on; false when it is already. */
@@ -88,9 +95,11 @@ export class LogCleaner {
     return true;
   }
 
-  forget(topicPartition: string): void {
-    this.#checkpoints.delete(topicPartition);
-    this.#skippedUntilMs.delete(topicPartition);
+  forget(log: PartitionLog): void {
+    this.#checkpoints.delete(log.topicPartition);
+    this.#skippedUntilMs.delete(log.topicPartition);
+    this.#due.remove(log);
+    this.#dirty.delete(log);
   }
 
   /** Cancels the compaction of a log that is about to be removed. */
@@ -160,35 +169,62 @@ export class LogCleaner {
   }
 
   #next(): void {
+    const { clock } = this.#options.environment;
+    if (this.#unexamined.length === 0) this.#unexamined = this.#due.take(this.#nowMs).reverse();
+    const endMs = clock.monotonicMs() + SLICE_MS;
+    for (let log = this.#unexamined.pop(); log !== undefined; log = this.#unexamined.pop()) {
+      this.#examine(log);
+      if (this.#unexamined.length === 0 || clock.monotonicMs() < endMs) continue;
+      this.#schedule(0, () => this.#next());
+      return;
+    }
     const candidate = this.#dirtiest();
     if (candidate === undefined) this.#schedule(this.#options.backoffMs ?? DEFAULT_BACKOFF_MS, () => this.#next());
     else this.#run(candidate, this.#compact(candidate, true));
   }
 
   #dirtiest(): Candidate | undefined {
-    let best: Candidate | undefined;
-    const nowMs = this.#options.environment.clock.monotonicMs();
-    for (const log of this.#options.logs()) {
-      if (!log.config.cleanupPolicy.includes('compact')) continue;
-      if ((this.#skippedUntilMs.get(log.topicPartition) ?? 0) > nowMs) continue;
-      // The active segment is never compacted.
-      if (!log.hasSealedSegments) continue;
-      const range = this.#rangeOf(log);
-      if (range === undefined || range.endOffset <= range.firstDirtyOffset) continue;
-      if (range.dirtyRatio <= log.config.minCleanableDirtyRatio && !range.isOverdue) continue;
-      if (best === undefined || range.dirtyRatio > best.range.dirtyRatio) best = { log, range };
+    for (;;) {
+      let [log, highestRatio]: [PartitionLog | undefined, number] = [undefined, -1];
+      for (const [other, ratio] of this.#dirty) if (ratio > highestRatio) [log, highestRatio] = [other, ratio];
+      if (log === undefined) return undefined;
+      // The log may have changed since it was examined.
+      const range = this.#examine(log);
+      if (range === undefined) continue;
+      // A compaction may fail, or leave a part of the work.
+      this.#due.add(log);
+      return { log, range };
     }
-    return best;
   }
 
-  // Returns undefined when the log's files cannot be read, or a wrong index cannot be rebuilt.
-  #rangeOf(log: PartitionLog): DirtyRange | undefined {
-    try {
-      return dirtyRange(log.cleanable(), this.#checkpoints.get(log.topicPartition), this.#nowMs);
-    } catch (error) {
-      this.#failed(log.topicPartition, error);
+  /** Returns the range to compact now. Without one, it notes the time at which the log may have one even if it does not change. */
+  #examine(log: PartitionLog): DirtyRange | undefined {
+    this.#dirty.delete(log);
+    if (log.isClosed) return undefined;
+    log.watchChanges();
+    // The active segment is never compacted.
+    if (!log.hasSealedSegments || !log.config.cleanupPolicy.includes('compact')) return undefined;
+    const nowMs = this.#nowMs;
+    const skippedUntilMs = this.#skippedUntilMs.get(log.topicPartition) ?? 0;
+    if (skippedUntilMs > this.#options.environment.clock.monotonicMs() || this.#options.isHeld(log)) {
+      if (skippedUntilMs < Number.POSITIVE_INFINITY) this.#due.add(log);
       return undefined;
     }
+    try {
+      const cleanable = log.cleanable();
+      const range = dirtyRange(cleanable, this.#checkpoints.get(log.topicPartition), nowMs);
+      const isDirty = range.dirtyRatio > log.config.minCleanableDirtyRatio || range.isOverdue;
+      if (isDirty && range.endOffset > range.firstDirtyOffset) {
+        this.#dirty.set(log, range.dirtyRatio);
+        return range;
+      }
+      this.#due.setDue(log, nextLagEndMs(cleanable, range.firstDirtyOffset, nowMs));
+    } catch (error) {
+      // The log's files cannot be read, or a wrong index cannot be rebuilt.
+      this.#failed(log.topicPartition, error);
+      this.#due.add(log);
+    }
+    return undefined;
   }
 
   #failed(topicPartition: string, error: unknown): void {

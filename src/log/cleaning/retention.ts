@@ -34,6 +34,14 @@ export function countExpiredSegments(
   });
 }
 
+/** The time from which `retention.ms` deletes the oldest segment; Infinity for never. */
+export function retentionDueMs(segments: readonly LogSegment[], config: LogConfig): number {
+  const [first, next] = segments;
+  const isEmpty = first === undefined || (next === undefined && first.sizeBytes === 0);
+  if (isEmpty || config.retentionMs < 0 || !config.cleanupPolicy.includes('delete')) return Number.POSITIVE_INFINITY;
+  return first.largestTimestamp + config.retentionMs + 1;
+}
+
 function bySize(segments: readonly LogSegment[], skip: number, config: LogConfig, state: RetentionState): Condition {
   if (config.retentionBytes < 0) return () => false;
   let excessBytes = state.sizeBytes - config.retentionBytes;

@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
+import type { PartitionLog } from '../partition-log.ts';
 import { parseLines, replaceFile } from './text-file.ts';
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint';
@@ -31,41 +32,86 @@ export function readOffsetCheckpoint(fileSystem: FileSystem, path: string, logge
   return offsets;
 }
 
-/** A line in a checkpoint file: the offset of one partition. */
-export interface CheckpointRow {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
+/** Some logs of a data directory. Their lines in a checkpoint file are made together. */
+export type LogBlock = Set<PartitionLog>;
+
+/** Returns the offset of a log in one checkpoint file; undefined when it has no line there. */
+export type OffsetOf = (log: PartitionLog) => number | undefined;
+
+interface Lines {
+  readonly text: string;
+  readonly count: number;
 }
 
-/** A checkpoint file that is written only when its content has changed. */
+const NO_LINES: Lines = { text: '', count: 0 };
+
+/**
+ * A checkpoint file that is written only when its content has changed. Kafka's format needs the whole file each time, so the
+ * lines are kept, and only those of changed blocks are made again.
+ */
 export class OffsetCheckpoint {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   readonly #isSynced: boolean;
-  #written: string | undefined;
-  #isOnDisk = false;
+  readonly #lines = new Map<LogBlock, Lines>();
+  readonly #stale = new Set<LogBlock>();
+  #lastLine = '';
+  /** True when an offset may differ from that in the file. A missing line, and a missing file, mean offset 0. */
+  #hasNews: boolean;
+  /** True when the file has the kept lines. */
+  #isWritten = false;
 
   /** @param isSynced true makes each write wait for the disk; else a power failure may leave an older file */
   constructor(fileSystem: FileSystem, path: string, isSynced: boolean) {
     this.#fileSystem = fileSystem;
     this.#path = path;
     this.#isSynced = isSynced;
+    this.#hasNews = fileSystem.exists(path);
+  }
+
+  /** @param isNews false for a change that is no reason for a write */
+  changed(block: LogBlock, isNews = true): void {
+    this.#stale.add(block);
+    this.#hasNews ||= isNews;
   }
 
   /** Makes the next write happen even if nothing has changed. */
   forget(): void {
-    this.#written = undefined;
+    this.#hasNews = true;
+    this.#isWritten = false;
   }
 
-  /** @param isSynced replaces the constructor's `isSynced` for this write */
-  write(rows: readonly CheckpointRow[], isSynced = this.#isSynced): void {
-    const lines = rows.map((row) => `${row.topic} ${row.partition} ${row.offset}\n`);
-    const text = `0\n${rows.length}\n${lines.join('')}`;
-    if (text === this.#written && (this.#isOnDisk || !isSynced)) return;
-    if (isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
-    else replaceFile(this.#fileSystem, this.#path, text);
-    this.#written = text;
-    this.#isOnDisk = isSynced;
+  /**
+   * @param lastLine a line for a log that is in no block
+   * @param isSynced replaces the constructor's `isSynced` for this write
+   */
+  write(offsetOf: OffsetOf, lastLine = '', isSynced = this.#isSynced): void {
+    if (lastLine !== this.#lastLine) this.forget();
+    if (!this.#hasNews) return;
+    this.#lastLine = lastLine;
+    for (const block of this.#stale) this.#renew(block, offsetOf);
+    this.#stale.clear();
+    if (!this.#isWritten) {
+      const blocks = [...this.#lines.values()];
+      const count = blocks.reduce((sum, lines) => sum + lines.count, lastLine === '' ? 0 : 1);
+      const text = `0\n${count}\n${blocks.map((lines) => lines.text).join('')}${lastLine}`;
+      if (isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
+      else replaceFile(this.#fileSystem, this.#path, text);
+      this.#isWritten = true;
+    }
+    this.#hasNews = false;
+  }
+
+  #renew(block: LogBlock, offsetOf: OffsetOf): void {
+    const lines: string[] = [];
+    for (const log of block) {
+      log.watchChanges();
+      const offset = offsetOf(log);
+      if (offset !== undefined) lines.push(`${log.topic} ${log.partition} ${offset}\n`);
+    }
+    const text = lines.join('');
+    if (text !== (this.#lines.get(block) ?? NO_LINES).text) this.#isWritten = false;
+    if (block.size === 0) this.#lines.delete(block);
+    else this.#lines.set(block, { text, count: lines.length });
   }
 }

@@ -7,10 +7,11 @@ import { decodeProperties } from '../../configs/properties.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import {
-  type CheckpointRow,
   CLEANER_OFFSET_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
+  type LogBlock,
   OffsetCheckpoint,
+  type OffsetOf,
   type OffsetsByPartition,
   RECOVERY_POINT_CHECKPOINT,
   REPLICATION_OFFSET_CHECKPOINT,
@@ -19,6 +20,7 @@ import {
 import { lockDirectory } from './directory-lock.ts';
 
 const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
+const LOGS_PER_BLOCK = 64;
 
 /** The offsets in the files of a data directory when it was opened. */
 export interface FoundOffsets {
@@ -28,9 +30,10 @@ export interface FoundOffsets {
   readonly cleanerOffsets: OffsetsByPartition;
 }
 
-function rowOf({ topic, partition }: PartitionLog, offset: number): CheckpointRow {
-  return { topic, partition, offset };
-}
+const recoveryPointOf: OffsetOf = (log) => log.recoveryPoint;
+const highWatermarkOf: OffsetOf = (log) => log.highWatermark;
+const movedStartOf: OffsetOf = ({ logStartOffset, segmentBaseOffsets }) =>
+  logStartOffset > (segmentBaseOffsets[0] ?? 0) ? logStartOffset : undefined;
 
 /** A data directory (an entry of `log.dirs`): its lock, id, checkpoints and the mark of a clean stop. */
 export class DataDirectory {
@@ -43,8 +46,9 @@ export class DataDirectory {
   readonly found: FoundOffsets;
   /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
   hasFailed = false;
-  /** The logs in this directory by `topic-partition`. */
-  readonly logs = new Map<string, PartitionLog>();
+  readonly #logs = new Map<string, PartitionLog>();
+  readonly #blocks = new Map<PartitionLog, LogBlock>();
+  #newestBlock: LogBlock = new Set();
   /** The offset up to which the metadata log is on the disk; 0 when there is no such log or no entry for it. */
   metadataRecoveryPoint: () => number;
   readonly #environment: LogEnvironment;
@@ -53,6 +57,7 @@ export class DataDirectory {
   readonly #logStartOffsets: OffsetCheckpoint;
   readonly #highWatermarks: OffsetCheckpoint;
   readonly #cleanerOffsets: OffsetCheckpoint;
+  readonly #checkpoints: readonly OffsetCheckpoint[];
 
   /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use or not formatted. */
   constructor(environment: LogEnvironment, limits: FolderLimits) {
@@ -85,6 +90,7 @@ export class DataDirectory {
     this.#logStartOffsets = new OffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, true);
     this.#highWatermarks = new OffsetCheckpoint(fileSystem, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
     this.#cleanerOffsets = new OffsetCheckpoint(fileSystem, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
+    this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
     // Kafka also creates this file at once. A damaged file is emptied, so that it is not reported at each start.
     if (this.found.cleanerOffsets.size === 0) {
       const file = fileSystem.open(`${path}/${CLEANER_OFFSET_CHECKPOINT}`, 'write');
@@ -125,42 +131,64 @@ export class DataDirectory {
     this.#environment.logger.error(`${message}: the partition starts empty here`);
   }
 
+  /** The logs in this directory by `topic-partition`. */
+  get logs(): ReadonlyMap<string, PartitionLog> {
+    return this.#logs;
+  }
+
+  add(log: PartitionLog): void {
+    if (this.#blocks.has(log)) return;
+    if (this.#newestBlock.size >= LOGS_PER_BLOCK) this.#newestBlock = new Set();
+    this.#logs.set(log.topicPartition, log);
+    this.#blocks.set(log, this.#newestBlock.add(log));
+    for (const checkpoint of this.#checkpoints) checkpoint.changed(this.#newestBlock, log.logEndOffset > 0);
+  }
+
+  remove(log: PartitionLog): void {
+    this.changed(log);
+    this.#blocks.get(log)?.delete(log);
+    this.#blocks.delete(log);
+    this.#logs.delete(log.topicPartition);
+  }
+
+  /** Must be called when an offset of a log may have changed. Checkpoints do not look at other logs. */
+  changed(log: PartitionLog): void {
+    const block = this.#blocks.get(log);
+    if (block !== undefined) for (const checkpoint of this.#checkpoints) checkpoint.changed(block);
+  }
+
   /** Writes the recovery-point and log-start checkpoints. */
   checkpointOffsets(): void {
     this.checkpointRecoveryPoints();
-    const moved = [...this.logs.values()].filter((log) => log.logStartOffset > (log.segmentBaseOffsets[0] ?? 0));
-    this.#logStartOffsets.write(moved.map((log) => rowOf(log, log.logStartOffset)));
+    this.#logStartOffsets.write(movedStartOf);
   }
 
   /** Always syncs the file. If a power failure emptied it, gaps that compaction left would look like lost records. */
   checkpointRecoveryPoints(): void {
-    const rows = [...this.logs.values()].map((log) => rowOf(log, log.recoveryPoint));
     const metadata = this.metadataRecoveryPoint();
-    if (metadata > 0) rows.push({ topic: METADATA_TOPIC, partition: 0, offset: metadata });
-    this.#recoveryPoints.write(rows);
+    this.#recoveryPoints.write(recoveryPointOf, metadata > 0 ? `${METADATA_TOPIC} 0 ${metadata}\n` : '');
   }
 
   checkpointHighWatermarks(): void {
-    this.#highWatermarks.write([...this.logs.values()].map((log) => rowOf(log, log.highWatermark)));
+    this.#highWatermarks.write(highWatermarkOf);
   }
 
   /** Tests the disk with a write; throws when it fails. */
   tryOut(): void {
     this.#highWatermarks.forget();
-    this.#highWatermarks.write(
-      [...this.logs.values()].map((log) => rowOf(log, log.highWatermark)),
-      true,
-    );
+    this.#highWatermarks.write(highWatermarkOf, '', true);
   }
 
-  checkpointAll(cleanedRowOf: (log: PartitionLog) => CheckpointRow | undefined): void {
+  checkpointAll(cleanedOffsetOf: OffsetOf): void {
     this.checkpointOffsets();
     this.checkpointHighWatermarks();
-    this.#cleanerOffsets.write([...this.logs.values()].flatMap((log) => cleanedRowOf(log) ?? []));
+    this.#cleanerOffsets.write(cleanedOffsetOf);
   }
 
   /** Writes the checkpoints and the mark of a clean stop, then unlocks the directory. All logs must be closed cleanly before. */
   closeCleanly(brokerEpoch: number): void {
+    // Kafka leaves these files with a line for every log, even if all offsets are 0.
+    for (const checkpoint of this.#checkpoints) checkpoint.forget();
     this.checkpointHighWatermarks();
     this.checkpointOffsets();
     const mark = `{"version":0,"brokerEpoch":${brokerEpoch}}`;

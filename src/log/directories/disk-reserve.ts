@@ -9,6 +9,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { isDiskFull } from '../../base/system/files/disk-error.ts';
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
+import { SlicedWork } from '../upkeep/sliced-work.ts';
 
 export interface DiskReserveOptions {
   readonly fileSystem: FileSystem;
@@ -23,6 +24,9 @@ const RESERVE_BYTES = 4 * MIB;
 /** A disk with more free space than this needs no reserve yet. */
 const NEARLY_FULL_BYTES = 1024 * MIB;
 const CHECK_INTERVAL_MS = 2000;
+/** Other programs need some time to fill a disk with this much free space, so it is checked less often. */
+const ROOMY_BYTES = 16 * 1024 * MIB;
+const ROOMY_CHECK_INTERVAL_MS = 30_000;
 /** The disk is also checked after so many written bytes, because fast clients can fill it between two checks. */
 const CHECK_INTERVAL_BYTES = 128 * MIB;
 /** A segment with the name of its topic, or the file with which a fenced broker tests for room. */
@@ -42,12 +46,15 @@ class Reserve {
   readonly directory: string;
   readonly #path: string;
   readonly #options: DiskReserveOptions;
+  readonly #onSpent: () => void;
   /** True from the use of the reserve until there is room for a new one. Records are refused meanwhile. */
   isSpent = false;
+  isRoomy = false;
   #coordinatorBytesLeft = 0;
   #uncheckedBytes = 0;
 
-  constructor(directory: string, options: DiskReserveOptions) {
+  constructor(directory: string, options: DiskReserveOptions, onSpent: () => void) {
+    this.#onSpent = onSpent;
     this.directory = directory;
     this.#path = `${directory}/.reserve`;
     this.#options = options;
@@ -59,6 +66,7 @@ class Reserve {
     this.#uncheckedBytes = 0;
     try {
       const { totalBytes, usableBytes } = diskSpace(this.directory);
+      this.isRoomy = usableBytes > ROOMY_BYTES;
       const sizeBytes = Math.min(RESERVE_BYTES, Math.floor(totalBytes / 8));
       const isNeeded = sizeBytes > 0 && usableBytes < NEARLY_FULL_BYTES;
       const exists = fileSystem.exists(this.#path);
@@ -95,6 +103,7 @@ class Reserve {
   #spend(freeBytes: number): void {
     if (this.isSpent) return;
     this.isSpent = true;
+    this.#onSpent();
     this.#coordinatorBytesLeft = freeBytes / 4;
     const remedy = 'Delete a topic or records, or make room on the disk';
     this.#options.logger.warn(`the disk of ${this.directory} is full: new records are refused. ${remedy}`);
@@ -136,12 +145,16 @@ export class DiskReserves {
   readonly #clock: Clock;
   readonly #reserves: readonly Reserve[];
   readonly #removals = new Set<() => void>();
+  readonly #dueRemovals: SlicedWork;
   #timer: Timer | undefined;
+  /** True while the next check is far away. */
+  #isRelaxed = false;
 
   constructor(directories: readonly string[], options: DiskReserveOptions) {
     const disk = options.fileSystem;
     this.#clock = options.clock;
-    this.#reserves = directories.map((directory) => new Reserve(directory, options));
+    this.#dueRemovals = new SlicedWork(options.clock);
+    this.#reserves = directories.map((directory) => new Reserve(directory, options, () => this.#onSpent()));
     // A simulated disk is an object of a class, so its methods cannot be spread.
     const replaced: Partial<FileSystem> = {
       open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : this.#openForWriting(disk, path)),
@@ -167,10 +180,24 @@ export class DiskReserves {
   start(): void {
     for (const reserve of this.#reserves) reserve.check();
     if (this.isFull) for (const remove of [...this.#removals]) remove();
+    this.#isRelaxed = this.#reserves.every(({ isRoomy }) => isRoomy);
+    this.#timer = this.#clock.schedule(
+      this.#isRelaxed ? ROOMY_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS,
+      () => this.start(),
+      true,
+    );
+  }
+
+  // A disk that has become full must be watched closely from now on.
+  #onSpent(): void {
+    if (!this.#isRelaxed) return;
+    this.#isRelaxed = false;
+    this.#timer?.cancel();
     this.#timer = this.#clock.schedule(CHECK_INTERVAL_MS, () => this.start(), true);
   }
 
   close(): void {
+    this.#isRelaxed = false;
     this.#timer?.cancel();
   }
 
@@ -178,7 +205,8 @@ export class DiskReserves {
   readonly scheduleRemoval = (delayMs: number, remove: () => void): void => {
     const run = (): void => {
       timer.cancel();
-      if (this.#removals.delete(run)) remove();
+      // The removals of a large topic become due in the same turn.
+      if (this.#removals.delete(run)) this.#dueRemovals.add(remove);
     };
     const timer = this.#clock.schedule(this.isFull ? 0 : delayMs, run, true);
     this.#removals.add(run);

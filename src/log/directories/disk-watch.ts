@@ -141,11 +141,5 @@ export function watchedFileSystem(disk: FileSystem, listener: DiskErrorListener)
     lock: (path) => disk.lock(path),
     lockAsItIs: (path) => disk.lockAsItIs(path),
     syncDirectory: (path) => watch.write(path, () => disk.syncDirectory(path)),
-    syncDirectoryInBackground: (path, done) => {
-      disk.syncDirectoryInBackground(path, (error) => {
-        if (error !== undefined) watch.report(path, error, true);
-        done(error);
-      });
-    },
   };
 }

@@ -2,7 +2,6 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { isUuid, type Uuid } from '../../base/uuid.ts';
-import type { FilePool } from '../segments/file-pool.ts';
 import { PARTITION_METADATA } from '../segments/log-files.ts';
 import { replaceFile } from './text-file.ts';
 
@@ -129,24 +128,5 @@ export class PartitionMetadata {
       this.#fileSystem.syncDirectory(this.#directory);
     }
     this.#isSynced = true;
-  }
-
-  /** Does the same as {@link sync} without blocking the event loop. After a disk error, the first append tries again. */
-  syncInBackground(pool: FilePool, done: () => void): void {
-    if (this.#isSynced || this.#topicId === undefined) {
-      done();
-      return;
-    }
-    pool.syncInBackground(`${this.#directory}/${PARTITION_METADATA}`, (error) => {
-      // The first append may have synced the file already, or the log was deleted meanwhile.
-      if (error !== undefined || this.#isSynced || !this.#fileSystem.exists(this.#directory)) {
-        done();
-        return;
-      }
-      this.#fileSystem.syncDirectoryInBackground(this.#directory, (refusal) => {
-        if (refusal === undefined) this.#isSynced = true;
-        done();
-      });
-    });
   }
 }

@@ -130,21 +130,21 @@ export class FutureLogs {
     if (directories.renames.isWaiting(topicPartition) || !copy.finish()) return false;
     const retired = markedPath(environment, source.path, log, 'delete');
     const directory = `${target.path}/${topicPartition}`;
-    target.logs.set(topicPartition, log);
+    target.add(log);
     try {
       // Recovery needs the log's offsets in the new place: without them, deleted records would come back.
-      target.checkpointAll((other) => cleaner.checkpointOf(other));
+      target.checkpointAll(cleaner.checkpointOf);
       fileSystem.syncDirectory(target.path);
       fileSystem.rename(former, retired);
       fileSystem.syncDirectory(source.path);
       fileSystem.rename(copy.folder, directory);
     } catch (error) {
-      target.logs.delete(topicPartition);
+      target.remove(log);
       if (fileSystem.exists(retired)) fileSystem.rename(retired, former);
       throw error;
     }
     this.forget(log);
-    source.logs.delete(topicPartition);
+    source.remove(log);
     onMoved(target, log);
     copy.switchTo(directory);
     fileSystem.syncDirectory(target.path);

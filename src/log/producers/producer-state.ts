@@ -247,13 +247,18 @@ export class ProducerStates {
     return entry.transactionFirstOffset === undefined && nowMs - entry.lastTimestamp >= this.#expirationMs();
   }
 
-  removeExpired(nowMs: number): void {
+  /** Returns the last use of the producer that will expire next; Infinity when none will. */
+  removeExpired(nowMs: number): number {
+    let oldestMs = Number.POSITIVE_INFINITY;
     for (const [producerId, entry] of this.#producers) {
       if (this.#isExpired(entry, nowMs)) this.#producers.delete(producerId);
+      else if (entry.transactionFirstOffset === undefined) oldestMs = Math.min(oldestMs, entry.lastTimestamp);
     }
     for (const [producerId, state] of this.#verifications ?? []) {
       if (nowMs - state.timestamp >= this.#expirationMs()) this.#verifications?.delete(producerId);
+      else oldestMs = Math.min(oldestMs, state.timestamp);
     }
+    return oldestMs;
   }
 
   // ---- snapshots ----

@@ -27,7 +27,7 @@ import { type EpochSource, epochsInRecords } from './epoch-check.ts';
 import { areIndexesWhole, isCut, isTransactionIndexRight } from './index-check.ts';
 import { distrustFrom, noteLostEnd } from './lost-end.ts';
 
-const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
+export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
 
 /** The content of a partition's directory after cleanup and recovery. */

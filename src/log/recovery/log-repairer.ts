@@ -96,6 +96,7 @@ export class LogRepairer {
     });
     this.#core.reader.reset();
     this.#core.isChanged = true;
+    this.#core.reportChange();
     const last = batches.at(-1);
     const filledEnd = last === undefined ? damage.firstOffset : batch.lastOffset(last, 0) + 1;
     if (isAtEnd && filledEnd < Math.min(endOffset, damage.nextOffset)) this.#keepGap();

@@ -127,14 +127,18 @@ export class LeaderProgress {
     this.#checkQuorumDeadlineMs = now.monotonicMs + this.#fetchTimeoutMs * CHECK_QUORUM_TIMEOUT_FACTOR;
   }
 
-  /** The ms until the leader must resign because no majority fetches; Infinity for a single voter. */
-  timeUntilCheckQuorumMs(monotonicMs: number): number {
-    const isAlone = this.#voters.size === 1 && this.#voters.has(this.#localKey.id);
-    return isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#checkQuorumDeadlineMs - monotonicMs);
+  get #isAlone(): boolean {
+    return this.#voters.size === 1 && this.#voters.has(this.#localKey.id);
   }
 
+  /** The ms until the leader must resign because no majority fetches; Infinity for a single voter. */
+  timeUntilCheckQuorumMs(monotonicMs: number): number {
+    return this.#isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#checkQuorumDeadlineMs - monotonicMs);
+  }
+
+  /** The ms until the leader must remind the other voters of itself; Infinity for a single voter. */
   timeUntilBeginQuorumEpochMs(monotonicMs: number): number {
-    return Math.max(0, this.#beginQuorumEpochDeadlineMs - monotonicMs);
+    return this.#isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#beginQuorumEpochDeadlineMs - monotonicMs);
   }
 
   resetBeginQuorumEpoch(monotonicMs: number): void {

@@ -6,7 +6,6 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
-  fsync,
   fsyncSync,
   ftruncateSync,
   lstatSync,
@@ -88,8 +87,6 @@ export interface FileSystem {
   lockAsItIs(path: string): FileLock;
   /** Syncs the names in a directory to the disk. */
   syncDirectory(path: string): void;
-  /** Does the same as {@link syncDirectory} without blocking the event loop; may call `done` before it returns. */
-  syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void;
 }
 
 const heldFiles = new HeldFiles();
@@ -192,24 +189,6 @@ function syncDirectory(path: string): void {
   }
 }
 
-function syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void {
-  if (process.platform === 'win32') {
-    done(undefined);
-    return;
-  }
-  let descriptor: number;
-  try {
-    descriptor = openDescriptor(path, 'r');
-  } catch (error) {
-    done(error as Error);
-    return;
-  }
-  fsync(descriptor, (error) => {
-    closeSync(descriptor);
-    done(error ?? undefined);
-  });
-}
-
 // One system call, and no exception for a missing file: new clusters create thousands of partitions.
 function openFile(path: string, mode: 'read' | 'write'): number {
   return openDescriptor(path, mode === 'read' ? 'r' : constants.O_RDWR | constants.O_CREAT, 0o644);
@@ -281,7 +260,6 @@ export const nodeFileSystem: FileSystem = {
   lock: (path) => descriptors.use(() => lockFile(path)),
   lockAsItIs: (path) => descriptors.use(() => lockFileAsItIs(path)),
   syncDirectory,
-  syncDirectoryInBackground,
 };
 
 /**
@@ -293,7 +271,6 @@ export const unsyncedFileSystem: FileSystem = {
   open: (path, mode) => new UnsyncedFileHandle(path, openFile(path, mode)),
   writeFileAtomically: (path, data, fileMode = 0o644) => replaceWhole(path, data, fileMode, false),
   syncDirectory: () => {},
-  syncDirectoryInBackground: (_path, done) => done(undefined),
 };
 
 /** The machine's own disk for data that is removed when its broker ends. */

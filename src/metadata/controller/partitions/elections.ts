@@ -93,6 +93,7 @@ export function balanceLeaders(state: ControllerState, limit: number): MetadataR
       const record = decidePartitionChange(state, rules, partitionId, partition, { election: 'preferred' });
       if (record !== undefined) records.push(record);
     },
+    state.image.unsettledTopics(),
   );
   return records;
 }
@@ -108,6 +109,7 @@ export function electUncleanLeaders(state: ControllerState, limit: number): Meta
       const record = decidePartitionChange(state, rules, partitionId, partition, { election: 'unclean' });
       if (record !== undefined) records.push(record);
     },
+    state.image.unsettledTopics(),
   );
   return records;
 }

@@ -61,8 +61,9 @@ export function forEachPartition(
   state: ControllerState,
   filter: PartitionFilter,
   visit: (rules: TopicRules, partitionId: number, partition: PartitionRegistration, topic: TopicImage) => void,
+  topics: Iterable<TopicImage> = state.image.topics(),
 ): void {
-  for (const topic of state.image.topics()) {
+  for (const topic of topics) {
     let rules: TopicRules | undefined;
     for (const [partitionId, partition] of topic.partitions.entries()) {
       if (!filter(partition)) continue;

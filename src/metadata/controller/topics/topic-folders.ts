@@ -16,8 +16,8 @@ export interface DiskLimits {
 export class TopicFolders {
   readonly #disks: DiskLimits | undefined;
   readonly #image: MetadataImage;
-  /** The names of all topics by their lower case; only made for a disk that ignores letter case. */
-  #names: Map<string, string> | undefined;
+  /** The names of the topics that the request creates, by their lower case. */
+  readonly #added = new Map<string, string>();
 
   constructor(disks: DiskLimits | undefined, image: MetadataImage) {
     this.#disks = disks;
@@ -33,7 +33,7 @@ export class TopicFolders {
 
   /** Notes a topic that the request creates. */
   add(topic: string): void {
-    this.#names?.set(topic.toLowerCase(), topic);
+    this.#added.set(topic.toLowerCase(), topic);
   }
 
   /** Throws KafkaError INVALID_PARTITIONS. A higher number makes the name of a folder longer. */
@@ -46,8 +46,9 @@ export class TopicFolders {
   #caseProblem(topic: string): string | undefined {
     const path = this.#disks?.caseIgnoringPath();
     if (path === undefined) return undefined;
-    this.#names ??= new Map(Array.from(this.#image.topics(), ({ name }) => [name.toLowerCase(), name]));
-    const other = this.#names.get(topic.toLowerCase()) ?? topic;
+    const lowerCase = topic.toLowerCase();
+    const existing = this.#image.similarNames(topic).findLast((name) => name.toLowerCase() === lowerCase);
+    const other = this.#added.get(lowerCase) ?? existing ?? topic;
     if (other === topic) return undefined;
     return `the disk of ${path} ignores letter case, so it would share its folders with the topic '${other}'`;
   }

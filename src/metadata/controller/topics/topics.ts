@@ -67,14 +67,13 @@ export function decideCreateTopics(
     .filter((topic) => isCreatable(topic) && mayCreate(topic.name))
     .map((topic) => withSchemasDefaults(state, topic));
   checkPartitionCount(state, newTopics);
-  const collisions = collidingNames(state, newTopics);
   const folders = new TopicFolders(state.disks, state.image);
   const records: MetadataRecord[] = [];
   // Computed once, because most topics have no configs of their own and a request may have thousands of topics.
   const defaults = shownConfigs(state, new Map());
   const topics: CreatableTopicResult[] = newTopics.map((topic) => {
     try {
-      const created = createTopic(state, topic, collisions, isForwarded);
+      const created = createTopic(state, topic, isForwarded);
       const partitionCount = created.response.numPartitions ?? 0;
       folders.checkNewTopic(topic.name, partitionCount);
       request.chargeQuota?.(partitionCount);
@@ -119,21 +118,12 @@ function checkPartitionCount(state: ControllerState, topics: readonly CreatableT
   }
 }
 
-/** Existing topics with which a new name may collide. The key is the name with underscores instead of periods. */
-function collidingNames(state: ControllerState, topics: readonly CreatableTopic[]): Map<string, string> {
-  const collisions = new Map<string, string>();
-  if (!topics.some(({ name }) => hasCollisionCharacters(name))) return collisions;
-  for (const { name } of state.image.topics()) {
-    if (hasCollisionCharacters(name)) collisions.set(unifyCollisionCharacters(name), name);
-  }
-  return collisions;
-}
-
-function checkNewName(state: ControllerState, name: string, collisions: ReadonlyMap<string, string>): void {
+function checkNewName(state: ControllerState, name: string): void {
   if (state.image.topic(name) !== undefined) {
     throw new KafkaError('TOPIC_ALREADY_EXISTS', `Topic '${name}' already exists.`);
   }
-  const collision = hasCollisionCharacters(name) ? collisions.get(unifyCollisionCharacters(name)) : undefined;
+  const collides = (other: string): boolean => unifyCollisionCharacters(other) === unifyCollisionCharacters(name);
+  const collision = hasCollisionCharacters(name) ? state.image.similarNames(name).findLast(collides) : undefined;
   if (collision !== undefined) {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${name}' collides with existing topic: ${collision}`);
   }
@@ -143,10 +133,9 @@ function checkNewName(state: ControllerState, name: string, collisions: Readonly
 function createTopic(
   state: ControllerState,
   topic: CreatableTopic,
-  collisions: ReadonlyMap<string, string>,
   isForwarded: boolean,
 ): Decision<CreatableTopicResult> {
-  checkNewName(state, topic.name, collisions);
+  checkNewName(state, topic.name);
   const configs = creationConfigs(topic);
   const changes = [...configs].map(([name, value]) => ({ name, value }));
   const configRecords = decideConfigChange(state, RESOURCE_TOPIC, topic.name, { changes, isNew: true, isForwarded });

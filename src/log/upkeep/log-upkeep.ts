@@ -1,0 +1,126 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import type { DataDirectory } from '../directories/data-directory.ts';
+import type { LogManagerOptions } from '../log-manager-options.ts';
+import type { PartitionLog } from '../partition-log.ts';
+import { DEFAULT_PRODUCER_ID_EXPIRATION_MS } from '../recovery/log-loader.ts';
+import { DueLogs } from './due-logs.ts';
+import { SlicedWork } from './sliced-work.ts';
+
+const DEFAULT_RETENTION_CHECK_INTERVAL_MS = 5 * 60_000;
+const DEFAULT_INITIAL_TASK_DELAY_MS = 30_000;
+const DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS = 60_000;
+const DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS = 5000;
+
+export interface UpkeepHost {
+  /** Runs background work, and logs its error. */
+  attempt(action: string, run: () => void): void;
+  forEachDirectory(run: (directory: DataDirectory) => void): void;
+}
+
+/**
+ * The periodic work on logs: retention, the expiry of producers, flushes and checkpoints. Each kind runs at the interval that
+ * Kafka's configs give, and visits only the logs that have changed or whose time has come.
+ */
+export class LogUpkeep {
+  readonly #options: LogManagerOptions;
+  readonly #clock: Clock;
+  readonly #host: UpkeepHost;
+  readonly #timers = new Set<Timer>();
+  readonly #visits: SlicedWork;
+  readonly #retention = new DueLogs<PartitionLog>();
+  /** These times are those of the oldest producer, because `producer.id.expiration.ms` may change. */
+  readonly #producers = new DueLogs<PartitionLog>();
+  /** Undefined without `log.flush.scheduler.interval.ms`. */
+  readonly #flushes: DueLogs<PartitionLog> | undefined;
+
+  constructor(options: LogManagerOptions, host: UpkeepHost) {
+    this.#options = options;
+    this.#clock = options.environment.clock;
+    this.#host = host;
+    this.#visits = new SlicedWork(this.#clock);
+    this.#flushes = Number.isFinite(options.flushSchedulerIntervalMs) ? new DueLogs() : undefined;
+  }
+
+  changed(log: PartitionLog): void {
+    this.#retention.add(log);
+    this.#producers.add(log);
+    this.#flushes?.add(log);
+  }
+
+  forget(log: PartitionLog): void {
+    this.#retention.remove(log);
+    this.#producers.remove(log);
+    this.#flushes?.remove(log);
+  }
+
+  start(): void {
+    const options = this.#options;
+    const { forEachDirectory } = this.#host;
+    const initialMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
+    const retentionMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
+    this.#repeat(initialMs, retentionMs, () => this.#applyRetention());
+    const producersMs = options.producerIdCheckIntervalMs ?? retentionMs;
+    this.#repeat(producersMs, producersMs, () => this.#expireProducers());
+    const checkpointMs = options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
+    this.#repeat(initialMs, checkpointMs, () => forEachDirectory((directory) => directory.checkpointOffsets()));
+    const watermarkMs = options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS;
+    this.#repeat(watermarkMs, watermarkMs, () => forEachDirectory((directory) => directory.checkpointHighWatermarks()));
+    const flushes = this.#flushes;
+    if (flushes !== undefined)
+      this.#repeat(initialMs, options.flushSchedulerIntervalMs ?? 0, () => this.#flush(flushes));
+  }
+
+  stop(): void {
+    for (const timer of this.#timers) timer.cancel();
+    this.#timers.clear();
+    this.#visits.clear();
+  }
+
+  #repeat(delayMs: number, intervalMs: number, run: () => void): void {
+    const timer = this.#clock.schedule(delayMs, () => {
+      this.#timers.delete(timer);
+      run();
+      this.#repeat(intervalMs, intervalMs, run);
+    });
+    this.#timers.add(timer);
+  }
+
+  #applyRetention(): void {
+    this.#visitDue(this.#retention, this.#clock.nowMs(), 'cleaning up', (log) => {
+      log.applyRetention();
+      return log.retentionDueMs;
+    });
+  }
+
+  #expireProducers(): void {
+    const expirationMs = this.#options.producerIdExpirationMs?.() ?? DEFAULT_PRODUCER_ID_EXPIRATION_MS;
+    const expiredUpToMs = this.#clock.nowMs() - expirationMs;
+    this.#visitDue(this.#producers, expiredUpToMs, 'expiring the producers of', (log) => log.removeExpiredProducers());
+  }
+
+  #flush(flushes: DueLogs<PartitionLog>): void {
+    this.#visitDue(flushes, this.#clock.nowMs(), 'flushing', (log) => {
+      if (log.recoveryPoint >= log.logEndOffset) return Number.POSITIVE_INFINITY;
+      const leftMs = log.config.flushMs - log.unflushedMs;
+      if (leftMs <= 0) log.flushInBackground();
+      return this.#clock.nowMs() + leftMs;
+    });
+  }
+
+  /** @param visit does the work, and returns the time at which the log is due again */
+  #visitDue(logs: DueLogs<PartitionLog>, nowMs: number, action: string, visit: (log: PartitionLog) => number): void {
+    for (const log of logs.take(nowMs)) {
+      this.#visits.add(() => {
+        if (log.isClosed) return;
+        log.watchChanges();
+        // After an error the next round tries again.
+        let dueMs = Number.NEGATIVE_INFINITY;
+        this.#host.attempt(`${action} ${log.topicPartition}`, () => {
+          dueMs = visit(log);
+        });
+        logs.setDue(log, dueMs);
+      });
+    }
+    this.#visits.run();
+  }
+}
