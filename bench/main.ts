@@ -11,11 +11,13 @@ import { parseArgs } from 'node:util';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
 import { consoleTools } from './console-tools.ts';
-import { rebalances } from './coordinators/rebalances.ts';
+import { largeRebalances, rebalances } from './coordinators/rebalances.ts';
 import { shareGroup } from './coordinators/share-group.ts';
 import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
 import { failoverTimes } from './failover.ts';
 import { costOfFaults } from './faults.ts';
+import { hugeBroker } from './idle/huge.ts';
+import { idleBroker } from './idle/one-broker.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
 import { pageAndFriends } from './page.ts';
@@ -46,6 +48,8 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   console: consoleTools,
   latency: endToEndLatency,
   partitions: manyPartitions,
+  idle: idleBroker,
+  huge: hugeBroker,
   connections: manyConnections,
   logins: scramLogins,
   secrets: comparisonOfSecrets,
@@ -54,6 +58,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   transactions,
   share: shareGroup,
   rebalance: rebalances,
+  members: largeRebalances,
   coordinator: coordinatorFailover,
   page: pageAndFriends,
   junit: junitTimes,

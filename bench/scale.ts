@@ -2,11 +2,14 @@
 import { apiVersionsRequest, apiVersionsResponse } from '../src/protocol/messages/18-api-versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
-import { connectTo } from '../test/support/raw-client.ts';
+import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
+import { IDLE_MS, idleCost } from './idle/idle-cpu.ts';
 import { type Row, startBroker } from './support.ts';
 
 const PARTITIONS = 5000;
-const CONNECTIONS = 1000;
+const CONNECTION_COUNTS = [1000, 10_000];
+/** The number of connections that are opened at once. More would overflow the kernel's queue of a listener. */
+const WAVE = 250;
 
 export async function manyPartitions(): Promise<Row[]> {
   const folder = temporaryFolder();
@@ -39,21 +42,33 @@ export async function manyPartitions(): Promise<Row[]> {
 }
 
 export async function manyConnections(): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const count of CONNECTION_COUNTS) rows.push(...(await connectionRows(count)));
+  return rows;
+}
+
+async function connectionRows(count: number): Promise<Row[]> {
   const broker = await startBroker('ottla');
   const before = broker.residentMiB();
   const started = performance.now();
-  const connections = await Promise.all(Array.from({ length: CONNECTIONS }, () => connectTo(broker.bootstrap)));
-  await Promise.all(connections.map((connection) => connection.send(apiVersionsRequest, apiVersionsResponse, 2, {})));
+  const connections: KafkaConnection[] = [];
+  while (connections.length < count) {
+    const wave = await Promise.all(Array.from({ length: WAVE }, () => connectTo(broker.bootstrap)));
+    await Promise.all(wave.map((connection) => connection.send(apiVersionsRequest, apiVersionsResponse, 2, {})));
+    connections.push(...wave);
+  }
   const openMs = performance.now() - started;
   const again = performance.now();
   await Promise.all(connections.map((connection) => connection.send(apiVersionsRequest, apiVersionsResponse, 2, {})));
   const roundMs = performance.now() - again;
   const grown = broker.residentMiB() - before;
+  const idle = await idleCost([broker.pid]);
   for (const connection of connections) connection.close();
   await broker.stop();
   return [
-    { name: `open ${CONNECTIONS} connections and ask each for ApiVersions`, unit: 'ms', ottla: openMs },
-    { name: `a round of ${CONNECTIONS} requests over them`, unit: 'ms', ottla: roundMs },
-    { name: `memory of ${CONNECTIONS} connections`, unit: 'MiB', ottla: grown },
+    { name: `open ${count} connections and ask each for ApiVersions`, unit: 'ms', ottla: openMs },
+    { name: `a round of ${count} requests over them`, unit: 'ms', ottla: roundMs },
+    { name: `memory of ${count} connections`, unit: 'MiB', ottla: grown },
+    { name: `idle CPU in ${IDLE_MS / 1000} s with ${count} connections`, unit: 'ms', ottla: idle.cpuSeconds * 1000 },
   ];
 }

@@ -1,4 +1,4 @@
-/** Measures a rebalance in each protocol: 100 members join an empty group, get 300 partitions, and leave. */
+/** Measures a rebalance in each protocol: members join an empty group, get three partitions each, and leave. */
 
 import { encodeValue } from '../../src/coordinator/record-codec.ts';
 import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../src/protocol/consumer-protocol.ts';
@@ -20,11 +20,8 @@ import {
 } from './harness.ts';
 import { ConsumerMember, type Member, NO_DELAYS, ShareMember, StreamsMember, settle } from './members.ts';
 
-const MEMBERS = 100;
-const PARTITIONS = 300;
+const PARTITIONS_PER_MEMBER = 3;
 const TOPIC = 'wide';
-/** The operating system counts processor time in steps of 10 ms, so a round has several rebalances. */
-const REBALANCES = 15;
 
 type Rebalance = (connections: readonly KafkaConnection[], groupId: string) => Promise<void>;
 
@@ -45,7 +42,10 @@ const classic: Rebalance = async (connections, groupId) => {
   });
   const joinAndSync = async ({ connection, memberId }: { connection: KafkaConnection; memberId: string }) => {
     const { members, generationId } = succeeded(await join(connection, memberId));
-    const assignments = members.map((member, i) => ({ memberId: member.memberId, assignment: assignmentOf(i) }));
+    const assignments = members.map((member, i) => ({
+      memberId: member.memberId,
+      assignment: assignmentOf(i, members.length),
+    }));
     succeeded(
       await connection.send(syncGroupRequest, syncGroupResponse, 4, { groupId, memberId, generationId, assignments }),
     );
@@ -62,15 +62,15 @@ const classic: Rebalance = async (connections, groupId) => {
   );
 };
 
-function assignmentOf(memberIndex: number): Buffer {
-  const partitions = range(PARTITIONS / MEMBERS).map((i) => i * MEMBERS + memberIndex);
+function assignmentOf(memberIndex: number, memberCount: number): Buffer {
+  const partitions = range(PARTITIONS_PER_MEMBER).map((i) => i * memberCount + memberIndex);
   return encodeValue(consumerProtocolAssignment, { assignedPartitions: [{ topic: TOPIC, partitions }] });
 }
 
 function byHeartbeats(Kind: new (connection: KafkaConnection, groupId: string, topic: string) => Member): Rebalance {
   return async (connections, groupId) => {
     const members = connections.map((connection) => new Kind(connection, groupId, TOPIC));
-    await settle(members, PARTITIONS);
+    await settle(members, members.length * PARTITIONS_PER_MEMBER);
     await Promise.all(members.map((member) => member.leave()));
   };
 }
@@ -82,22 +82,33 @@ const PROTOCOLS = {
   streams: byHeartbeats(StreamsMember),
 };
 
-export async function rebalances(runs: number): Promise<Row[]> {
+export function rebalances(runs: number): Promise<Row[]> {
+  // The operating system counts processor time in steps of 10 ms, so a round has several rebalances.
+  return measure(runs, { members: 100, repeats: 15, label: '' });
+}
+
+export function largeRebalances(runs: number): Promise<Row[]> {
+  return measure(runs, { members: 1000, repeats: 1, label: ' of 1000 members' });
+}
+
+async function measure(runs: number, size: { members: number; repeats: number; label: string }): Promise<Row[]> {
+  const { members, repeats, label } = size;
+  const overrides = [...NO_DELAYS, `group.share.max.size=${members}`];
   const rows: Row[] = [];
   for (const [protocol, rebalance] of Object.entries(PROTOCOLS)) {
-    const both = await onWarmBrokers(runs, NO_DELAYS, async (broker, admin, round) => {
-      if (round === 0) await createTopic(admin, TOPIC, PARTITIONS);
+    const both = await onWarmBrokers(runs, overrides, async (broker, admin, round) => {
+      if (round === 0) await createTopic(admin, TOPIC, members * PARTITIONS_PER_MEMBER);
       await waitForGroupCoordinator(admin, protocol);
-      return withConnections(broker, MEMBERS, (connections) =>
+      return withConnections(broker, members, (connections) =>
         timed(broker, async () => {
-          for (const _ of range(REBALANCES)) await rebalance(connections, protocol);
+          for (const _ of range(repeats)) await rebalance(connections, protocol);
         }),
       );
     });
-    const name = `rebalance of a ${protocol} group`;
+    const name = `rebalance of a ${protocol} group${label}`;
     rows.push(
-      { name, unit: 'ms', ...both((m) => m.wallMs / REBALANCES), goal: LOWER },
-      { name: `broker CPU for the ${name}`, unit: 'ms', ...both((m) => m.cpuMs / REBALANCES), goal: HALF },
+      { name, unit: 'ms', ...both((m) => m.wallMs / repeats), goal: LOWER },
+      { name: `broker CPU for the ${name}`, unit: 'ms', ...both((m) => m.cpuMs / repeats), goal: HALF },
     );
   }
   return rows;

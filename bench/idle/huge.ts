@@ -1,0 +1,86 @@
+/** Measures ottla with 100,000 partitions, once. Apache Kafka is not measured: it keeps a file open for each partition. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
+import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
+import { createTopic, range, succeeded } from '../coordinators/harness.ts';
+import { type Broker, type Row, startBroker } from '../support.ts';
+import { IDLE_MS, idleCost } from './idle-cpu.ts';
+
+const PARTITIONS = 100_000;
+const TOPICS = range(100).map((i) => `huge-${i}`);
+const SETTLE_MS = 10_000;
+const MAX_WAIT_MS = 1000;
+const MAX_RESTART_MS = 15_000;
+const MAX_RESIDENT_MIB = 1e9 / 2 ** 20;
+
+function limited(what: string, unit: string, value: number, limit: number): Row {
+  const note = `${value <= limit ? 'met' : 'MISSED'} (at most ${Math.floor(limit)})`;
+  return { name: `${PARTITIONS} partitions: ${what}`, unit, ottla: value, note };
+}
+
+/** Does some work while another client asks for ApiVersions every 10 ms. Returns that client's longest wait. */
+async function longestWait(broker: Broker, what: string, work: (admin: KafkaConnection) => Promise<unknown>) {
+  const admin = await connectTo(broker.bootstrap);
+  const bystander = await connectTo(broker.bootstrap);
+  let isDone = false;
+  let longestMs = 0;
+  const ask = async (): Promise<void> => {
+    while (!isDone) {
+      const started = performance.now();
+      await bystander.send(apiVersionsRequest, apiVersionsResponse, 2, {});
+      longestMs = Math.max(longestMs, performance.now() - started);
+      await sleep(10);
+    }
+  };
+  try {
+    await Promise.all([ask(), work(admin).finally(() => (isDone = true))]);
+  } finally {
+    admin.close();
+    bystander.close();
+  }
+  return limited(`longest wait of another client during ${what}`, 'ms', longestMs, MAX_WAIT_MS);
+}
+
+async function createAll(admin: KafkaConnection): Promise<void> {
+  for (const name of TOPICS) await createTopic(admin, name, PARTITIONS / TOPICS.length);
+}
+
+async function describeAll(admin: KafkaConnection): Promise<void> {
+  const { topics } = await admin.send(metadataRequest, metadataResponse, 12, { topics: null });
+  const count = topics.reduce((sum, topic) => sum + topic.partitions.length, 0);
+  if (count !== PARTITIONS) throw new Error(`the broker has ${count} partitions`);
+}
+
+async function deleteAll(admin: KafkaConnection): Promise<void> {
+  const request = { topicNames: TOPICS, timeoutMs: 120_000 };
+  (await admin.send(deleteTopicsRequest, deleteTopicsResponse, 5, request)).responses.forEach(succeeded);
+  // The folders are renamed and removed after the response.
+  await sleep(3 * SETTLE_MS);
+}
+
+export async function hugeBroker(): Promise<Row[]> {
+  let broker = await startBroker('ottla');
+  const { folder } = broker;
+  try {
+    const rows = [await longestWait(broker, 'their creation', createAll)];
+    await sleep(SETTLE_MS);
+    const { cpuSeconds } = await idleCost([broker.pid]);
+    rows.push(limited('idle CPU', '% of a core', (cpuSeconds * 100_000) / IDLE_MS, 1));
+    rows.push(await longestWait(broker, 'a Metadata of all topics', describeAll));
+    rows.push(limited('resident memory', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
+    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
+      const started = performance.now();
+      await broker.stop({ signal, keepFolder: true });
+      broker = await startBroker('ottla', { folder });
+      const what = signal === 'SIGTERM' ? 'clean stop and start' : 'kill -9 and start';
+      rows.push(limited(what, 'ms', performance.now() - started, MAX_RESTART_MS));
+    }
+    rows.push(limited('resident memory after a start', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
+    rows.push(await longestWait(broker, 'their deletion', deleteAll));
+    return rows;
+  } finally {
+    await broker.stop({ signal: 'SIGKILL' });
+  }
+}
