@@ -2,9 +2,10 @@
  * Measures the processor time of a broker per gigabyte, and its throughput. The clients are not ottla's: kcat and Apache
  * Kafka's tools.
  */
-import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { apacheKafka, isInstalled, run } from '../test/support/processes.ts';
+import { type Server, startFloor } from './floor/start.ts';
 import {
   type Broker,
   compare,
@@ -17,16 +18,15 @@ import {
 } from './support.ts';
 
 const SIZES = [
-  { recordBytes: 100, records: 3_000_000 },
-  { recordBytes: 1024, records: 500_000 },
+  { recordBytes: 100, records: 3_000_000, roundBytes: 200e6 },
+  { recordBytes: 1024, records: 500_000, roundBytes: 400e6 },
 ];
 
-/**
- * Both brokers have just-in-time compilers, which need some warm-up. A fetch returns about 1 MB, so a GB is about a
- * thousand calls.
- */
+/** Both brokers have just-in-time compilers, which need some rounds of many requests. */
 export const WARM_UP_ROUNDS = 3;
-const ROUND_BYTES = 1e9;
+/** A GB has only a thousand requests. So the warm-up sends 15,000 small ones of each kind, which takes less time. */
+const WARM_UP = { sizeBytes: 15e6, requestBytes: 3000 };
+const MAX_OF_FLOOR = 1.25;
 
 /**
  * Writes and removes more data than the broker and its client will need, so that they get memory that was in use just
@@ -46,72 +46,124 @@ export function lines(recordBytes: number, sizeBytes: number): Buffer {
   return Buffer.alloc(Math.floor(sizeBytes / recordBytes) * recordBytes, `${'r'.repeat(recordBytes - 1)}\n`);
 }
 
-/**
- * Runs kcat as producer, then as consumer. Returns the broker's processor time in seconds per GB of payload, and the
- * throughput in MB/s.
- */
-export async function load(broker: Broker, input: Buffer, topic: string, target = ['-b', broker.bootstrap]) {
-  const gigabytes = input.length / 1e9;
-  warmPageCache(broker.folder, input.length);
-  const cpuBefore = broker.cpuSeconds();
-  const userBefore = broker.userSeconds();
-  const started = performance.now();
-  const produced = await run('kcat', ['-P', ...target, '-t', topic, '-p', '0'], {
+/** The processor time of all threads of a process in seconds. The ticks of /proc/PID/stat are too coarse for a short round. */
+export function exactCpuSeconds(pid: number): number {
+  const ofThread = (id: string): number =>
+    Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'), 10);
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + ofThread(id), 0) / 1e9;
+}
+
+/** A server, and the options that lead kcat to it. */
+export interface Contestant {
+  readonly name: System | 'floor';
+  readonly server: Server;
+  readonly target: readonly string[];
+}
+
+async function kcat({ target }: Contestant, topic: string, args: string[], input: Buffer | string = ''): Promise<void> {
+  const { code, stderr } = await run('kcat', [...target, '-t', topic, '-p', '0', ...args], {
     input,
     timeoutMs: 300_000,
   });
-  if (produced.code !== 0) throw new Error(`kcat could not produce: ${produced.stderr}`);
-  const cpuProduced = broker.cpuSeconds();
-  const producedAt = performance.now();
-  const count = ['-C', ...target, '-t', topic, '-p', '0', '-e', '-q', '-f', ''];
-  const consumed = await run('kcat', count, { timeoutMs: 300_000 });
-  if (consumed.code !== 0) throw new Error(`kcat could not consume: ${consumed.stderr}`);
+  if (code !== 0) throw new Error(`kcat ${args.join(' ')} ended with ${code}: ${stderr}`);
+}
+
+function consuming(count: number): string[] {
+  return ['-C', '-o', '0', '-c', String(count), '-q', '-f', ''];
+}
+
+/** The server's processor time in seconds for a GB of payload, and the throughput in MB/s. */
+async function perGigabyte({ server }: Contestant, sizeBytes: number, work: () => Promise<void>) {
+  const [cpuBefore, started] = [exactCpuSeconds(server.pid), performance.now()];
+  await work();
+  const cpu = ((exactCpuSeconds(server.pid) - cpuBefore) * 1e9) / sizeBytes;
+  return { cpu, speed: sizeBytes / 1e3 / (performance.now() - started) };
+}
+
+async function warmUp(contestant: Contestant, recordBytes: number): Promise<void> {
+  const input = lines(recordBytes, WARM_UP.sizeBytes);
+  const smallFetches = ['-X', `max.partition.fetch.bytes=${WARM_UP.requestBytes}`];
+  for (let i = 0; i < WARM_UP_ROUNDS; i++) {
+    const topic = `warm-up-${recordBytes}-${i}`;
+    await kcat(contestant, topic, ['-P', '-X', `batch.size=${WARM_UP.requestBytes}`], input);
+    await kcat(contestant, topic, [...consuming(input.length / recordBytes), ...smallFetches]);
+  }
+}
+
+/** Runs kcat as producer, then as consumer. */
+async function load(contestant: Contestant, topic: string, input: Buffer, recordBytes: number) {
+  // This creates the topic.
+  await kcat(contestant, topic, ['-P'], 'first');
+  warmPageCache(contestant.server.folder, input.length);
+  const all = consuming(input.length / recordBytes + 1);
   return {
-    produceCpu: (cpuProduced - cpuBefore) / gigabytes,
-    consumeCpu: (broker.cpuSeconds() - cpuProduced) / gigabytes,
-    userCpu: (broker.userSeconds() - userBefore) / gigabytes,
-    produceMBps: input.length / 1e3 / (producedAt - started),
-    consumeMBps: input.length / 1e3 / (performance.now() - producedAt),
+    take: await perGigabyte(contestant, input.length, () => kcat(contestant, topic, ['-P'], input)),
+    serve: await perGigabyte(contestant, input.length, () => kcat(contestant, topic, all)),
   };
 }
 
-export type Load = Awaited<ReturnType<typeof load>>;
+type Load = Awaited<ReturnType<typeof load>>;
+
+export interface LoadOptions {
+  readonly recordBytes: number;
+  readonly roundBytes: number;
+  /** The end of the rows' names. */
+  readonly how: string;
+  /** The goals, as parts of Kafka's processor time. */
+  readonly atMost: Readonly<Record<keyof Load, number>>;
+}
+
+function floorNote(ottla: number, floor: number, goal: number | undefined): string {
+  const verdict = `${ottla / floor <= MAX_OF_FLOOR ? 'within' : 'NOT within'} ${MAX_OF_FLOOR}`;
+  const below = goal !== undefined && goal < floor ? '; the goal lies below the floor' : '';
+  return `floor ${floor.toFixed(2)} s; ${(ottla / floor).toFixed(2)} times that, ${verdict}${below}`;
+}
+
+/** Measures taking and serving. The servers take turns, so that other work on the machine affects all. */
+export async function loadRows(runs: number, contestants: readonly Contestant[], options: LoadOptions): Promise<Row[]> {
+  const { recordBytes, roundBytes, how, atMost } = options;
+  const input = lines(recordBytes, roundBytes);
+  const found: Record<Contestant['name'], Load[]> = { ottla: [], kafka: [], floor: [] };
+  for (const contestant of contestants) await warmUp(contestant, recordBytes);
+  // Round 0 does not count: it compiles the code for large requests.
+  for (let round = 0; round <= runs; round++) {
+    for (const contestant of contestants) {
+      const measured = await load(contestant, `load-${recordBytes}-${round}`, input, recordBytes);
+      if (round > 0) found[contestant.name].push(measured);
+    }
+  }
+  return (['take', 'serve'] as const).flatMap((step) => {
+    const middle = (name: Contestant['name'], figure: 'cpu' | 'speed'): number =>
+      median(found[name].map((measured) => measured[step][figure]));
+    const both = (figure: 'cpu' | 'speed') => ({
+      ottla: middle('ottla', figure),
+      kafka: hasApacheKafka ? middle('kafka', figure) : undefined,
+    });
+    const cpu = both('cpu');
+    const note = floorNote(cpu.ottla, middle('floor', 'cpu'), cpu.kafka && cpu.kafka * atMost[step]);
+    const verb = step === 'take' ? 'produced' : 'consumed';
+    return [
+      { name: `broker CPU to ${step} a GB, ${how}`, unit: 's', ...cpu, goal: { atMost: atMost[step] }, note },
+      { name: `${verb}, ${how}`, unit: 'MB/s', ...both('speed'), note: 'kcat shares the cores' },
+    ];
+  });
+}
 
 export async function cpuPerGigabyte(runs: number): Promise<Row[]> {
   if (!isInstalled('kcat')) throw new Error('kcat is not installed');
   const rows: Row[] = [];
-  for (const { recordBytes } of SIZES) {
-    const input = lines(recordBytes, ROUND_BYTES);
-    const found: Record<System, Load[]> = { ottla: [], kafka: [] };
-    const brokers = new Map<System, Broker>();
-    for (const system of systems) brokers.set(system, await startBroker(system));
-    // The brokers take turns, so that other work on the machine affects both.
-    for (let i = -WARM_UP_ROUNDS; i < runs; i++) {
-      for (const [system, broker] of brokers) {
-        const measured = await load(broker, input, `load-${i + WARM_UP_ROUNDS}`);
-        if (i >= 0) found[system].push(measured);
-      }
+  const contestants: Contestant[] = [];
+  try {
+    for (const name of [...systems, 'floor'] as const) {
+      const server = await (name === 'floor' ? startFloor() : startBroker(name));
+      contestants.push({ name, server, target: ['-b', server.bootstrap] });
     }
-    for (const broker of brokers.values()) await broker.stop();
-    const both = (pick: (load: Load) => number) => ({
-      ottla: median(found.ottla.map(pick)),
-      ...(hasApacheKafka ? { kafka: median(found.kafka.map(pick)) } : {}),
-    });
-    const size = `${recordBytes} B records, kcat`;
-    const part = { note: 'part of the first' };
-    rows.push(
-      {
-        name: `broker CPU to take and serve a GB, ${size}`,
-        unit: 's',
-        ...both((l) => l.produceCpu + l.consumeCpu),
-        goal: { atMost: 0.5 },
-      },
-      { name: `the same without the kernel's share, ${size}`, unit: 's', ...both((l) => l.userCpu), ...part },
-      { name: `broker CPU to take a GB, ${size}`, unit: 's', ...both((l) => l.produceCpu), ...part },
-      { name: `broker CPU to serve a GB, ${size}`, unit: 's', ...both((l) => l.consumeCpu), ...part },
-      { name: `produced, ${size}`, unit: 'MB/s', ...both((l) => l.produceMBps), note: 'kcat shares the cores' },
-      { name: `consumed, ${size}`, unit: 'MB/s', ...both((l) => l.consumeMBps), note: 'kcat shares the cores' },
-    );
+    for (const size of SIZES) {
+      const options = { ...size, how: `${size.recordBytes} B records, kcat`, atMost: { take: 0.5, serve: 0.4 } };
+      rows.push(...(await loadRows(runs, contestants, options)));
+    }
+  } finally {
+    for (const { server } of contestants) await server.stop({ signal: 'SIGKILL' });
   }
   return rows;
 }

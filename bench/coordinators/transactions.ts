@@ -76,12 +76,13 @@ async function writeTransactions(
   { count, intervalMs } = { count: TRANSACTIONS / PRODUCERS, intervalMs: 0 },
 ): Promise<number[]> {
   const commitsMs: number[] = [];
+  // A buffer that has to grow makes garbage, and the pauses of this process count as time of the commits.
+  const builder = new BatchBuilder(RECORDS_PER_TRANSACTION * BatchBuilder.upperBound(0, VALUE.length));
   const transactionalId = `producer-${index}`;
   let { producerId, producerEpoch } = await initProducer(connection, transactionalId);
   const firstMs = performance.now() + (index * intervalMs) / PRODUCERS;
   for (const i of range(count)) {
     if (intervalMs > 0) await sleep(Math.max(0, firstMs + i * intervalMs - performance.now()));
-    const builder = new BatchBuilder();
     const nowMs = Date.now();
     for (let record = 0; record < RECORDS_PER_TRANSACTION; record++) builder.append(nowMs, null, VALUE);
     const records = builder.finish({ producerId, producerEpoch, baseSequence: 0, isTransactional: true });

@@ -14,11 +14,13 @@ import {
   run,
   temporaryFolder,
 } from '../../test/support/processes.ts';
-import { type Load, lines, load, WARM_UP_ROUNDS, warmPageCache } from '../broker-load.ts';
+import { type Contestant, exactCpuSeconds, loadRows, warmPageCache } from '../broker-load.ts';
+import { startFloor } from '../floor/start.ts';
 import { hasApacheKafka, median, type Row, type System, startBroker, systems } from '../support.ts';
 
 const RECORD_BYTES = 1024;
-const GOAL = { atMost: 0.5 };
+const ROUND_BYTES = 300e6;
+const GOAL = 0.5;
 
 function writeStores(folder: string) {
   const common = { nowMs: Date.now(), random: systemRandom };
@@ -28,6 +30,10 @@ function writeStores(folder: string) {
   writeFileSync(files.caFile, authority.certificate);
   writeFileSync(files.keyStoreFile, key + certificate, { mode: 0o600 });
   return files;
+}
+
+function kcatTarget(bootstrap: string, caFile: string): string[] {
+  return ['-b', bootstrap, '-X', 'security.protocol=ssl', '-X', `ssl.ca.location=${caFile}`];
 }
 
 /** Starts a broker with an SSL listener beside its plain one. Returns it with the options that lead kcat there. */
@@ -41,18 +47,17 @@ async function startWithTls(system: System, { caFile, keyStoreFile }: ReturnType
       `ssl.keystore.location=${keyStoreFile}`,
     ],
   });
-  const target = ['-b', `localhost:${tlsPort}`, '-X', 'security.protocol=ssl', '-X', `ssl.ca.location=${caFile}`];
   const properties = [
     `bootstrap.servers=localhost:${tlsPort}`,
     'security.protocol=SSL',
     'ssl.truststore.type=PEM',
     `ssl.truststore.location=${caFile}`,
   ];
-  return { broker, target, properties };
+  return { name: system, server: broker, target: kcatTarget(`localhost:${tlsPort}`, caFile), properties };
 }
 
 /** The broker's processor time in seconds for a GB from Java's producer, whose batches are as large as kcat's. */
-async function takeFromJava({ broker, properties }: Started, topic: string, sizeBytes: number): Promise<number> {
+async function takeFromJava({ server, properties }: Started, topic: string, sizeBytes: number): Promise<number> {
   const records = [
     '--num-records',
     String(Math.floor(sizeBytes / RECORD_BYTES)),
@@ -69,62 +74,46 @@ async function takeFromJava({ broker, properties }: Started, topic: string, size
     'batch.size=1000000',
     ...properties,
   ];
-  warmPageCache(broker.folder, sizeBytes);
-  const before = broker.cpuSeconds();
+  warmPageCache(server.folder, sizeBytes);
+  const before = exactCpuSeconds(server.pid);
   const { code, stderr } = await run(apacheKafka, ['kafka-producer-perf-test', ...args], { timeoutMs: 300_000 });
   if (code !== 0) throw new Error(`Java's producer ended with ${code}: ${stderr}`);
-  return ((broker.cpuSeconds() - before) * 1e9) / sizeBytes;
+  return ((exactCpuSeconds(server.pid) - before) * 1e9) / sizeBytes;
 }
 
 type Started = Awaited<ReturnType<typeof startWithTls>>;
 
-/** Measures on fresh brokers. They take turns, so that other work on the machine affects both. */
-async function measureInTurns<T>(
-  runs: number,
-  measure: (started: Started, topic: string) => Promise<T>,
-): Promise<Record<System, T[]>> {
+async function javaRow(runs: number, brokers: readonly Started[]): Promise<Row> {
+  const found: Record<System, number[]> = { ottla: [], kafka: [] };
+  // Round 0 does not count: Java's producer has other versions of the requests, and a producer id.
+  for (let round = 0; round <= runs; round++) {
+    for (const started of brokers) {
+      const seconds = await takeFromJava(started, `java-${round}`, ROUND_BYTES);
+      if (round > 0) found[started.name].push(seconds);
+    }
+  }
+  const name = `broker CPU to take a GB, TLS, ${RECORD_BYTES} B records, Java`;
+  return { name, unit: 's', ottla: median(found.ottla), kafka: median(found.kafka), goal: { atMost: GOAL } };
+}
+
+export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
+  if (!isInstalled('kcat')) throw new Error('kcat is not installed');
   const folder = temporaryFolder();
   const stores = writeStores(folder);
-  const found: Record<System, T[]> = { ottla: [], kafka: [] };
-  const all: Started[] = [];
+  const brokers: Started[] = [];
+  const server = await startFloor(stores.keyStoreFile);
+  const floor: Contestant = { name: 'floor', server, target: kcatTarget(server.bootstrap, stores.caFile) };
   try {
-    for (const system of systems) all.push(await startWithTls(system, stores));
-    for (let i = -WARM_UP_ROUNDS; i < runs; i++) {
-      for (const started of all) {
-        const measured = await measure(started, `tls-${i + WARM_UP_ROUNDS}`);
-        if (i >= 0) found[started.broker.system].push(measured);
-      }
-    }
+    for (const system of systems) brokers.push(await startWithTls(system, stores));
+    const rows = await loadRows(runs, [...brokers, floor], {
+      recordBytes: RECORD_BYTES,
+      roundBytes: ROUND_BYTES,
+      how: `TLS, ${RECORD_BYTES} B records, kcat`,
+      atMost: { take: GOAL, serve: GOAL },
+    });
+    return hasApacheKafka ? [...rows, await javaRow(runs, brokers)] : rows;
   } finally {
-    for (const { broker } of all) await broker.stop();
+    for (const started of [...brokers, floor]) await started.server.stop({ signal: 'SIGKILL' });
     removeFolder(folder);
   }
-  return found;
-}
-
-async function javaRows(runs: number, roundBytes: number): Promise<Row[]> {
-  if (!hasApacheKafka) return [];
-  const { ottla, kafka } = await measureInTurns(runs, (started, topic) => takeFromJava(started, topic, roundBytes));
-  const name = `broker CPU to take a GB over TLS, ${RECORD_BYTES} B records, Java`;
-  return [{ name, unit: 's', ottla: median(ottla), kafka: median(kafka), goal: GOAL }];
-}
-
-export async function cpuPerGigabyteOverTls(runs: number, roundBytes = 1e9): Promise<Row[]> {
-  if (!isInstalled('kcat')) throw new Error('kcat is not installed');
-  const input = lines(RECORD_BYTES, roundBytes);
-  const found = await measureInTurns(runs, ({ broker, target }, topic) => load(broker, input, topic, target));
-  const both = (pick: (load: Load) => number) => ({
-    ottla: median(found.ottla.map(pick)),
-    ...(hasApacheKafka ? { kafka: median(found.kafka.map(pick)) } : {}),
-  });
-  const how = `over TLS, ${RECORD_BYTES} B records, kcat`;
-  const note = 'kcat shares the cores';
-  return [
-    { name: `broker CPU to take a GB ${how}`, unit: 's', ...both((l) => l.produceCpu), goal: GOAL },
-    { name: `broker CPU to serve a GB ${how}`, unit: 's', ...both((l) => l.consumeCpu), goal: GOAL },
-    { name: `both without the kernel's share, ${how}`, unit: 's', ...both((l) => l.userCpu) },
-    { name: `produced ${how}`, unit: 'MB/s', ...both((l) => l.produceMBps), note },
-    { name: `consumed ${how}`, unit: 'MB/s', ...both((l) => l.consumeMBps), note },
-    ...(await javaRows(runs, roundBytes)),
-  ];
 }
