@@ -44,6 +44,8 @@ export class LogCore {
   readonly #wasKilled: boolean;
   /** Called when damage is found. */
   onDamage: (() => void) | undefined;
+  /** Called after the log start has moved up. */
+  onStartMoved: (() => void) | undefined;
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
   readonly onRecoveryPointLowered: (() => void) | undefined;

@@ -39,6 +39,7 @@ export class LogTrimmer {
     this.#core.producers.onLogStartOffset(offset);
     this.#core.isChanged = true;
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
+    this.#core.onStartMoved?.();
     return true;
   }
 

@@ -176,6 +176,11 @@ export class PartitionLog {
     return this.#core.isClosed;
   }
 
+  /** Sets a listener for a higher log start, which retention can bring at any time. */
+  set onStartMoved(listener: (() => void) | undefined) {
+    this.#core.onStartMoved = listener;
+  }
+
   updateConfig(config: LogConfig): void {
     this.#core.setConfig(config);
   }

@@ -41,45 +41,68 @@ const MAX_EPOCH = 0x7fffffff;
 export class FetchSession<T extends FetchTarget> {
   #sessionId = NO_SESSION;
   #epoch = INITIAL_EPOCH;
-  /** The positions that the leader remembers, if it has the session. */
+  /** The partitions to fetch, in the order of a full request. */
   #positions = new Map<T, FetchPosition>();
+  /** The differences to the last request. */
+  readonly #changed = new Map<T, FetchPosition>();
+  readonly #forgotten = new Set<T>();
 
-  /** The position in the last request; undefined when the partition is not fetched. */
+  /** The position in the last request, until it is set again; undefined when the partition is not fetched. */
   sentPosition(target: T): FetchPosition | undefined {
     return this.#positions.get(target);
   }
 
-  /** The next request for `targets`; undefined when there is nothing to fetch or to forget. */
-  next(targets: ReadonlyMap<T, FetchPosition>, partitionMaxBytes: number): SessionRequest | undefined {
-    const previous = this.#epoch === INITIAL_EPOCH ? undefined : this.#positions;
+  /** Fetches a partition from `position`, beginning with the next request. */
+  set(target: T, position: FetchPosition): void {
+    const known = this.#positions.get(target);
+    if (known !== undefined && isSame(known, position)) return;
+    // Moves the partition to the end, so that a leader without sessions serves all partitions in turn.
+    if (this.#sessionId === NO_SESSION) this.#positions.delete(target);
+    this.#positions.set(target, position);
+    this.#changed.set(target, position);
+  }
+
+  forget(target: T): void {
+    this.#changed.delete(target);
+    if (this.#positions.delete(target)) this.#forgotten.add(target);
+  }
+
+  /** Fetches exactly these partitions, in their order. */
+  setAll(targets: ReadonlyMap<T, FetchPosition>): void {
+    for (const target of this.#positions.keys()) if (!targets.has(target)) this.forget(target);
+    for (const [target, position] of targets) this.set(target, position);
+    this.#positions = new Map(targets);
+  }
+
+  /** The next request; undefined when there is nothing to fetch or to forget. */
+  next(partitionMaxBytes: number): SessionRequest | undefined {
+    const isFull = this.#epoch === INITIAL_EPOCH;
     const topics = new Batches<TopicInput, PartitionInput>((topicId, topic, partitions) => ({
       topicId,
       topic,
       partitions,
     }));
-    for (const [target, position] of targets) {
-      const known = previous?.get(target);
-      if (known === position || (known !== undefined && isSame(known, position))) continue;
+    for (const [target, position] of isFull ? this.#positions : this.#changed) {
       topics.add(target, { partition: target.partition, ...position, partitionMaxBytes });
     }
+    const forgottenTopicsData = isFull || this.#forgotten.size === 0 ? [] : this.#forgottenTopics();
+    this.#changed.clear();
+    if (this.#forgotten.size > 0) this.#forgotten.clear();
+    if (this.#positions.size === 0 && forgottenTopicsData.length === 0) return undefined;
+    return { sessionId: this.#sessionId, sessionEpoch: this.#epoch, topics: topics.topics, forgottenTopicsData };
+  }
+
+  #forgottenTopics(): ForgottenInput[] {
     const forgotten = new Batches<ForgottenInput, number>((topicId, topic, partitions) => ({
       topicId,
       topic,
       partitions,
     }));
-    const removed = [...(previous?.keys() ?? [])].filter((target) => !targets.has(target));
-    // A partition that was removed and added again has a new object. It must not be forgotten, because the leader would
-    // do so after storing its new position.
-    const targetNames = new Set(removed.length === 0 ? [] : [...targets.keys()].map(nameOf));
-    for (const target of removed) if (!targetNames.has(nameOf(target))) forgotten.add(target, target.partition);
-    if (targets.size === 0 && forgotten.topics.length === 0) return undefined;
-    this.#positions = new Map(targets);
-    return {
-      sessionId: this.#sessionId,
-      sessionEpoch: this.#epoch,
-      topics: topics.topics,
-      forgottenTopicsData: forgotten.topics,
-    };
+    // A partition that was removed and added again, perhaps as a new object, must not be forgotten: the leader would do so
+    // after storing its new position.
+    const added = new Set(Array.from(this.#changed.keys(), nameOf));
+    for (const target of this.#forgotten) if (!added.has(nameOf(target))) forgotten.add(target, target.partition);
+    return forgotten.topics;
   }
 
   /** Handles a response without an error. */

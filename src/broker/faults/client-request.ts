@@ -2,7 +2,7 @@
 
 import { API_PARTS, isAbout, NODE_APIS } from '../../protocol/request-parts.ts';
 import type { TopicNames } from '../../protocol/response-errors.ts';
-import type { FetchPartition } from '../requests/fetch-session.ts';
+import type { FetchPartition } from '../requests/fetch-partitions.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';

@@ -1,6 +1,8 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
 import type { FetchResponseInput } from '../../protocol/messages/01-fetch.ts';
-import type { FetchPartition, FetchPartitionAnswer } from '../requests/fetch-session.ts';
+import type { FetchPartition } from '../requests/fetch-partitions.ts';
+import type { FetchPartitionAnswer } from '../requests/fetch-session.ts';
 
 type TopicResponse = NonNullable<FetchResponseInput['responses']>[number];
 type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
@@ -29,6 +31,7 @@ export function refusal(
     recordsSizeBytes: 0,
     preferredReadReplica: -1,
     hasDivergingEpoch: false,
+    restingPlace: undefined,
     response: {
       partitionIndex: requested.partition,
       errorCode,
@@ -44,6 +47,31 @@ export function refusal(
 export function missingPartition(requested: FetchPartition, errorCode: number): Answer {
   const answer = refusal(requested, errorCode);
   return { ...answer, response: { ...answer.response, abortedTransactions: [] } };
+}
+
+/** An answer without records: the consumer must fetch from the preferred replica. */
+export function redirection(requested: FetchPartition, log: PartitionLog, preferredReadReplica: number): Answer {
+  const { highWatermark, lastStableOffset, logStartOffset } = log;
+  return {
+    request: requested,
+    errorCode: 0,
+    highWatermark,
+    logStartOffset,
+    chunks: [],
+    recordsSizeBytes: 0,
+    preferredReadReplica,
+    hasDivergingEpoch: false,
+    restingPlace: undefined,
+    response: {
+      partitionIndex: requested.partition,
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      preferredReadReplica,
+      abortedTransactions: null,
+      records: EMPTY_BUFFER,
+    },
+  };
 }
 
 export function groupByTopic(answers: readonly Answer[]): TopicResponse[] {

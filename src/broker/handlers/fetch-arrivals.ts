@@ -1,11 +1,12 @@
 import type { LogPlace } from '../../log/partition-log-types.ts';
 import type { FetchIsolation, Partition } from '../partitions/partition.ts';
-import type { FetchPartition } from '../requests/fetch-session.ts';
+import type { FetchPartition } from '../requests/fetch-partitions.ts';
 
 export interface FetchArrivalsOptions {
   readonly isolation: FetchIsolation;
   readonly minBytes: number;
   readonly mustLead: boolean;
+  readonly isFollower: boolean;
   /** True while replication of the partition is throttled. */
   isThrottled(partition: Partition): boolean;
   /** True when this replica no longer exists: its topic was deleted, and perhaps created again. */
@@ -38,7 +39,7 @@ export class FetchArrivals {
   }
 
   /** The partitions whose changes the purgatory must report. */
-  get keys(): readonly object[] {
+  get keys(): object[] {
     return [...this.#arrivals.keys()];
   }
 
@@ -57,7 +58,7 @@ export class FetchArrivals {
   /** Updates the size of one partition. Returns true when the fetch can be answered. */
   #update(arrival: Arrival): boolean {
     const { partition, requested } = arrival;
-    const { isolation, minBytes, mustLead } = this.#options;
+    const { isolation, minBytes, mustLead, isFollower } = this.#options;
     if (this.#options.isGone(partition)) return true;
     try {
       const log = partition.logFor(requested.currentLeaderEpoch, mustLead);
@@ -65,6 +66,9 @@ export class FetchArrivals {
         this.#hasThrottled = true;
         return false;
       }
+      // DeleteRecords waits until the followers have the new log start.
+      const { sentLogStartOffset } = requested;
+      if (isFollower && sentLogStartOffset >= 0 && sentLogStartOffset < log.logStartOffset) return true;
       const endOffset = partition.endOffset(isolation);
       // A consumer beyond the last stable offset waits for the open transaction.
       if (requested.fetchOffset > endOffset && requested.fetchOffset <= log.highWatermark) return false;

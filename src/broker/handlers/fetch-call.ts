@@ -7,7 +7,9 @@ import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fet
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
-import type { FetchContext, FetchPartition } from '../requests/fetch-session.ts';
+import type { RestingPlace } from '../partitions/resting-fetches.ts';
+import { byRank, type FetchPartition } from '../requests/fetch-partitions.ts';
+import type { FetchContext, Fetcher } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -17,6 +19,7 @@ import {
   groupByTopic,
   missingPartition,
   recordsSizeOf,
+  redirection,
   refusal,
   unknownIdsFirst,
 } from './fetch-answers.ts';
@@ -55,9 +58,11 @@ export class FetchCall {
   readonly #isolation: FetchIsolation;
   readonly #mustLead: boolean;
   readonly #leaders = new LeaderHints();
-  /** The partitions that exist; `#refused` has the errors of the others. */
+  /** The partitions that exist and do not rest; `#refused` has the errors of those that do not exist. */
   readonly #existing: FetchPartition[] = [];
   readonly #refused: Answer[] = [];
+  #isInOrder = true;
+  #waiting: { readonly arrivals: FetchArrivals; watch(key: object): void } | undefined;
 
   constructor(
     services: FetchServices,
@@ -82,10 +87,17 @@ export class FetchCall {
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<Answer>(
       request,
-      context.apiVersion,
-      this.#isFollower,
+      { apiVersion: context.apiVersion, isFollower: this.#isFollower, viewpoint: this.#viewpoint() },
       (id) => services.image.topicById(id)?.name,
     );
+  }
+
+  #viewpoint(): Fetcher['viewpoint'] {
+    const { connection, apiVersion, faultOf } = this.#context;
+    if (faultOf !== undefined) return undefined;
+    const { admissionEpoch } = this.#services.replicaManager;
+    const { rackId } = this.#request;
+    return [connection.id, apiVersion, this.#replicaId, this.#replicaEpoch, this.#isolation, rackId, admissionEpoch];
   }
 
   // A response that the client does not read must not use up the memory of other connections.
@@ -116,17 +128,20 @@ export class FetchCall {
       return;
     }
     const isFalseFollower = this.#isFollower && !this.#context.access.may('CLUSTER_ACTION', 'CLUSTER');
-    for (const requested of this.#session.partitions) {
+    const { partitions, awake } = this.#session;
+    for (const requested of awake) {
       const errorCode = isFalseFollower ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : this.#check(requested);
-      if (errorCode === ErrorCode.NONE) this.#existing.push(requested);
-      else this.#refused.push(missingPartition(requested, errorCode));
+      requested.isRefused = errorCode !== ErrorCode.NONE;
+      if (requested.isRefused) this.#refused.push(missingPartition(requested, errorCode));
+      else this.#existing.push(requested);
     }
     if (!this.#isFollower && this.#refused.length > 1) this.#refused.sort(unknownIdsFirst);
-    this.#context.connection.fetched = this.#existing.length <= MAX_REMEMBERED_PARTITIONS ? this.#existing : [];
-    if (this.#existing.length === 0) {
+    this.#context.connection.fetched = partitions.size <= MAX_REMEMBERED_PARTITIONS ? partitions : [];
+    if (this.#refused.length === partitions.size) {
       this.#respond([]);
       return;
     }
+    if (awake.length < partitions.size) partitions.onWake = (requested) => this.#woke(requested);
     const { turns } = this.#services.listeners;
     if (turns.isOver && this.#arrivals(LARGE_BYTES).isEnough()) turns.later(() => this.#serveLater());
     else this.#serve();
@@ -176,6 +191,7 @@ export class FetchCall {
       isolation: this.#isolation,
       minBytes,
       mustLead: this.#mustLead,
+      isFollower: this.#isFollower,
       isThrottled: (partition) => this.#isThrottled(partition),
       isGone: (partition) => replicaManager.get(partition.topic, partition.partition) !== partition,
     });
@@ -190,16 +206,32 @@ export class FetchCall {
     const { replicaManager, fetch } = this.#services;
     const { maxWaitMs } = this.#request;
     this.#context.meter?.pause();
-    replicaManager.purgatory.waitOrComplete(
+    const watch = replicaManager.purgatory.waitOrComplete(
       {
         isClientFetch: !this.#isFollower,
-        isReady: (touched) => arrivals.isEnough(touched),
+        isReady: (touched) => touched === this || arrivals.isEnough(touched),
         complete: () => this.#respond(this.#readAll(false)),
       },
-      arrivals.keys,
+      [this, ...arrivals.keys],
       this.#isFollower ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs),
       this.#context.link,
     );
+    if (watch !== undefined) this.#waiting = { arrivals, watch };
+  }
+
+  // A resting partition joins the fetch while it waits. It was checked before its rest, and nothing has changed for that.
+  #woke(requested: FetchPartition): void {
+    this.#existing.push(requested);
+    this.#isInOrder = false;
+    if (this.#waiting === undefined) return;
+    const { replicaManager } = this.#services;
+    const partition = replicaManager.get(requested.topicName ?? '', requested.partition);
+    if (partition !== undefined) {
+      this.#waiting.arrivals.watch(partition, requested);
+      this.#waiting.watch(partition);
+    }
+    // A replica that is gone ends the wait.
+    replicaManager.purgatory.touch(partition ?? this);
   }
 
   #partitionOf(requested: FetchPartition): Partition {
@@ -210,6 +242,7 @@ export class FetchCall {
     this.#context.meter?.resume();
     let bytesLeft = onlyChecks ? 0 : this.#maxBytes;
     let minOneMessage = !onlyChecks;
+    if (!this.#isInOrder) this.#existing.sort(byRank);
     return this.#existing.map((requested) => {
       const answer = this.#read(requested, bytesLeft, minOneMessage, updatesFollower);
       if (answer.recordsSizeBytes > 0) minOneMessage = false;
@@ -225,7 +258,7 @@ export class FetchCall {
       if (usesTopicId && partition.topicId !== requested.topicId) throw new KafkaError('INCONSISTENT_TOPIC_ID');
       partition.logFor(requested.currentLeaderEpoch, this.#mustLead);
       const preferred = this.#preferredReplica(partition, requested.fetchOffset);
-      if (preferred !== undefined) return this.#redirect(requested, partition, preferred);
+      if (preferred !== undefined) return redirection(requested, partition.log, preferred);
       const { fetchOffset, lastFetchedEpoch, maxBytes } = requested;
       const isThrottled = this.#isThrottled(partition);
       const limit = isThrottled ? 0 : Math.min(maxBytes, bytesLeft);
@@ -273,30 +306,6 @@ export class FetchCall {
     });
   }
 
-  // The response has no records: the consumer must fetch from the preferred replica.
-  #redirect(requested: FetchPartition, partition: Partition, preferred: number): Answer {
-    const { highWatermark, lastStableOffset, logStartOffset } = partition.logFor(requested.currentLeaderEpoch, false);
-    return {
-      request: requested,
-      errorCode: 0,
-      highWatermark,
-      logStartOffset,
-      chunks: [],
-      recordsSizeBytes: 0,
-      preferredReadReplica: preferred,
-      hasDivergingEpoch: false,
-      response: {
-        partitionIndex: requested.partition,
-        highWatermark,
-        lastStableOffset,
-        logStartOffset,
-        preferredReadReplica: preferred,
-        abortedTransactions: null,
-        records: EMPTY_BUFFER,
-      },
-    };
-  }
-
   #answer(requested: FetchPartition, partition: Partition, read: PartitionRead): Answer {
     const { highWatermark, lastStableOffset, logStartOffset, divergingEpoch } = read;
     const records = read.records;
@@ -311,6 +320,8 @@ export class FetchCall {
       recordsSizeBytes: sizeBytes,
       preferredReadReplica: -1,
       hasDivergingEpoch: divergingEpoch !== undefined,
+      restingPlace:
+        sizeBytes > 0 || divergingEpoch !== undefined ? undefined : this.#restingPlace(requested, partition),
       response: {
         partitionIndex: requested.partition,
         highWatermark,
@@ -324,6 +335,23 @@ export class FetchCall {
         records: sizeBytes === 0 ? EMPTY_BUFFER : chunks,
       },
     };
+  }
+
+  #restingPlace(requested: FetchPartition, partition: Partition): RestingPlace | undefined {
+    const { fetchOffset, followerLogStartOffset } = requested;
+    if (this.#isFollower) {
+      return partition.leadership?.restingPlace(
+        this.#replicaId,
+        fetchOffset,
+        followerLogStartOffset,
+        this.#replicaEpoch,
+      );
+    }
+    // The preferred replica depends on the followers, whose progress wakes nobody.
+    const maySelect = this.#request.rackId !== '' && this.#services.replicaManager.replication.selector !== undefined;
+    if (maySelect && partition.isLeader) return undefined;
+    const hasAll = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= partition.log.highWatermark;
+    return hasAll ? partition.restingConsumers : undefined;
   }
 
   #abortedTransactions(partition: Partition, fetchOffset: number, records: ReadResult | undefined) {

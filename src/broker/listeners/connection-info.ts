@@ -43,7 +43,7 @@ export interface ConnectionInfo {
   /** The monotonic time of the last fetch; -1 before the first. */
   lastFetchMs: number;
   /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
-  fetched: readonly FetchedPartition[];
+  fetched: Iterable<FetchedPartition>;
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;
   /** The group for which the client has last worked: as a member, or by committing its offsets in a transaction. */

@@ -19,6 +19,7 @@ import type { RecentTraffic, ReplicaEnds } from './recent-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
 import type { ReplicaState } from './replication/replica-state.ts';
+import { RestingFetches } from './resting-fetches.ts';
 import type { TopicTraffic, Traffic } from './topic-traffic.ts';
 import type { WriterRun } from './writer-history.ts';
 
@@ -59,6 +60,8 @@ export class Partition {
   readonly traffic: Traffic;
   /** Belongs to {@link RecentTraffic}. */
   readonly ends: ReplicaEnds;
+  /** The fetches of consumers that have read all. Those of followers rest in the {@link leadership}. */
+  readonly restingConsumers = new RestingFetches();
   readonly #environment: PartitionEnvironment;
   #registration: PartitionRegistration;
   #leadership: Leadership | undefined;
@@ -118,7 +121,7 @@ export class Partition {
     const isNewEpoch = leadership.adopt(registration);
     this.#registration = registration;
     this.#leadership = leadership;
-    this.#environment.changed(this);
+    this.moved();
     return isNewEpoch;
   }
 
@@ -130,7 +133,7 @@ export class Partition {
     this.#leadership?.end();
     this.#leadership = undefined;
     this.#truncateToDamage();
-    this.#environment.changed(this);
+    this.moved();
     return isNewEpoch;
   }
 
@@ -154,8 +157,10 @@ export class Partition {
     this.#environment.recent.consumed(this.ends, recordCount, sizeBytes);
   }
 
-  /** Reports that offsets of the log have changed, so that waiting requests are checked. */
+  /** Reports that offsets of the log have changed, so that resting fetches wake and waiting requests are checked. */
   moved(): void {
+    this.restingConsumers.wakeAll();
+    this.#leadership?.wakeFollowers();
     this.#environment.changed(this);
   }
 
@@ -195,10 +200,7 @@ export class Partition {
     }
     const singleBatch = batches.length === 1 ? batches[0] : undefined;
     if (singleBatch !== undefined && this.topic === SCHEMAS_TOPIC) checkCondition(singleBatch, this.log.logEndOffset);
-    const result =
-      singleBatch === undefined
-        ? this.log.appendBatchesAsLeader(batches, this.leaderEpoch, options)
-        : this.log.appendAsLeader(singleBatch, this.leaderEpoch, options);
+    const result = this.#write(batches, options);
     if (!result.isDuplicate) {
       const recordCount = result.lastOffset - result.baseOffset + 1;
       traffic.recordsIn += recordCount;
@@ -207,8 +209,19 @@ export class Partition {
       this.#environment.recent.produced(this.ends, isMarker ? 0 : recordCount, result.sizeBytes);
     }
     leadership.advanceHighWatermark();
-    this.#environment.changed(this);
+    this.moved();
     return result;
+  }
+
+  #write(batches: readonly Buffer[], options: AppendOptions): AppendResult {
+    const { logEndOffset } = this.log;
+    try {
+      return this.log.appendBatchesAsLeader(batches, this.leaderEpoch, options);
+    } catch (error) {
+      // The records stay in the log when only their sync has failed.
+      if (this.log.logEndOffset !== logEndOffset) this.moved();
+      throw error;
+    }
   }
 
   /**
@@ -313,7 +326,7 @@ export class Partition {
     }
     const target = offset === -1 ? this.log.highWatermark : offset;
     if (target < 0) throw new KafkaError('OFFSET_OUT_OF_RANGE', `offset ${offset} of ${this} is not valid`);
-    if (this.log.advanceLogStartOffset(target)) this.#environment.changed(this);
+    this.log.advanceLogStartOffset(target);
     return target;
   }
 

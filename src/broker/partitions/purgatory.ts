@@ -19,14 +19,13 @@ export interface WaitingRequest {
 
 class Entry {
   readonly request: WaitingRequest;
-  readonly keys: readonly object[];
+  readonly keys: object[] = [];
   timer: Timer | undefined;
   stopWatchingLink: (() => void) | undefined;
   isDone = false;
 
-  constructor(request: WaitingRequest, keys: readonly object[]) {
+  constructor(request: WaitingRequest) {
     this.request = request;
-    this.keys = keys;
   }
 }
 
@@ -56,22 +55,32 @@ export class Purgatory {
 
   /**
    * Holds a request until it is ready or `timeoutMs` have passed. A request that is already ready is answered at once.
-   * The request is dropped when its connection closes.
+   * The request is dropped when its connection closes. While it waits, the returned function adds a key.
    */
-  waitOrComplete(request: WaitingRequest, keys: readonly object[], timeoutMs: number, link?: PeerLink): void {
+  waitOrComplete(
+    request: WaitingRequest,
+    keys: readonly object[],
+    timeoutMs: number,
+    link?: PeerLink,
+  ): ((key: object) => void) | undefined {
     if (request.isReady()) {
       request.complete(false);
-      return;
+      return undefined;
     }
-    const entry = new Entry(request, keys);
-    for (const key of keys) {
-      const entries = this.#watched.get(key);
-      if (entries === undefined) this.#watched.set(key, new Set([entry]));
-      else entries.add(entry);
-    }
+    const entry = new Entry(request);
+    for (const key of keys) this.#watch(entry, key);
     this.#size++;
     entry.timer = this.#clock.schedule(timeoutMs, () => this.#finish(entry, true));
     entry.stopWatchingLink = link?.onClose(() => this.#remove(entry));
+    return (key) => this.#watch(entry, key);
+  }
+
+  #watch(entry: Entry, key: object): void {
+    if (entry.isDone) return;
+    entry.keys.push(key);
+    const entries = this.#watched.get(key);
+    if (entries === undefined) this.#watched.set(key, new Set([entry]));
+    else entries.add(entry);
   }
 
   /** Reports a change of `key`. */

@@ -60,6 +60,7 @@ export class ReplicaManager {
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
   #creationTimer: Timer | undefined;
   #isShutDown = false;
+  #admissionEpoch = 0;
 
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, logger } = options;
@@ -92,9 +93,15 @@ export class ReplicaManager {
     };
   }
 
+  /** Increases with each change of the ACLs or the brokers, which decide who may fetch. */
+  get admissionEpoch(): number {
+    return this.#admissionEpoch;
+  }
+
   #changed(partition: Partition): void {
     this.recent.logMoved(partition.ends, partition.log);
     this.purgatory.touch(partition);
+    this.replication.partitionChanged(partition);
     const listeners = this.#highWatermarkListeners.get(partition);
     if (listeners !== undefined) for (const listener of [...listeners]) listener(partition);
   }
@@ -166,6 +173,7 @@ export class ReplicaManager {
    * metadata that is current at that time.
    */
   applyChanges(changes: MetadataChanges): void {
+    if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#admissionEpoch++;
     if (changes.partitions.size > 0) this.recent.metadataChanged(this.#options.image, changes);
     for (const topic of changes.deletedTopics.values()) this.#deleteTopic(topic.name);
     let createdCount = 0;
@@ -267,11 +275,7 @@ export class ReplicaManager {
         this.#applyPartition(topic, index, registration);
       }
     }
-    this.replication.startShrinking(this.#options.replicaLagTimeMaxMs / 2, () => this.#shrinkIsrs());
-  }
-
-  #shrinkIsrs(): void {
-    for (const partition of this.partitions()) partition.leadership?.maybeShrinkIsr();
+    this.replication.startShrinking(this.#options.replicaLagTimeMaxMs / 2);
   }
 
   #deleteTopic(topic: string): void {
@@ -349,6 +353,7 @@ export class ReplicaManager {
     const log = logManager.getOrCreate(topic, index, topicId, assignedDirectory);
     const partition = new Partition(this.#environment, topic, topicId, index, log, registration);
     log.onDamage = () => this.replication.repair.consider(partition);
+    log.onStartMoved = () => partition.moved();
     const topicPartitions = this.#partitions.get(topic) ?? [];
     this.#partitions.set(topic, topicPartitions);
     while (topicPartitions.length <= index) topicPartitions.push(undefined);

@@ -8,6 +8,8 @@ import type { Random } from '../../base/random.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
+import type { RestingPlace } from '../partitions/resting-fetches.ts';
+import { type FetchPartition, FetchPartitions } from './fetch-partitions.ts';
 
 const NO_SESSION = 0;
 const INITIAL_EPOCH = 0;
@@ -15,36 +17,6 @@ const FINAL_EPOCH = -1;
 // Kafka's MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS.
 const EVICTION_MS = 120_000;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
-
-/** A partition in a fetch session: the request for it, and the offsets in its last response. */
-export class FetchPartition {
-  /** The topic's name; undefined while the topic id is unknown. */
-  topicName: string | undefined;
-  readonly topicId: Uuid;
-  readonly partition: number;
-  fetchOffset = 0;
-  maxBytes = 0;
-  /** The leader epoch in the request; -1 = none. */
-  currentLeaderEpoch = -1;
-  lastFetchedEpoch = -1;
-  followerLogStartOffset = -1;
-  sentHighWatermark = -1;
-  sentLogStartOffset = -1;
-
-  constructor(topicName: string | undefined, topicId: Uuid, partition: number) {
-    this.topicName = topicName;
-    this.topicId = topicId;
-    this.partition = partition;
-  }
-
-  update(request: FetchRequest['topics'][number]['partitions'][number]): void {
-    this.fetchOffset = request.fetchOffset;
-    this.maxBytes = request.partitionMaxBytes;
-    this.currentLeaderEpoch = request.currentLeaderEpoch;
-    this.lastFetchedEpoch = request.lastFetchedEpoch;
-    this.followerLogStartOffset = request.logStartOffset;
-  }
-}
 
 /** The parts of a partition's answer that a session needs. */
 export interface FetchPartitionAnswer {
@@ -55,71 +27,40 @@ export interface FetchPartitionAnswer {
   readonly recordsSizeBytes: number;
   readonly preferredReadReplica: number;
   readonly hasDivergingEpoch: boolean;
+  /** Where the partition can rest after this answer; undefined when the next fetch has to look at it again. */
+  readonly restingPlace: RestingPlace | undefined;
+}
+
+/**
+ * All that decides the answers of a fetch besides its partitions, such as who asks. When it differs from that of the last
+ * request, all partitions wake. Undefined differs from everything.
+ */
+type Viewpoint = readonly (string | number)[] | undefined;
+
+/** The sender of a Fetch request. */
+export interface Fetcher {
+  readonly apiVersion: number;
+  readonly isFollower: boolean;
+  readonly viewpoint: Viewpoint;
 }
 
 /** The partitions of one Fetch request, including those of its session. */
 export interface FetchContext<A extends FetchPartitionAnswer = FetchPartitionAnswer> {
   /** Set when the session does not exist or has another epoch. The response then contains only this error. */
   readonly error: ErrorName | undefined;
-  readonly partitions: Iterable<FetchPartition>;
+  readonly partitions: FetchPartitions;
+  /** The partitions that do not rest, in the order in which they are served. */
+  readonly awake: readonly FetchPartition[];
   /** Selects the answers to send, and the session id for the response. Called once. */
   respond(answers: readonly A[]): { error: ErrorName | undefined; sessionId: number; answers: readonly A[] };
-}
-
-/** The partitions of a session in the order in which they are served. They can be looked up by topic and number. */
-class PartitionSet {
-  readonly #inOrder = new Set<FetchPartition>();
-  readonly #byTopic = new Map<string, Map<number, FetchPartition>>();
-
-  get size(): number {
-    return this.#inOrder.size;
-  }
-
-  [Symbol.iterator](): Iterator<FetchPartition> {
-    return this.#inOrder[Symbol.iterator]();
-  }
-
-  find(topicKey: string, partition: number): FetchPartition | undefined {
-    return this.#byTopic.get(topicKey)?.get(partition);
-  }
-
-  add(partition: FetchPartition): void {
-    const key = topicKeyOf(partition.topicName, partition.topicId);
-    const topicPartitions = this.#byTopic.get(key);
-    if (topicPartitions === undefined) this.#byTopic.set(key, new Map([[partition.partition, partition]]));
-    else topicPartitions.set(partition.partition, partition);
-    this.#inOrder.add(partition);
-  }
-
-  remove(topicKey: string, index: number): void {
-    const topicPartitions = this.#byTopic.get(topicKey);
-    const partition = topicPartitions?.get(index);
-    if (topicPartitions === undefined || partition === undefined) return;
-    topicPartitions.delete(index);
-    if (topicPartitions.size === 0) this.#byTopic.delete(topicKey);
-    this.#inOrder.delete(partition);
-  }
-
-  has(partition: FetchPartition): boolean {
-    return this.#inOrder.has(partition);
-  }
-
-  moveToEnd(partition: FetchPartition): void {
-    this.#inOrder.delete(partition);
-    this.#inOrder.add(partition);
-  }
-}
-
-// A session uses either topic names or topic ids, so the two types of key never mix.
-function topicKeyOf(topicName: string | undefined, topicId: Uuid): string {
-  return topicId === ZERO_UUID ? (topicName ?? '') : topicId;
 }
 
 class FetchSession {
   readonly id: number;
   readonly isPrivileged: boolean;
   readonly usesTopicIds: boolean;
-  readonly partitions: PartitionSet;
+  readonly partitions: FetchPartitions;
+  viewpoint: Viewpoint;
   readonly createdMs: number;
   lastUsedMs: number;
   epoch = INITIAL_EPOCH + 1;
@@ -128,10 +69,11 @@ class FetchSession {
   canBeEvictedByAll = false;
   canBeEvictedByPrivileged = false;
 
-  constructor(id: number, isPrivileged: boolean, usesTopicIds: boolean, partitions: PartitionSet, nowMs: number) {
+  constructor(id: number, fetcher: Fetcher, partitions: FetchPartitions, nowMs: number) {
     this.id = id;
-    this.isPrivileged = isPrivileged;
-    this.usesTopicIds = usesTopicIds;
+    this.isPrivileged = fetcher.isFollower;
+    this.usesTopicIds = fetcher.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
+    this.viewpoint = fetcher.viewpoint;
     this.partitions = partitions;
     this.createdMs = nowMs;
     this.lastUsedMs = nowMs;
@@ -170,7 +112,7 @@ export class FetchSessionCache {
 
   /** The partitions of a session; none when it does not exist. */
   partitionsOf(sessionId: number): Iterable<FetchPartition> {
-    return this.#sessions.get(sessionId)?.partitions ?? [];
+    return this.#sessions.get(sessionId)?.partitions.all() ?? [];
   }
 
   /**
@@ -179,39 +121,38 @@ export class FetchSessionCache {
    */
   newContext<A extends FetchPartitionAnswer>(
     request: FetchRequest,
-    apiVersion: number,
-    isFollower: boolean,
+    fetcher: Fetcher,
     topicNameOf: (id: Uuid) => string | undefined,
   ): FetchContext<A> {
-    const usesTopicIds = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
+    const usesTopicIds = fetcher.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS;
     if (request.sessionEpoch === INITIAL_EPOCH || request.sessionEpoch === FINAL_EPOCH) {
-      if (request.sessionId !== NO_SESSION) this.#sessions.delete(request.sessionId);
-      const partitions = new PartitionSet();
+      this.#close(request.sessionId);
+      const partitions = new FetchPartitions();
+      partitions.lastFetchMs = this.#clock.nowMs();
       mergeRequest(partitions, request, usesTopicIds, topicNameOf);
       if (request.sessionEpoch === FINAL_EPOCH) return sessionless(partitions);
-      return this.#full(partitions, usesTopicIds, isFollower);
+      return this.#full(partitions, fetcher);
     }
     const session = this.#sessions.get(request.sessionId);
     if (session === undefined) return failed('FETCH_SESSION_ID_NOT_FOUND');
     if (session.epoch !== request.sessionEpoch) return failed('INVALID_FETCH_SESSION_EPOCH');
     if (session.usesTopicIds !== usesTopicIds) return failed('FETCH_SESSION_TOPIC_ID_ERROR');
+    session.partitions.onWake = undefined;
+    if (!isSameViewpoint(session.viewpoint, fetcher.viewpoint)) session.partitions.wakeAll();
+    session.viewpoint = fetcher.viewpoint;
     return this.#incremental(session, request, topicNameOf);
   }
 
-  #full<A extends FetchPartitionAnswer>(
-    partitions: PartitionSet,
-    usesTopicIds: boolean,
-    isFollower: boolean,
-  ): FetchContext<A> {
+  #full<A extends FetchPartitionAnswer>(partitions: FetchPartitions, fetcher: Fetcher): FetchContext<A> {
     return {
       error: undefined,
       partitions,
+      awake: partitions.awake(),
       respond: (answers) => {
-        for (const { request, highWatermark, logStartOffset, hasDivergingEpoch } of answers) {
-          request.sentHighWatermark = hasDivergingEpoch ? -1 : highWatermark;
-          request.sentLogStartOffset = logStartOffset;
-        }
-        return { error: undefined, sessionId: this.#create(partitions, usesTopicIds, isFollower), answers };
+        partitions.onWake = undefined;
+        const sessionId = this.#create(partitions, fetcher);
+        if (sessionId !== NO_SESSION) for (const answer of answers) noteSent(partitions, answer, true);
+        return { error: undefined, sessionId, answers };
       },
     };
   }
@@ -221,44 +162,66 @@ export class FetchSessionCache {
     request: FetchRequest,
     topicNameOf: (id: Uuid) => string | undefined,
   ): FetchContext<A> {
-    mergeRequest(session.partitions, request, session.usesTopicIds, topicNameOf);
+    const { partitions } = session;
+    mergeRequest(partitions, request, session.usesTopicIds, topicNameOf);
     for (const topic of request.forgottenTopicsData) {
       const key = session.usesTopicIds ? topic.topicId : topic.topic;
-      for (const partition of topic.partitions) session.partitions.remove(key, partition);
+      for (const partition of topic.partitions) partitions.remove(key, partition);
     }
-    if (session.partitions.size === 0) {
-      this.#sessions.delete(session.id);
-      return sessionless(session.partitions);
+    if (partitions.size === 0) {
+      this.#close(session.id);
+      return sessionless(partitions);
     }
-    session.touch(this.#clock.nowMs());
+    // This comes after all waking: only the partitions that still rest count as fetched again.
+    partitions.lastFetchMs = this.#clock.nowMs();
+    session.touch(partitions.lastFetchMs);
     session.epoch = nextEpoch(session.epoch);
     const expectedEpoch = session.epoch;
-    for (const partition of session.partitions) {
-      if (partition.topicName === undefined) partition.topicName = topicNameOf(partition.topicId);
-    }
+    const awake = partitions.awake();
+    for (const partition of awake) partition.topicName ??= topicNameOf(partition.topicId);
     return {
       error: undefined,
-      partitions: session.partitions,
+      partitions,
+      awake,
       respond: (answers) => {
         // While this request waited, the client may have repeated it on another connection.
         if (session.epoch !== expectedEpoch) {
           return { error: 'INVALID_FETCH_SESSION_EPOCH', sessionId: session.id, answers: [] };
         }
-        return { error: undefined, sessionId: session.id, answers: selectChanged(session, answers) };
+        return { error: undefined, sessionId: session.id, answers: this.#selectChanged(session, answers) };
       },
     };
   }
 
-  #create(partitions: PartitionSet, usesTopicIds: boolean, isPrivileged: boolean): number {
+  #selectChanged<A extends FetchPartitionAnswer>(session: FetchSession, answers: readonly A[]): A[] {
+    const { partitions } = session;
+    partitions.onWake = undefined;
+    const isOpen = this.#sessions.get(session.id) === session;
+    return answers.filter((answer) => {
+      const mustRespond = hasNews(answer);
+      noteSent(partitions, answer, isOpen);
+      // Partitions with records move to the end, so that all partitions are served despite the size limit.
+      if (answer.recordsSizeBytes > 0) partitions.moveToEnd(answer.request);
+      return mustRespond;
+    });
+  }
+
+  #create(partitions: FetchPartitions, fetcher: Fetcher): number {
     const nowMs = this.#clock.nowMs();
-    if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(partitions.size, isPrivileged, nowMs)) {
+    if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(partitions.size, fetcher.isFollower, nowMs)) {
       return NO_SESSION;
     }
     let id: number;
     do id = 1 + this.#random.int(0x7ffffffe);
     while (this.#sessions.has(id));
-    this.#sessions.set(id, new FetchSession(id, isPrivileged, usesTopicIds, partitions, nowMs));
+    this.#sessions.set(id, new FetchSession(id, fetcher, partitions, nowMs));
     return id;
+  }
+
+  // Waking takes the partitions away from the replicas at which they rest.
+  #close(sessionId: number): boolean {
+    this.#sessions.get(sessionId)?.partitions.wakeAll();
+    return this.#sessions.delete(sessionId);
   }
 
   // Removes a stale session first. Otherwise the new session may replace an older one of lower value: a consumer's
@@ -272,9 +235,9 @@ export class FetchSessionCache {
       if (isEvictable && (cheapest === undefined || compareValue(session, cheapest) < 0)) cheapest = session;
     }
     if (oldest === undefined) return false;
-    if (nowMs - oldest.lastUsedMs > EVICTION_MS) return this.#sessions.delete(oldest.id);
+    if (nowMs - oldest.lastUsedMs > EVICTION_MS) return this.#close(oldest.id);
     if (cheapest === undefined || compareValue({ isPrivileged, size, id: 0 }, cheapest) < 0) return false;
-    return this.#sessions.delete(cheapest.id);
+    return this.#close(cheapest.id);
   }
 }
 
@@ -290,7 +253,7 @@ function compareValue(a: SessionValue, b: SessionValue): number {
 }
 
 function mergeRequest(
-  partitions: PartitionSet,
+  partitions: FetchPartitions,
   request: FetchRequest,
   usesTopicIds: boolean,
   topicNameOf: (id: Uuid) => string | undefined,
@@ -298,49 +261,46 @@ function mergeRequest(
   for (const topic of request.topics) {
     const topicId = usesTopicIds ? topic.topicId : ZERO_UUID;
     const topicName = usesTopicIds ? topicNameOf(topic.topicId) : topic.topic;
-    const key = topicKeyOf(topicName, topicId);
-    for (const requestedPartition of topic.partitions) {
-      let partition = partitions.find(key, requestedPartition.partition);
-      if (partition === undefined) {
-        partition = new FetchPartition(topicName, topicId, requestedPartition.partition);
-        partitions.add(partition);
-      }
-      partition.update(requestedPartition);
-    }
+    for (const requested of topic.partitions)
+      partitions.obtain(topicName, topicId, requested.partition).update(requested);
   }
 }
 
-function sessionless<A extends FetchPartitionAnswer>(partitions: PartitionSet): FetchContext<A> {
+function isSameViewpoint(a: Viewpoint, b: Viewpoint): boolean {
+  return a !== undefined && b !== undefined && a.every((value, i) => value === b[i]);
+}
+
+function sessionless<A extends FetchPartitionAnswer>(partitions: FetchPartitions): FetchContext<A> {
   return {
     error: undefined,
     partitions,
+    awake: partitions.awake(),
     respond: (answers) => ({ error: undefined, sessionId: NO_SESSION, answers }),
   };
 }
 
 function failed<A extends FetchPartitionAnswer>(error: ErrorName): FetchContext<A> {
-  return { error, partitions: [], respond: () => ({ error, sessionId: NO_SESSION, answers: [] }) };
+  const partitions = new FetchPartitions();
+  return { error, partitions, awake: [], respond: () => ({ error, sessionId: NO_SESSION, answers: [] }) };
 }
 
-function selectChanged<A extends FetchPartitionAnswer>(session: FetchSession, answers: readonly A[]): A[] {
-  return answers.filter((answer) => {
-    const { request } = answer;
-    if (!session.partitions.has(request)) return false;
-    const hasRecords = answer.recordsSizeBytes > 0;
-    const isError = answer.errorCode !== 0;
-    const mustRespond =
-      hasRecords ||
-      isError ||
-      answer.highWatermark !== request.sentHighWatermark ||
-      answer.logStartOffset !== request.sentLogStartOffset ||
-      answer.preferredReadReplica >= 0 ||
-      answer.hasDivergingEpoch;
-    // After an error or a diverging epoch, the next successful answer must be sent even if no offset has changed: the
-    // follower has not used the offsets of this one.
-    request.sentHighWatermark = isError || answer.hasDivergingEpoch ? -1 : answer.highWatermark;
-    request.sentLogStartOffset = answer.logStartOffset;
-    // Partitions with records move to the end, so that all partitions are served despite the size limit.
-    if (hasRecords) session.partitions.moveToEnd(request);
-    return mustRespond;
-  });
+function hasNews(answer: FetchPartitionAnswer): boolean {
+  const { request } = answer;
+  return (
+    answer.recordsSizeBytes > 0 ||
+    answer.errorCode !== 0 ||
+    answer.highWatermark !== request.sentHighWatermark ||
+    answer.logStartOffset !== request.sentLogStartOffset ||
+    answer.preferredReadReplica >= 0 ||
+    answer.hasDivergingEpoch
+  );
+}
+
+function noteSent(partitions: FetchPartitions, answer: FetchPartitionAnswer, mayRest: boolean): void {
+  const { request, restingPlace } = answer;
+  // After an error or a diverging epoch, the next successful answer must be sent even if no offset has changed: the
+  // follower has not used the offsets of this one.
+  request.sentHighWatermark = answer.errorCode !== 0 || answer.hasDivergingEpoch ? -1 : answer.highWatermark;
+  request.sentLogStartOffset = answer.logStartOffset;
+  if (mayRest && restingPlace !== undefined) partitions.rest(request, restingPlace);
 }

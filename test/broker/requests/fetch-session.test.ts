@@ -36,7 +36,7 @@ function setUp(slots = 10) {
   const clock = new ManualClock();
   const cache = new FetchSessionCache(slots, clock, seededRandom(1));
   const context = (request: ReturnType<typeof decoded>, isFollower = false) =>
-    cache.newContext(request, VERSION, isFollower, () => undefined);
+    cache.newContext(request, { apiVersion: VERSION, isFollower, viewpoint: [] }, () => undefined);
   return { clock, cache, context };
 }
 
@@ -44,7 +44,7 @@ function answers(
   context: FetchContext,
   overrides: Partial<Record<keyof Omit<FetchPartitionAnswer, 'request'>, number>> = {},
 ): FetchPartitionAnswer[] {
-  return [...context.partitions].map((request) => ({
+  return context.awake.map((request) => ({
     request,
     errorCode: 0,
     highWatermark: 5,
@@ -52,6 +52,7 @@ function answers(
     recordsSizeBytes: 0,
     preferredReadReplica: -1,
     hasDivergingEpoch: false,
+    restingPlace: undefined,
     ...overrides,
   })) as FetchPartitionAnswer[];
 }
@@ -77,7 +78,7 @@ describe('a session', () => {
       answer.request.partition === 0 ? { ...answer, recordsSizeBytes: 10 } : answer,
     );
     expect(respond(withData, list).sent).toEqual([0]);
-    expect([...context(asking(sessionId, 3, 't', [])).partitions].map(({ partition }) => partition)).toEqual([1, 2, 0]);
+    expect(context(asking(sessionId, 3, 't', [])).awake.map(({ partition }) => partition)).toEqual([1, 2, 0]);
   });
 
   test('answers a partition again after an error, even when nothing has changed', () => {
@@ -96,7 +97,11 @@ describe('a session', () => {
     const full = context(asking(0, 0, 't', [0]));
     const { sessionId } = respond(full, answers(full));
     expect(context(asking(sessionId, 5, 't', [])).error).toBe('INVALID_FETCH_SESSION_EPOCH');
-    const byId = cache.newContext(asking(sessionId, 1, 't', []), 13, false, () => undefined);
+    const byId = cache.newContext(
+      asking(sessionId, 1, 't', []),
+      { apiVersion: 13, isFollower: false, viewpoint: [] },
+      () => undefined,
+    );
     expect(byId.error).toBe('FETCH_SESSION_TOPIC_ID_ERROR');
   });
 

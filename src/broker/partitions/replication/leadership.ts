@@ -3,6 +3,7 @@ import type { PartitionLog } from '../../../log/partition-log.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
 import type { FromNode } from '../../config/node-context.ts';
+import type { RestingPlace } from '../resting-fetches.ts';
 import type { Traffic } from '../topic-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './alter-partition-sender.ts';
 import { ReplicaState } from './replica-state.ts';
@@ -79,6 +80,19 @@ export class Leadership {
     return this.#pending?.maximalIsr ?? this.#isr;
   }
 
+  /** True while the controller has not answered a change of the ISR. */
+  get isChangingIsr(): boolean {
+    return this.#pending !== undefined;
+  }
+
+  /** True when no replica can leave the ISR for lagging, until the partition changes. */
+  get isIsrAtLogEnd(): boolean {
+    const { logEndOffset } = this.#partition.log;
+    return this.#isr.every(
+      (id) => id === this.#environment.nodeId || this.#followers.get(id)?.logEndOffset === logEndOffset,
+    );
+  }
+
   get partitionEpoch(): number {
     return this.#partitionEpoch;
   }
@@ -120,6 +134,7 @@ export class Leadership {
 
   #updateFollowers(registration: PartitionRegistration, isFirst: boolean): void {
     const { nodeId, clock } = this.#environment;
+    this.wakeFollowers();
     for (const id of this.#followers.keys()) if (!registration.replicas.includes(id)) this.#followers.delete(id);
     for (const id of registration.replicas) {
       if (id === nodeId || this.#followers.has(id)) continue;
@@ -139,6 +154,31 @@ export class Leadership {
   end(): void {
     this.#isEnded = true;
     this.#pending = undefined;
+    this.wakeFollowers();
+  }
+
+  /**
+   * Where the fetch of a follower can rest; undefined when the same fetch would change something here if it came again, or
+   * would get records.
+   */
+  restingPlace(
+    replicaId: number,
+    fetchOffset: number,
+    logStartOffset: number,
+    brokerEpoch: number,
+  ): RestingPlace | undefined {
+    const follower = this.#followers.get(replicaId);
+    if (follower === undefined || !this.#isr.includes(replicaId)) return undefined;
+    const { logEndOffset, highWatermark } = this.#partition.log;
+    const isKnown =
+      follower.logEndOffset === fetchOffset &&
+      follower.logStartOffset === logStartOffset &&
+      follower.brokerEpoch === brokerEpoch;
+    return isKnown && fetchOffset === logEndOffset && highWatermark === logEndOffset ? follower : undefined;
+  }
+
+  wakeFollowers(): void {
+    if (this.#followers.size > 0) for (const follower of this.#followers.values()) follower.resting?.wake();
   }
 
   /**
@@ -160,11 +200,12 @@ export class Leadership {
       throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `${sender} sent a fetch, but its epoch is now ${known}`);
     }
     const lowWatermarkBefore = this.lowWatermark;
+    const hasLostRecords = fetchOffset < follower.logEndOffset;
     const { clock } = this.#environment;
     follower.update(fetchOffset, logStartOffset, clock.nowMs(), this.#partition.log.logEndOffset, brokerEpoch);
     this.#maybeExpandIsr(follower);
     const moved = this.advanceHighWatermark();
-    if (moved || this.lowWatermark !== lowWatermarkBefore) this.#partition.moved();
+    if (moved || hasLostRecords || this.lowWatermark !== lowWatermarkBefore) this.#partition.moved();
   }
 
   #aliveBrokerEpoch(id: number): number | undefined {

@@ -39,8 +39,6 @@ interface Followed {
   isSuspended: boolean;
   /** True when the last response brought the log to the leader's high watermark. Such a replica is never throttled. */
   isInSync: boolean;
-  /** The last position; reused while nothing has changed, so that requests need not be compared field by field. */
-  position: FetchPosition | undefined;
 }
 
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number];
@@ -64,7 +62,9 @@ export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
   readonly #followed = new Map<Partition, Followed>();
   readonly #byTopicId = new Map<string, Map<number, Partition>>();
-  #session = new FetchSession<Partition>();
+  /** The partitions whose entry in the session may have to change. A request passes over all others. */
+  readonly #unsettled = new Set<Partition>();
+  readonly #session = new FetchSession<Partition>();
   #isInFlight = false;
   #isClosed = false;
   #timer: Timer | undefined;
@@ -94,17 +94,23 @@ export class ReplicaFetcher {
       notBeforeMs: 0,
       isSuspended: false,
       isInSync: false,
-      position: undefined,
     });
     const topicPartitions = this.#byTopicId.get(partition.topicId);
     if (topicPartitions === undefined)
       this.#byTopicId.set(partition.topicId, new Map([[partition.partition, partition]]));
     else topicPartitions.set(partition.partition, partition);
+    this.#unsettled.add(partition);
     this.#wakeIn(0);
+  }
+
+  /** Reports that the offsets of a partition's log may have changed. The next request has them. */
+  moved(partition: Partition): void {
+    this.#unsettled.add(partition);
   }
 
   remove(partition: Partition): void {
     if (!this.#followed.delete(partition)) return;
+    this.#unsettled.add(partition);
     const topicPartitions = this.#byTopicId.get(partition.topicId);
     if (topicPartitions?.get(partition.partition) !== partition) return;
     topicPartitions.delete(partition.partition);
@@ -130,8 +136,8 @@ export class ReplicaFetcher {
     this.#timer = undefined;
     if (this.#isClosed || this.#isInFlight) return;
     const { settings, nodeId, brokerEpoch, link } = this.#options;
-    const { positions, nextMs } = this.#fetchPositions();
-    const request = this.#session.next(positions, settings.fetchMaxBytes);
+    const nextMs = this.#updateSession();
+    const request = this.#session.next(settings.fetchMaxBytes);
     if (request === undefined) {
       if (Number.isFinite(nextMs)) this.#wakeIn(Math.max(1, nextMs - this.#options.clock.monotonicMs()));
       return;
@@ -161,25 +167,33 @@ export class ReplicaFetcher {
     );
   }
 
-  #fetchPositions(): { positions: Map<Partition, FetchPosition>; nextMs: number } {
+  /** Brings the session up to date. Returns the monotonic time at which a partition that is left out wants to be fetched. */
+  #updateSession(): number {
     const { clock, quota } = this.#options;
     const nowMs = clock.monotonicMs();
     const isQuotaExceeded = quota.isExceeded;
-    const positions = new Map<Partition, FetchPosition>();
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const [partition, followed] of this.#followed) {
-      if (followed.isSuspended) continue;
-      if (followed.notBeforeMs > nowMs) {
-        nextMs = Math.min(nextMs, followed.notBeforeMs);
+    for (const partition of this.#unsettled) {
+      const followed = this.#followed.get(partition);
+      if (followed === undefined || followed.isSuspended) {
+        this.#session.forget(partition);
+        this.#unsettled.delete(partition);
         continue;
       }
-      if (isQuotaExceeded && !followed.isInSync && quota.isThrottled(partition.topic, partition.partition)) {
-        nextMs = Math.min(nextMs, nowMs + THROTTLED_MS);
+      const isDelayed = followed.notBeforeMs > nowMs;
+      if (
+        isDelayed ||
+        (isQuotaExceeded && !followed.isInSync && quota.isThrottled(partition.topic, partition.partition))
+      ) {
+        this.#session.forget(partition);
+        nextMs = Math.min(nextMs, isDelayed ? followed.notBeforeMs : nowMs + THROTTLED_MS);
         continue;
       }
-      positions.set(partition, positionOf(partition, followed));
+      this.#session.set(partition, positionOf(partition, followed));
+      // A replica that lags may be throttled at any time.
+      if (followed.isInSync) this.#unsettled.delete(partition);
     }
-    return { positions, nextMs };
+    return nextMs;
   }
 
   // Delays all partitions, because the connection broke or the leader does not answer.
@@ -187,8 +201,15 @@ export class ReplicaFetcher {
     const { logger, leaderId, settings } = this.#options;
     logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);
     this.#session.failed(false);
-    for (const followed of this.#followed.values()) this.#delay(followed);
+    this.#delayAll();
     this.#wakeIn(settings.fetchBackoffMs);
+  }
+
+  #delayAll(): void {
+    for (const [partition, followed] of this.#followed) {
+      this.#delay(followed);
+      this.#unsettled.add(partition);
+    }
   }
 
   #delay(followed: Followed): void {
@@ -203,7 +224,7 @@ export class ReplicaFetcher {
       // The broker may have just restarted and know no metadata yet; it must not be flooded with requests.
       const isUnknown =
         errorCode !== ErrorCode.FETCH_SESSION_ID_NOT_FOUND && errorCode !== ErrorCode.INVALID_FETCH_SESSION_EPOCH;
-      if (isUnknown) for (const followed of this.#followed.values()) this.#delay(followed);
+      if (isUnknown) this.#delayAll();
       this.#fetch();
       return;
     }
@@ -226,9 +247,10 @@ export class ReplicaFetcher {
     if (followed === undefined || followed.isSuspended || sent === undefined) return;
     if (sent.currentLeaderEpoch !== followed.leaderEpoch || sent.fetchOffset !== partition.log.logEndOffset) return;
     const { errorCode } = answer;
+    this.#unsettled.add(partition);
     try {
       if (errorCode !== ErrorCode.NONE) this.#handleError(partition, followed, errorCode);
-      else if (answer.divergingEpoch.endOffset >= 0) this.#truncate(partition, followed, answer.divergingEpoch);
+      else if (answer.divergingEpoch.endOffset >= 0) this.#truncate(partition, answer.divergingEpoch);
       else this.#append(partition, followed, answer);
     } catch (error) {
       this.#appendFailed(partition, followed, error);
@@ -237,14 +259,10 @@ export class ReplicaFetcher {
 
   #append(partition: Partition, followed: Followed, answer: PartitionAnswer): void {
     const { sizeBytes, isHighWatermarkMoved } = appendFetched(partition.log, followed.leaderEpoch, answer);
-    followed.position = undefined;
     followed.isInSync = partition.log.logEndOffset >= answer.highWatermark;
     if (sizeBytes > 0) {
       const { quota } = this.#options;
       if (quota.isThrottled(partition.topic, partition.partition)) quota.record(sizeBytes);
-      // Moves the partition to the end, so that a leader without sessions serves all partitions in turn.
-      this.#followed.delete(partition);
-      this.#followed.set(partition, followed);
     } else if ((answer.records?.length ?? 0) > 0) {
       // The records have a leader epoch that is not yet in the metadata of this broker.
       this.#delay(followed);
@@ -252,10 +270,9 @@ export class ReplicaFetcher {
     if (isHighWatermarkMoved) partition.moved();
   }
 
-  #truncate(partition: Partition, followed: Followed, diverging: { epoch: number; endOffset: number }): void {
+  #truncate(partition: Partition, diverging: { epoch: number; endOffset: number }): void {
     const before = partition.log.logEndOffset;
     truncateToLeader(partition.log, diverging);
-    followed.position = undefined;
     const { logEndOffset } = partition.log;
     const { logger } = this.#options;
     logger.info(
@@ -266,7 +283,6 @@ export class ReplicaFetcher {
 
   #appendFailed(partition: Partition, followed: Followed, error: unknown): void {
     const { logger } = this.#options;
-    followed.position = undefined;
     if (
       error instanceof KafkaError &&
       (error.errorName === 'CORRUPT_MESSAGE' || error.errorName === 'INVALID_RECORD')
@@ -337,7 +353,6 @@ export class ReplicaFetcher {
       this.#options.logger.warn(
         `${partition}: offset ${before} is out of the leader's range ${earliest} to ${latest}, fetching from ${logEndOffset}`,
       );
-      followed.position = undefined;
       followed.isSuspended = false;
       partition.moved();
       this.#wakeIn(0);
@@ -366,6 +381,7 @@ export class ReplicaFetcher {
       settings.socketTimeoutMs,
       ({ response, error }) => {
         if (this.#isClosed || this.#followed.get(partition) !== followed) return;
+        this.#unsettled.add(partition);
         const answer = response?.topics[0]?.partitions[0];
         if (answer === undefined) failed(error ?? 'the answer is empty');
         else if (answer.errorCode !== ErrorCode.NONE) failed(errorNameOf(answer.errorCode));
@@ -376,23 +392,7 @@ export class ReplicaFetcher {
   }
 }
 
-function positionOf(partition: Partition, followed: Followed): FetchPosition {
-  const { logStartOffset, logEndOffset, latestEpoch = -1 } = partition.log;
-  const known = followed.position;
-  // Retention and truncation may change the offsets of the log at any time.
-  if (
-    known !== undefined &&
-    known.logStartOffset === logStartOffset &&
-    known.fetchOffset === logEndOffset &&
-    known.lastFetchedEpoch === latestEpoch
-  ) {
-    return known;
-  }
-  followed.position = {
-    fetchOffset: logEndOffset,
-    logStartOffset,
-    currentLeaderEpoch: followed.leaderEpoch,
-    lastFetchedEpoch: latestEpoch,
-  };
-  return followed.position;
+function positionOf({ log }: Partition, { leaderEpoch }: Followed): FetchPosition {
+  const { logStartOffset, logEndOffset, latestEpoch = -1 } = log;
+  return { fetchOffset: logEndOffset, logStartOffset, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch: latestEpoch };
 }

@@ -25,10 +25,12 @@ export class ReplicaFetchers {
   readonly #options: ReplicaFetchersOptions;
   readonly #fetchers = new Map<string, ReplicaFetcher>();
   readonly #assignments = new Map<Partition, Assignment>();
+  #count: number;
   #isClosed = false;
 
   constructor(options: ReplicaFetchersOptions) {
     this.#options = options;
+    this.#count = options.fetcherCount();
   }
 
   /**
@@ -43,7 +45,7 @@ export class ReplicaFetchers {
       this.unfollow(partition);
       return;
     }
-    const fetcherId = fetcherIdOf(partition, this.#options.fetcherCount());
+    const fetcherId = fetcherIdOf(partition, this.#count);
     const key = `${leader}-${fetcherId}`;
     if (known !== undefined && known.key === key && known.leaderEpoch === leaderEpoch) return;
     this.unfollow(partition);
@@ -75,6 +77,11 @@ export class ReplicaFetchers {
     known.fetcher.remove(partition);
   }
 
+  /** Reports that the offsets of a partition's log may have changed. */
+  moved(partition: Partition): void {
+    this.#assignments.get(partition)?.fetcher.moved(partition);
+  }
+
   /** True when the partition has a fetcher, even if fetching has stopped because its log failed. */
   isFollowed(partition: Partition): boolean {
     return this.#assignments.has(partition);
@@ -82,6 +89,9 @@ export class ReplicaFetchers {
 
   /** Applies a new value of `num.replica.fetchers`. */
   resize(): void {
+    const count = this.#options.fetcherCount();
+    if (count === this.#count) return;
+    this.#count = count;
     for (const partition of [...this.#assignments.keys()]) this.follow(partition);
     this.closeIdle();
   }

@@ -1,25 +1,52 @@
-/** The state of one follower on the leader. It comes from the follower's fetches. */
-export class ReplicaState {
+import type { RestingFetch, RestingPlace } from '../resting-fetches.ts';
+
+/**
+ * The state of one follower on the leader. It comes from the follower's fetches. While the follower's fetch rests at the log
+ * end, each request of its session counts as a fetch from there.
+ */
+export class ReplicaState implements RestingPlace {
   readonly brokerId: number;
   /** The follower has all records below this offset; -1 until its first fetch. */
   logEndOffset = -1;
   logStartOffset = -1;
   /** The broker epoch in the last fetch (-1 = none was sent); undefined until the first fetch. */
   brokerEpoch: number | undefined;
-  /** The last time at which the follower had reached the leader's log end of that time. */
-  lastCaughtUpTimeMs: number;
+  #lastCaughtUpTimeMs: number;
   #lastFetchTimeMs = 0;
   #leaderEndOffsetAtLastFetch = 0;
+  #resting: RestingFetch | undefined;
 
   constructor(brokerId: number, lastCaughtUpTimeMs = 0) {
     this.brokerId = brokerId;
-    this.lastCaughtUpTimeMs = lastCaughtUpTimeMs;
+    this.#lastCaughtUpTimeMs = lastCaughtUpTimeMs;
+  }
+
+  /** The last time at which the follower had reached the leader's log end of that time. */
+  get lastCaughtUpTimeMs(): number {
+    return Math.max(this.#lastCaughtUpTimeMs, this.#resting?.lastFetchMs ?? 0);
+  }
+
+  /** The follower's fetch, if it rests. */
+  get resting(): RestingFetch | undefined {
+    return this.#resting;
+  }
+
+  add(fetch: RestingFetch): void {
+    // A follower that has lost its connection may have left an older session behind.
+    this.#resting?.wake();
+    this.#resting = fetch;
+  }
+
+  remove(fetch: RestingFetch): void {
+    this.#lastCaughtUpTimeMs = this.lastCaughtUpTimeMs;
+    this.#lastFetchTimeMs = fetch.lastFetchMs;
+    this.#resting = undefined;
   }
 
   /** Called when the same leader starts a new epoch. The ISR counts as caught up now, which gives it time to fetch. */
   epochBegan(isInSync: boolean, nowMs: number, leaderEndOffset: number): void {
-    this.lastCaughtUpTimeMs = isInSync ? nowMs : 0;
-    this.#lastFetchTimeMs = this.lastCaughtUpTimeMs;
+    this.#lastCaughtUpTimeMs = isInSync ? nowMs : 0;
+    this.#lastFetchTimeMs = this.#lastCaughtUpTimeMs;
     this.#leaderEndOffsetAtLastFetch = leaderEndOffset;
   }
 
@@ -31,10 +58,11 @@ export class ReplicaState {
     leaderEndOffset: number,
     brokerEpoch: number,
   ): void {
-    if (fetchOffset >= leaderEndOffset) this.lastCaughtUpTimeMs = Math.max(this.lastCaughtUpTimeMs, timeMs);
+    this.#resting?.wake();
+    if (fetchOffset >= leaderEndOffset) this.#lastCaughtUpTimeMs = Math.max(this.#lastCaughtUpTimeMs, timeMs);
     else if (fetchOffset >= this.#leaderEndOffsetAtLastFetch) {
       // The follower has all records that the leader had at the previous fetch, so it was caught up then.
-      this.lastCaughtUpTimeMs = Math.max(this.lastCaughtUpTimeMs, this.#lastFetchTimeMs);
+      this.#lastCaughtUpTimeMs = Math.max(this.#lastCaughtUpTimeMs, this.#lastFetchTimeMs);
     }
     this.logEndOffset = fetchOffset;
     this.logStartOffset = logStartOffset;

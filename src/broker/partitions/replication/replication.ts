@@ -5,6 +5,7 @@ import type { NodeNetwork } from '../../../network/node-network.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import { brokerAddress } from '../../peers/broker-channel.ts';
 import type { ControllerChannel } from '../../peers/controller-channel.ts';
+import type { Partition } from '../partition.ts';
 import { AlterPartitionSender } from './alter-partition-sender.ts';
 import { DamageRepair } from './damage-repair.ts';
 import { DirectoryAssignments } from './directory-assignments.ts';
@@ -36,6 +37,8 @@ export class Replication {
   /** Selects replicas for consumers with a rack; undefined = consumers read from the leader. */
   readonly selector: ReplicaSelector | undefined;
   readonly #options: ReplicationOptions;
+  /** The led partitions that have changed since their whole ISR was last seen at the log end. */
+  readonly #mayLag = new Set<Partition>();
   #shrinkTimer: Timer | undefined;
 
   constructor(options: ReplicationOptions) {
@@ -95,11 +98,21 @@ export class Replication {
     });
   }
 
-  /** Calls `check` at the interval at which Kafka checks for lagging replicas, until {@link close}. */
-  startShrinking(intervalMs: number, check: () => void): void {
+  /** Notes the work that a change of a partition's offsets or leadership brings. */
+  partitionChanged(partition: Partition): void {
+    if (!partition.isLeader) this.fetchers.moved(partition);
+    else if (partition.isr.length > 1) this.#mayLag.add(partition);
+  }
+
+  /** Removes lagging replicas from the ISRs at each interval, as Kafka does, until {@link close}. */
+  startShrinking(intervalMs: number): void {
     this.#shrinkTimer = this.#options.clock.schedule(intervalMs, () => {
-      check();
-      this.startShrinking(intervalMs, check);
+      for (const partition of this.#mayLag) {
+        const { leadership } = partition;
+        if (leadership === undefined || leadership.isIsrAtLogEnd) this.#mayLag.delete(partition);
+        else leadership.maybeShrinkIsr();
+      }
+      this.startShrinking(intervalMs);
     });
   }
 

@@ -28,25 +28,29 @@ describe('the fetcher’s side of a fetch session', () => {
     currentLeaderEpoch: 3,
     lastFetchedEpoch: 2,
   });
+  const nextFor = (session: FetchSession<FetchTarget>, targets: Map<FetchTarget, FetchPosition>) => {
+    session.setAll(targets);
+    return session.next(100);
+  };
   const offsets = (request: ReturnType<FetchSession<FetchTarget>['next']>) =>
     request?.topics.map(({ topicId, partitions }) => [topicId, partitions?.map(({ fetchOffset }) => fetchOffset)]);
 
   test('names all partitions at first, then only those that changed, were added or were removed', () => {
     const session = new FetchSession<FetchTarget>();
-    const first = session.next(new Map([[a, at(5)]]), 100);
+    const first = nextFor(session, new Map([[a, at(5)]]));
     expect(first).toMatchObject({ sessionId: 0, sessionEpoch: 0, forgottenTopicsData: [] });
     expect(first?.topics).toEqual([
       { topic: 'a', topicId: uuid(1), partitions: [{ partition: 0, ...at(5), partitionMaxBytes: 100 }] },
     ]);
     session.succeeded(77);
-    expect(session.next(new Map([[a, at(5)]]), 100)).toMatchObject({ sessionId: 77, sessionEpoch: 1, topics: [] });
+    expect(nextFor(session, new Map([[a, at(5)]]))).toMatchObject({ sessionId: 77, sessionEpoch: 1, topics: [] });
     session.succeeded(77);
-    const third = session.next(
+    const third = nextFor(
+      session,
       new Map([
         [a, at(6)],
         [b, at(0)],
       ]),
-      100,
     );
     expect([third?.sessionEpoch, offsets(third)]).toEqual([
       2,
@@ -56,7 +60,7 @@ describe('the fetcher’s side of a fetch session', () => {
       ],
     ]);
     session.succeeded(77);
-    const fourth = session.next(new Map([[b, at(0)]]), 100);
+    const fourth = nextFor(session, new Map([[b, at(0)]]));
     expect(fourth).toMatchObject({
       topics: [],
       forgottenTopicsData: [{ topic: 'a', topicId: uuid(1), partitions: [0] }],
@@ -66,34 +70,34 @@ describe('the fetcher’s side of a fetch session', () => {
   // Found by the simulation (seed 3542): the leader forgot the partition, and the replica got no more records.
   test('a partition that was removed and added again is not sent as forgotten', () => {
     const session = new FetchSession<FetchTarget>();
-    session.next(new Map([[a, at(5)]]), 100);
+    nextFor(session, new Map([[a, at(5)]]));
     session.succeeded(77);
-    const again = session.next(new Map([[{ ...a }, at(0)]]), 100);
+    const again = nextFor(session, new Map([[{ ...a }, at(0)]]));
     expect([offsets(again), again?.forgottenTopicsData]).toEqual([[[uuid(1), [0]]], []]);
   });
 
   test('after an error a new session starts, and the old one is closed unless the leader does not know it', () => {
     const session = new FetchSession<FetchTarget>();
-    session.next(new Map([[a, at(5)]]), 100);
+    nextFor(session, new Map([[a, at(5)]]));
     session.succeeded(77);
-    session.next(new Map([[a, at(6)]]), 100);
+    nextFor(session, new Map([[a, at(6)]]));
     session.failed(false);
-    const again = session.next(new Map([[a, at(6)]]), 100);
+    const again = nextFor(session, new Map([[a, at(6)]]));
     expect([again?.sessionId, again?.sessionEpoch, offsets(again)]).toEqual([77, 0, [[uuid(1), [6]]]]);
     session.failed(true);
-    expect(session.next(new Map([[a, at(6)]]), 100)).toMatchObject({ sessionId: 0, sessionEpoch: 0 });
+    expect(nextFor(session, new Map([[a, at(6)]]))).toMatchObject({ sessionId: 0, sessionEpoch: 0 });
   });
 
   test('every request names all partitions when the leader has no room for a session', () => {
     const session = new FetchSession<FetchTarget>();
     for (let i = 0; i < 3; i++) {
-      expect(offsets(session.next(new Map([[a, at(5)]]), 100))).toEqual([[uuid(1), [5]]]);
+      expect(offsets(nextFor(session, new Map([[a, at(5)]])))).toEqual([[uuid(1), [5]]]);
       session.succeeded(0);
     }
   });
 
   test('there is no request when there is nothing to fetch and nothing to forget', () => {
-    expect(new FetchSession<FetchTarget>().next(new Map(), 100)).toBeUndefined();
+    expect(nextFor(new FetchSession(), new Map())).toBeUndefined();
   });
 });
 

@@ -1,0 +1,145 @@
+/**
+ * The partitions of a fetch and its session. A partition rests while the client knows all about it: fetches then pass it
+ * over, until the replica changes or the client asks for something else.
+ */
+
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
+import type { FetchRequest } from '../../protocol/messages/01-fetch.ts';
+import type { RestingFetch, RestingPlace } from '../partitions/resting-fetches.ts';
+
+/** A partition in a fetch session: the request for it, and the offsets in its last response. */
+export class FetchPartition implements RestingFetch {
+  /** The topic's name; undefined while the topic id is unknown. */
+  topicName: string | undefined;
+  readonly topicId: Uuid;
+  readonly partition: number;
+  fetchOffset = 0;
+  maxBytes = 0;
+  /** The leader epoch in the request; -1 = none. */
+  currentLeaderEpoch = -1;
+  lastFetchedEpoch = -1;
+  followerLogStartOffset = -1;
+  sentHighWatermark = -1;
+  sentLogStartOffset = -1;
+  /** True when the partition does not exist or the client may not read it. */
+  isRefused = false;
+  /** Partitions with a lower rank are served first. */
+  rank = 0;
+  readonly #owner: FetchPartitions;
+  #place: RestingPlace | undefined;
+
+  constructor(owner: FetchPartitions, topicName: string | undefined, topicId: Uuid, partition: number) {
+    this.#owner = owner;
+    this.topicName = topicName;
+    this.topicId = topicId;
+    this.partition = partition;
+  }
+
+  get lastFetchMs(): number {
+    return this.#owner.lastFetchMs;
+  }
+
+  update(request: FetchRequest['topics'][number]['partitions'][number]): void {
+    this.wake();
+    this.fetchOffset = request.fetchOffset;
+    this.maxBytes = request.partitionMaxBytes;
+    this.currentLeaderEpoch = request.currentLeaderEpoch;
+    this.lastFetchedEpoch = request.lastFetchedEpoch;
+    this.followerLogStartOffset = request.logStartOffset;
+  }
+
+  restAt(place: RestingPlace): void {
+    this.#place = place;
+    place.add(this);
+  }
+
+  wake(): void {
+    const place = this.#place;
+    if (place === undefined) return;
+    this.#place = undefined;
+    place.remove(this);
+    this.#owner.woke(this);
+  }
+}
+
+// A session uses either topic names or topic ids, so the two types of key never mix.
+function topicKeyOf(topicName: string | undefined, topicId: Uuid): string {
+  return topicId === ZERO_UUID ? (topicName ?? '') : topicId;
+}
+
+export function byRank(a: FetchPartition, b: FetchPartition): number {
+  return a.rank - b.rank;
+}
+
+/** The partitions of a session, or of a fetch without one. Iteration gives those that were not refused. */
+export class FetchPartitions {
+  /** The wall-clock time of the last request. */
+  lastFetchMs = 0;
+  /** Tells the fetch that waits about a partition that has woken. */
+  onWake: ((partition: FetchPartition) => void) | undefined;
+  readonly #byTopic = new Map<string, Map<number, FetchPartition>>();
+  readonly #awake = new Set<FetchPartition>();
+  #size = 0;
+  #nextRank = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  *all(): Generator<FetchPartition> {
+    for (const topicPartitions of this.#byTopic.values()) yield* topicPartitions.values();
+  }
+
+  *[Symbol.iterator](): Generator<FetchPartition> {
+    for (const partition of this.all()) if (!partition.isRefused) yield partition;
+  }
+
+  /** The partitions that a fetch has to look at, in the order in which they are served. */
+  awake(): FetchPartition[] {
+    const awake = [...this.#awake];
+    return awake.length > 1 ? awake.sort(byRank) : awake;
+  }
+
+  /** Finds a partition, or adds it at the end. */
+  obtain(topicName: string | undefined, topicId: Uuid, index: number): FetchPartition {
+    const topicPartitions = getOrInsert(this.#byTopic, topicKeyOf(topicName, topicId), () => new Map());
+    const known = topicPartitions.get(index);
+    if (known !== undefined) return known;
+    const partition = new FetchPartition(this, topicName, topicId, index);
+    topicPartitions.set(index, partition);
+    this.#awake.add(partition);
+    this.#size++;
+    this.moveToEnd(partition);
+    return partition;
+  }
+
+  remove(topicKey: string, index: number): void {
+    const topicPartitions = this.#byTopic.get(topicKey);
+    const partition = topicPartitions?.get(index);
+    if (topicPartitions === undefined || partition === undefined) return;
+    partition.wake();
+    topicPartitions.delete(index);
+    if (topicPartitions.size === 0) this.#byTopic.delete(topicKey);
+    this.#awake.delete(partition);
+    this.#size--;
+  }
+
+  moveToEnd(partition: FetchPartition): void {
+    partition.rank = this.#nextRank++;
+  }
+
+  rest(partition: FetchPartition, place: RestingPlace): void {
+    if (this.#awake.delete(partition)) partition.restAt(place);
+  }
+
+  /** Called by a partition whose rest is over. */
+  woke(partition: FetchPartition): void {
+    this.#awake.add(partition);
+    this.onWake?.(partition);
+  }
+
+  wakeAll(): void {
+    for (const partition of this.all()) partition.wake();
+  }
+}
