@@ -12,7 +12,8 @@ async function first(producer: KafkaConnection): Promise<number | undefined> {
   return await produceBatch(producer, 'latency', 0, ['first']).catch(() => undefined);
 }
 
-async function latencies(bootstrap: string): Promise<number[]> {
+/** The times of 2,000 records with acks=all. The topic `latency` is created if it is missing, and this broker must lead it. */
+export async function latencies(bootstrap: string): Promise<number[]> {
   const producer = await connectTo(bootstrap);
   const consumer = await connectTo(bootstrap);
   await producer.send(createTopicsRequest, createTopicsResponse, 5, {
@@ -20,9 +21,12 @@ async function latencies(bootstrap: string): Promise<number[]> {
     timeoutMs: 10_000,
   });
   // Apache Kafka responds before the partition has a leader.
-  await until('a first record is taken', async () => (await first(producer)) !== undefined);
+  let offset = 0;
+  await until('a first record is taken', async () => {
+    offset = ((await first(producer)) ?? -1) + 1;
+    return offset > 0;
+  });
   const found: number[] = [];
-  let offset = 1;
   for (let i = 0; i < RECORDS + 500; i++) {
     const expected = offset;
     const fetched = (async () => {

@@ -16,6 +16,7 @@ import { shareGroup } from './coordinators/share-group.ts';
 import { coordinatorFailover, transactions } from './coordinators/transactions.ts';
 import { failoverTimes } from './failover.ts';
 import { costOfFaults } from './faults.ts';
+import { idleCluster } from './idle/cluster.ts';
 import { hugeBroker } from './idle/huge.ts';
 import { idleBroker } from './idle/one-broker.ts';
 import { junitTimes } from './junit/measure.ts';
@@ -54,6 +55,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   logins: scramLogins,
   secrets: comparisonOfSecrets,
   cluster: clusterOfThree,
+  'idle-cluster': idleCluster,
   failover: failoverTimes,
   transactions,
   share: shareGroup,

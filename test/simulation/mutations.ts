@@ -1,3 +1,4 @@
+import { IDLE_MUTATIONS } from './idle-mutations.ts';
 import { REGISTRY_MUTATIONS } from './registry/mutations.ts';
 import type { Load } from './scenario.ts';
 import { SHARE_MUTATIONS } from './share/mutations.ts';
@@ -114,9 +115,9 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a fetch session forgets partitions that are added to it',
-    file: 'src/broker/requests/fetch-session.ts',
-    from: '        partitions.add(partition);\n',
-    to: '        if (partitions.size < 2) partitions.add(partition);\n',
+    file: 'src/broker/requests/fetch-partitions.ts',
+    from: '    this.#awake.add(partition);\n    this.#size++;',
+    to: '    if (this.#size < 2) this.#awake.add(partition);\n    this.#size++;',
   },
   {
     name: 'a fetch session does not send a new high watermark without records',
@@ -342,5 +343,6 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   ...TRANSACTION_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'transactions' })),
   ...SHARE_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'share' })),
+  ...IDLE_MUTATIONS,
   ...REGISTRY_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'registry' })),
 ];

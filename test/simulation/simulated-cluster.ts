@@ -8,6 +8,8 @@ import { ProcessClock, SimulatedClock } from './simulated-clock.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
 import { SimulatedInternet } from './simulated-internet.ts';
 
+export const REPLICA_LAG_TIME_MAX_MS = 1200;
+
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
 const DISK_BYTES = 1e12;
@@ -155,7 +157,7 @@ export class SimulatedCluster {
         'controller.quorum.fetch.timeout.ms': '1200',
         'controller.quorum.request.timeout.ms': '1200',
         'controller.quorum.retry.backoff.ms': '200',
-        'replica.lag.time.max.ms': '1200',
+        'replica.lag.time.max.ms': String(REPLICA_LAG_TIME_MAX_MS),
         'replica.fetch.backoff.ms': '200',
         'group.initial.rebalance.delay.ms': '0',
         'log.initial.task.delay.ms': '1000',

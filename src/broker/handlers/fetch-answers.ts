@@ -31,7 +31,6 @@ export function refusal(
     recordsSizeBytes: 0,
     preferredReadReplica: -1,
     hasDivergingEpoch: false,
-    restingPlace: undefined,
     response: {
       partitionIndex: requested.partition,
       errorCode,
@@ -61,7 +60,6 @@ export function redirection(requested: FetchPartition, log: PartitionLog, prefer
     recordsSizeBytes: 0,
     preferredReadReplica,
     hasDivergingEpoch: false,
-    restingPlace: undefined,
     response: {
       partitionIndex: requested.partition,
       highWatermark,

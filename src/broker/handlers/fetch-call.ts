@@ -9,7 +9,7 @@ import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
 import type { RestingPlace } from '../partitions/resting-fetches.ts';
 import { byRank, type FetchPartition } from '../requests/fetch-partitions.ts';
-import type { FetchContext, Fetcher } from '../requests/fetch-session.ts';
+import type { FetchContext, Fetcher, FetchPartitionAnswer } from '../requests/fetch-session.ts';
 import type { Reply } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -87,7 +87,12 @@ export class FetchCall {
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<Answer>(
       request,
-      { apiVersion: context.apiVersion, isFollower: this.#isFollower, viewpoint: this.#viewpoint() },
+      {
+        apiVersion: context.apiVersion,
+        isFollower: this.#isFollower,
+        viewpoint: this.#viewpoint(),
+        restingPlace: (answer) => this.#restingPlace(answer),
+      },
       (id) => services.image.topicById(id)?.name,
     );
   }
@@ -320,8 +325,6 @@ export class FetchCall {
       recordsSizeBytes: sizeBytes,
       preferredReadReplica: -1,
       hasDivergingEpoch: divergingEpoch !== undefined,
-      restingPlace:
-        sizeBytes > 0 || divergingEpoch !== undefined ? undefined : this.#restingPlace(requested, partition),
       response: {
         partitionIndex: requested.partition,
         highWatermark,
@@ -337,8 +340,12 @@ export class FetchCall {
     };
   }
 
-  #restingPlace(requested: FetchPartition, partition: Partition): RestingPlace | undefined {
-    const { fetchOffset, followerLogStartOffset } = requested;
+  #restingPlace({ request, highWatermark, logStartOffset }: FetchPartitionAnswer): RestingPlace | undefined {
+    const { topicName, fetchOffset, followerLogStartOffset } = request;
+    const partition = this.#services.replicaManager.get(topicName ?? '', request.partition);
+    // A follower's fetch moves high watermarks, also after they were read for its answers.
+    if (partition?.log.highWatermark !== highWatermark || partition.log.logStartOffset !== logStartOffset)
+      return undefined;
     if (this.#isFollower) {
       return partition.leadership?.restingPlace(
         this.#replicaId,
@@ -350,7 +357,7 @@ export class FetchCall {
     // The preferred replica depends on the followers, whose progress wakes nobody.
     const maySelect = this.#request.rackId !== '' && this.#services.replicaManager.replication.selector !== undefined;
     if (maySelect && partition.isLeader) return undefined;
-    const hasAll = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= partition.log.highWatermark;
+    const hasAll = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= highWatermark;
     return hasAll ? partition.restingConsumers : undefined;
   }
 

@@ -27,8 +27,6 @@ export interface FetchPartitionAnswer {
   readonly recordsSizeBytes: number;
   readonly preferredReadReplica: number;
   readonly hasDivergingEpoch: boolean;
-  /** Where the partition can rest after this answer; undefined when the next fetch has to look at it again. */
-  readonly restingPlace: RestingPlace | undefined;
 }
 
 /**
@@ -42,6 +40,8 @@ export interface Fetcher {
   readonly apiVersion: number;
   readonly isFollower: boolean;
   readonly viewpoint: Viewpoint;
+  /** Where a partition can rest after an answer with nothing but offsets; undefined when the next fetch has to look at it. */
+  restingPlace(answer: FetchPartitionAnswer): RestingPlace | undefined;
 }
 
 /** The partitions of one Fetch request, including those of its session. */
@@ -140,7 +140,7 @@ export class FetchSessionCache {
     session.partitions.onWake = undefined;
     if (!isSameViewpoint(session.viewpoint, fetcher.viewpoint)) session.partitions.wakeAll();
     session.viewpoint = fetcher.viewpoint;
-    return this.#incremental(session, request, topicNameOf);
+    return this.#incremental(session, request, fetcher, topicNameOf);
   }
 
   #full<A extends FetchPartitionAnswer>(partitions: FetchPartitions, fetcher: Fetcher): FetchContext<A> {
@@ -151,7 +151,7 @@ export class FetchSessionCache {
       respond: (answers) => {
         partitions.onWake = undefined;
         const sessionId = this.#create(partitions, fetcher);
-        if (sessionId !== NO_SESSION) for (const answer of answers) noteSent(partitions, answer, true);
+        if (sessionId !== NO_SESSION) for (const answer of answers) noteSent(partitions, answer, fetcher);
         return { error: undefined, sessionId, answers };
       },
     };
@@ -160,6 +160,7 @@ export class FetchSessionCache {
   #incremental<A extends FetchPartitionAnswer>(
     session: FetchSession,
     request: FetchRequest,
+    fetcher: Fetcher,
     topicNameOf: (id: Uuid) => string | undefined,
   ): FetchContext<A> {
     const { partitions } = session;
@@ -188,18 +189,18 @@ export class FetchSessionCache {
         if (session.epoch !== expectedEpoch) {
           return { error: 'INVALID_FETCH_SESSION_EPOCH', sessionId: session.id, answers: [] };
         }
-        return { error: undefined, sessionId: session.id, answers: this.#selectChanged(session, answers) };
+        return { error: undefined, sessionId: session.id, answers: this.#selectChanged(session, fetcher, answers) };
       },
     };
   }
 
-  #selectChanged<A extends FetchPartitionAnswer>(session: FetchSession, answers: readonly A[]): A[] {
+  #selectChanged<A extends FetchPartitionAnswer>(session: FetchSession, fetcher: Fetcher, answers: readonly A[]): A[] {
     const { partitions } = session;
     partitions.onWake = undefined;
     const isOpen = this.#sessions.get(session.id) === session;
     return answers.filter((answer) => {
       const mustRespond = hasNews(answer);
-      noteSent(partitions, answer, isOpen);
+      noteSent(partitions, answer, isOpen ? fetcher : undefined);
       // Partitions with records move to the end, so that all partitions are served despite the size limit.
       if (answer.recordsSizeBytes > 0) partitions.moveToEnd(answer.request);
       return mustRespond;
@@ -296,11 +297,13 @@ function hasNews(answer: FetchPartitionAnswer): boolean {
   );
 }
 
-function noteSent(partitions: FetchPartitions, answer: FetchPartitionAnswer, mayRest: boolean): void {
-  const { request, restingPlace } = answer;
+/** Remembers the offsets of an answer, and lets its partition rest if that was all. No fetcher: the session has ended. */
+function noteSent(partitions: FetchPartitions, answer: FetchPartitionAnswer, fetcher: Fetcher | undefined): void {
+  const { request } = answer;
   // After an error or a diverging epoch, the next successful answer must be sent even if no offset has changed: the
   // follower has not used the offsets of this one.
   request.sentHighWatermark = answer.errorCode !== 0 || answer.hasDivergingEpoch ? -1 : answer.highWatermark;
   request.sentLogStartOffset = answer.logStartOffset;
-  if (mayRest && restingPlace !== undefined) partitions.rest(request, restingPlace);
+  const place = hasNews(answer) ? undefined : fetcher?.restingPlace(answer);
+  if (place !== undefined) partitions.rest(request, place);
 }

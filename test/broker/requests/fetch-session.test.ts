@@ -36,7 +36,11 @@ function setUp(slots = 10) {
   const clock = new ManualClock();
   const cache = new FetchSessionCache(slots, clock, seededRandom(1));
   const context = (request: ReturnType<typeof decoded>, isFollower = false) =>
-    cache.newContext(request, { apiVersion: VERSION, isFollower, viewpoint: [] }, () => undefined);
+    cache.newContext(
+      request,
+      { apiVersion: VERSION, isFollower, viewpoint: [], restingPlace: () => undefined },
+      () => undefined,
+    );
   return { clock, cache, context };
 }
 
@@ -52,7 +56,6 @@ function answers(
     recordsSizeBytes: 0,
     preferredReadReplica: -1,
     hasDivergingEpoch: false,
-    restingPlace: undefined,
     ...overrides,
   })) as FetchPartitionAnswer[];
 }
@@ -99,7 +102,7 @@ describe('a session', () => {
     expect(context(asking(sessionId, 5, 't', [])).error).toBe('INVALID_FETCH_SESSION_EPOCH');
     const byId = cache.newContext(
       asking(sessionId, 1, 't', []),
-      { apiVersion: 13, isFollower: false, viewpoint: [] },
+      { apiVersion: 13, isFollower: false, viewpoint: [], restingPlace: () => undefined },
       () => undefined,
     );
     expect(byId.error).toBe('FETCH_SESSION_TOPIC_ID_ERROR');

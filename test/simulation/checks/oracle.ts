@@ -5,6 +5,7 @@ import type { ClusterObserver, SimulatedCluster, SimulatedNode } from '../simula
 import { TransactionLedger } from '../transactions/ledger.ts';
 import { batchesOf, CommittedPartition, type DamagedRecords, type HeldRecords } from './committed-partition.ts';
 import { KeptLogs } from './kept-logs.ts';
+import { Promptness } from './promptness.ts';
 
 /** The state of a replica at the last check. A restarted broker has new ones. */
 interface WatchedReplica {
@@ -39,6 +40,7 @@ export class PartitionOracle implements ClusterObserver {
   readonly #compactedTopics = new Set(['__consumer_offsets', '__transaction_state']);
   readonly transactions = new TransactionLedger();
   readonly #keptLogs = new KeptLogs();
+  readonly #promptness = new Promptness();
   /** Called when a replica has truncated its log. */
   onTruncation: ((node: SimulatedNode) => void) | undefined;
   /** Counts of what happened, summed over all replicas. */
@@ -89,7 +91,10 @@ export class PartitionOracle implements ClusterObserver {
   check(nodes: Iterable<SimulatedNode> = this.#cluster.nodes): void {
     for (const node of nodes) {
       if (node.server === undefined) continue;
-      for (const partition of node.server.internals.replicaManager.partitions()) this.#checkPartition(node, partition);
+      for (const partition of node.server.internals.replicaManager.partitions()) {
+        this.#checkPartition(node, partition);
+        this.#promptness.check(node, partition);
+      }
     }
   }
 

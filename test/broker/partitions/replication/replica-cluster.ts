@@ -46,7 +46,7 @@ export interface Produced {
   baseOffset: number;
 }
 
-function roundTrip<F extends Fields>(
+export function roundTrip<F extends Fields>(
   schema: MessageSchema<F>,
   version: number,
   value: InputFields<F>,
