@@ -28,7 +28,7 @@ import { costOfAcls } from './security/acls.ts';
 import { scramLogins } from './security/logins.ts';
 import { comparisonOfSecrets } from './security/secrets.ts';
 import { cpuPerGigabyteOverTls } from './security/tls.ts';
-import { execTime, memory, startTime, toolTime } from './start.ts';
+import { execTime, libraryTime, memory, startTime, toolTime } from './start.ts';
 import { hasApacheKafka, type Row, table } from './support.ts';
 import { testCalls } from './test-calls.ts';
 
@@ -39,6 +39,7 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   start: startTime,
   exec: execTime,
+  library: libraryTime,
   memory,
   tools: toolTime,
   cpu: cpuPerGigabyte,

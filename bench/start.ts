@@ -1,11 +1,11 @@
 /** Measures the start time of a broker, its memory, and the run time of a tool. */
 import { join } from 'node:path';
 import { apacheKafka, removeFolder, repository, run, temporaryFolder } from '../test/support/processes.ts';
-import { compare, hasApacheKafka, type Row, type System, startBroker, systems } from './support.ts';
+import { compare, hasApacheKafka, median, type Row, type System, startBroker, systems } from './support.ts';
 
 /**
- * Measures the time from spawning a broker to its first Metadata response. The data folder was used before, and the last
- * stop was clean.
+ * Measures the time from spawning a broker to its first Metadata response, and to the end of a `kcat -L` that starts then. An
+ * earlier kcat would add its pauses between connections. The data folder was used before, and the last stop was clean.
  */
 export async function startTime(runs: number): Promise<Row[]> {
   const folders = new Map<System, string>();
@@ -14,38 +14,75 @@ export async function startTime(runs: number): Promise<Row[]> {
     folders.set(system, folder);
     await (await startBroker(system, { folder })).stop({ keepFolder: true });
   }
+  const withKcat: Record<System, number[]> = { ottla: [], kafka: [] };
   const found = await compare(Math.max(runs, 5), async (system) => {
     const broker = await startBroker(system, { folder: folders.get(system) ?? '' });
+    withKcat[system].push(broker.startMs + (await wallMs('kcat', ['-L', '-b', broker.bootstrap])));
     await broker.stop({ keepFolder: true });
     return broker.startMs;
   });
   for (const folder of folders.values()) removeFolder(folder);
-  return [{ name: 'spawn to first answered Metadata', unit: 'ms', ...found, goal: { atMost: 1 / 20 } }];
+  const kcat = { ottla: median(withKcat.ottla), kafka: hasApacheKafka ? median(withKcat.kafka) : undefined };
+  return [
+    { name: 'spawn to first answered Metadata', unit: 'ms', ...found, goal: { atMost: 1 / 20 } },
+    { name: 'spawn until kcat has its metadata', unit: 'ms', ...kcat, goal: { atMost: 1 / 25 } },
+  ];
+}
+
+/** Runs a program that must succeed, and returns its stdout. */
+async function outputOf(program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
+  const { code, stdout, stderr } = await run(program, args, { env });
+  if (code !== 0) throw new Error(`${program} ${args.join(' ')} failed: ${stderr}`);
+  return stdout;
+}
+
+async function wallMs(program: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<number> {
+  const started = performance.now();
+  await outputOf(program, args, env);
+  return performance.now() - started;
 }
 
 /** Measures `ottla exec -- true`, with and without compiled code, in turns with a Node that does nothing. */
 export async function execTime(runs: number): Promise<Row[]> {
-  const wallMs = async (args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<number> => {
-    const started = performance.now();
-    const { code, stderr } = await run(process.execPath, args, { env });
-    if (code !== 0) throw new Error(`${args.join(' ')} failed: ${stderr}`);
-    return performance.now() - started;
-  };
+  const node = process.execPath;
   const exec = [join(repository, 'bin/ottla'), 'exec', '--', 'true'];
   const [alone, warm, first]: [number[], number[], number[]] = [[], [], []];
-  await wallMs(exec);
+  await wallMs(node, exec);
   for (let i = 0; i < Math.max(runs, 7); i++) {
     const cache = temporaryFolder();
-    alone.push(await wallMs(['-e', '0']));
-    warm.push(await wallMs(exec));
-    first.push(await wallMs(exec, { XDG_CACHE_HOME: cache }));
+    alone.push(await wallMs(node, ['-e', '0']));
+    warm.push(await wallMs(node, exec));
+    first.push(await wallMs(node, exec, { XDG_CACHE_HOME: cache }));
     removeFolder(cache);
   }
-  const middle = (times: number[]): number => times.sort((a, b) => a - b)[times.length >> 1] ?? Number.NaN;
   return [
-    { name: 'ottla exec -- true', unit: 'ms', ottla: middle(warm) },
-    { name: 'the same as a multiple of node -e 0 (goal: 4)', unit: 'times', ottla: middle(warm) / middle(alone) },
-    { name: 'the same without compiled code', unit: 'times', ottla: middle(first) / middle(alone) },
+    { name: 'ottla exec -- true', unit: 'ms', ottla: median(warm) },
+    { name: 'the same as a multiple of node -e 0 (goal: 4)', unit: 'times', ottla: median(warm) / median(alone) },
+    { name: 'the same without compiled code', unit: 'times', ottla: median(first) / median(alone) },
+  ];
+}
+
+/** Prints the ms from the import to the first ready broker, and those of a second start in the same process. */
+const TWO_STARTS = `
+  const started = performance.now();
+  const { startBroker } = await import('ottla');
+  const first = await startBroker();
+  const between = performance.now();
+  const second = await startBroker();
+  console.log(String([between - started, performance.now() - between]));
+  await Promise.all([first.close(), second.close()]);`;
+
+/** Measures `startBroker` of the library, each time in a new process. */
+export async function libraryTime(runs: number): Promise<Row[]> {
+  const [first, second]: [number[], number[]] = [[], []];
+  for (let i = 0; i < Math.max(runs, 7); i++) {
+    const times = (await outputOf(process.execPath, ['--input-type=module', '-e', TWO_STARTS])).split(',');
+    first.push(Number(times[0]));
+    second.push(Number(times[1]));
+  }
+  return [
+    { name: 'startBroker, from the import to ready', unit: 'ms', ottla: median(first) },
+    { name: 'a second startBroker in the same process', unit: 'ms', ottla: median(second) },
   ];
 }
 

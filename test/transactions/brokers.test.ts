@@ -1,12 +1,13 @@
 /** Goal: coordinators, partitions and groups work together, on one broker and across brokers that come and go. */
 
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import type { DescribeProducersResponse } from '../../src/protocol/messages/61-describe-producers.ts';
 import { errorsIn } from '../../src/protocol/response-errors.ts';
 import { clusters, settle } from '../broker/cluster-harness.ts';
 import { brokers } from '../broker/harness.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
@@ -54,6 +55,19 @@ describe('one broker', () => {
     );
     expect(await readCommitted(address, 't')).toMatchObject({ values: [], lastStableOffset: 2 });
     expect((await producer.write('t', 'late')).errorCode).toBe(ErrorCode.INVALID_PRODUCER_EPOCH);
+  });
+
+  test('an open transaction times out after a restart, although no request asks for transactions', async () => {
+    const dataDir = temporaryFolder();
+    onTestFinished(() => removeFolder(dataDir));
+    const interval = 'transaction.abort.timed.out.transaction.cleanup.interval.ms';
+    const first = await start({ dataDir, topics: ['t'], config: { [interval]: 3_600_000 } });
+    await (await RawProducer.start(first.bootstrapServers, 'id', 1)).untilWritten('t', 'x');
+    expect(await readCommitted(first.bootstrapServers, 't')).toMatchObject({ lastStableOffset: 0 });
+    await first.close();
+    const address = (await start({ dataDir, config: { [interval]: 10 } })).bootstrapServers;
+    await until('the marker is written', async () => (await readCommitted(address, 't')).lastStableOffset === 2);
+    expect((await readCommitted(address, 't')).values).toEqual([]);
   });
 
   test('only without verification a transaction can hang, and a marker frees the partition', async () => {
