@@ -1,9 +1,13 @@
 /** Goal: a person kills a broker of a real cluster by a button, sees the leader move, and looks back at the time before. */
+import { Kafka, logLevel } from 'kafkajs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { STEP_MS, stepOf } from '../../src/base/recent-values.ts';
+import type { Curves } from '../../src/page/curves/api.ts';
 import { findChromium, openPage, startBrowser } from '../support/browser.ts';
 import { TestCluster } from '../support/clusters.ts';
 import { untilSettled } from '../support/settled.ts';
+import { until } from '../support/wait.ts';
 
 const PATIENCE_MS = 60_000;
 
@@ -12,8 +16,10 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
   () => {
     let browser: Browser;
     let cluster: TestCluster;
+    let startStep: number;
     beforeAll(async () => {
       [browser, cluster] = await Promise.all([startBrowser(), TestCluster.start()]);
+      startStep = stepOf(Date.now());
     }, 120_000);
     afterAll(async () => {
       await browser?.close();
@@ -33,13 +39,44 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         .nth(1)
         .textContent();
 
+    /** Writes five records to orders, in a step of the curves that all brokers know from its beginning. */
+    async function writeOrders(): Promise<void> {
+      await until('the next step begins', () => stepOf(Date.now()) > startStep);
+      const producer = new Kafka({ brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING }).producer();
+      await producer.connect();
+      await producer.send({ topic: 'orders', messages: Array.from({ length: 5 }, () => ({ value: 'tea' })) });
+      await producer.disconnect();
+    }
+
+    /** The curves of orders on the page of a follower count the five records, with or without the leader. */
+    async function untilOrdersAreDrawn(url: string): Promise<void> {
+      const total = async (): Promise<number> => {
+        const { values } = (await (await fetch(`${url}/_/curves/topics/orders`)).json()) as Curves;
+        return Math.round(
+          (values.recordsIn ?? []).reduce((sum: number, rate) => sum + ((rate ?? 0) * STEP_MS) / 1000, 0),
+        );
+      };
+      await expect.poll(total, { timeout: PATIENCE_MS, interval: 250 }).toBe(5);
+    }
+
     test('a leader is killed, started again, cut off and healed; the slider shows the former leader', async () => {
       const body = JSON.stringify({ name: 'orders', partitionCount: 1, replicationFactor: 3 });
       expect((await fetch(`${urlOf(1)}/_/topics`, { method: 'POST', body })).status).toBe(200);
       await untilSettled(cluster.bootstrap);
       const victim = await cluster.leaderOf('orders', 0);
-      const page = await openPage(browser, `${urlOf(victim === 1 ? 2 : 1)}/cluster`);
+      const url = urlOf(victim === 1 ? 2 : 1);
+      const page = await openPage(browser, `${url}/topics/orders`);
       page.setDefaultTimeout(PATIENCE_MS);
+      await writeOrders();
+      await page.getByText('offsets 0 to 4').waitFor();
+      await untilOrdersAreDrawn(url);
+      await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+      const replica = (id: unknown, role: string): Promise<void> =>
+        page
+          .getByRole('region', { name: `Broker ${id}` })
+          .getByText(`0 ${role},`)
+          .waitFor();
+      await replica(victim, 'leader');
       await page.getByRole('row', { name: /^orders-0/ }).waitFor();
       expect(await leader(page)).toBe(String(victim));
 
@@ -48,6 +85,18 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await page.getByText('1 partition with a replica out of sync').waitFor();
       const successor = await leader(page);
       expect(successor).not.toBe(String(victim));
+      await replica(successor, 'new leader');
+      await replica(victim, 'out of sync');
+
+      await page
+        .getByRole('region', { name: `Broker ${successor}` })
+        .getByRole('link', { name: 'orders' })
+        .click();
+      await page.getByText(/^Rebalances \(R\) and failovers \(F\)/).click();
+      await page.getByText(`broker ${successor} leads 1 partition of orders (before: broker ${victim})`).waitFor();
+      await page.getByText(`Counts of broker ${victim} are missing`).waitFor();
+      await untilOrdersAreDrawn(url);
+      await page.goBack();
 
       await page.getByRole('link', { name: 'topic orders was created' }).click();
       await page.getByRole('button', { name: 'Back to now' }).waitFor();

@@ -1,11 +1,25 @@
 /** Goal: curves and positions show what happened before anybody looked, and a gap for the time before the broker started. */
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, test } from 'vitest';
+import { type Clock, systemClock } from '../../src/base/clock.ts';
+import { STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';
 import type { Curves } from '../../src/page/curves/api.ts';
 import type { TopicPositions } from '../../src/page/topics/api.ts';
 import { brokers } from '../broker/harness.ts';
+import { ManualClock } from '../support/clock.ts';
+import { untilTrue } from '../support/wait.ts';
+import { pageServers } from './page-server.ts';
 
 const { start } = brokers();
+/** The page's wall clock, and its waits between two looks at another Kafka. */
+const looks = new ManualClock();
+const clock: Clock = {
+  nowMs: () => looks.nowMs(),
+  monotonicMs: systemClock.monotonicMs,
+  schedule: (delayMs, run, isBackground) =>
+    (delayMs === STEP_MS && isBackground ? looks : systemClock).schedule(delayMs, run, isBackground),
+};
+const servePage = pageServers(clock);
 const PATIENCE = { timeout: 30_000, interval: 250 };
 
 test('a topic and a group that nobody watched', async () => {
@@ -30,4 +44,28 @@ test('a topic and a group that nobody watched', async () => {
   };
   await expect.poll(written, PATIENCE).toBe(50);
   expect((await fetch(`${url}/_/curves/part`, { method: 'POST', body: '{}' })).status).toBe(400);
+}, 120_000);
+
+test('ottla ui draws what it has seen of offsets, for 15 minutes and 20 names', async () => {
+  const kafka = await start({ topics: ['orders'] });
+  const url = await servePage(kafka.bootstrapServers);
+  const get = async (topic: string): Promise<Curves> =>
+    (await (await fetch(`${url}/_/curves/topics/${topic}`)).json()) as Curves;
+  const lookAfter = async (delayMs: number): Promise<void> => {
+    looks.advance(delayMs);
+    await untilTrue(() => looks.timerCount > 0);
+  };
+  expect((await get('orders')).values).toEqual({ recordsIn: [null] });
+  await kafka.produce(
+    'orders',
+    Array.from({ length: 50 }, () => 'tea'),
+  );
+  await lookAfter(STEP_MS);
+  await lookAfter(STEP_MS);
+  expect((await get('orders')).values).toEqual({ recordsIn: [null, 10, 0] });
+  await lookAfter(STEP_COUNT * STEP_MS);
+  expect((await get('orders')).timesMs).toHaveLength(2);
+
+  for (let i = 0; i < 20; i++) expect((await get(`missing-${i}`)).values).toEqual({ recordsIn: [null] });
+  expect((await get('orders')).timesMs).toHaveLength(1);
 }, 120_000);

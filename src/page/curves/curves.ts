@@ -8,33 +8,34 @@ import { readGroups } from '../groups/group-summary.ts';
 import { TopicReaders } from '../topics/readers.ts';
 import type { Curves, Mark } from './api.ts';
 import { allParts, ownPart, type Part, type Question } from './parts.ts';
+import { WatchedCurves } from './watched.ts';
 
 /** The limit of topics and of groups in one question. */
 const MAX_NAMES = 100;
 
 const nothing = (note: string): Curves => ({ timesMs: [], values: {}, marks: [], notes: [note] });
 const valueAt = ({ past, present }: Changing, index: number): number => past[index] ?? present;
-const OUTSIDE = nothing(
-  'Only the page of an ottla broker has curves: another Kafka does not tell its last 15 minutes.',
-);
 
 /** The curves of the last 15 minutes, for a topic and for a group. */
 export const curves: PagePart = (context) => {
   const { broker } = context;
   const readers = new TopicReaders(context);
+  const watched = new WatchedCurves(context);
   return [
     {
       method: 'GET',
       path: '/_/curves/topics/:topic',
       handle: async ({ params: { topic = '' } }) => ({
-        json: broker ? await topicCurves(context, broker, topic, (await readers.known()).get(topic) ?? []) : OUTSIDE,
+        json: broker
+          ? await topicCurves(context, broker, topic, (await readers.known()).get(topic) ?? [])
+          : await watched.of('topic', topic),
       }),
     },
     {
       method: 'GET',
       path: '/_/curves/groups/:group',
       handle: async ({ params: { group = '' } }) => ({
-        json: broker ? await lagCurve(context, broker, group) : OUTSIDE,
+        json: broker ? await lagCurve(context, broker, group) : await watched.of('group', group),
       }),
     },
     {
@@ -110,15 +111,41 @@ async function topicCurves(
     );
   });
   const column = (at: number): (number | null)[] => rows.map((row) => row?.[at] ?? null);
+  const grown = missing.size > 0 ? await offsetRates(context, broker, topic, steps) : [];
+  const recordsIn = column(0).map((rate, index) => rate ?? grown[index] ?? null);
   return {
     timesMs: rows.map((_, index) => (steps[0] + index + 1) * STEP_MS),
-    values: { recordsIn: column(0), bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
+    values: { recordsIn, bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
     marks: marksOf(broker, parts, question),
     notes: [...missing].map(
       (id) =>
-        `The curves have a gap where the counts of broker ${id} are missing: it does not answer, or has started later.`,
+        `Counts of broker ${id} are missing: it does not answer, or has started later. For that time, only records in are known, from the offsets of other replicas.`,
     ),
   };
+}
+
+/** The offsets that a topic has gained per second in each step. Followers know them also after the leader has died. */
+async function offsetRates(
+  context: PageContext,
+  broker: BrokerView,
+  topic: string,
+  steps: Steps,
+): Promise<(number | null)[]> {
+  const parts = await allParts(context, broker, { steps, topics: [topic], groupIds: [], isForLag: true });
+  const partitionCount = broker.metadata.topic(topic)?.partitions.length ?? 0;
+  const logs = parts.flatMap((part) => part.logs);
+  return Array.from({ length: STEP_COUNT }, (_, index) => {
+    const known = logs.filter(({ firstKnownStep }) => firstKnownStep < steps[0] + index);
+    const sumAt = (at: number): number => {
+      const ends = new Map<number, number>();
+      for (const { replicas } of known)
+        for (const { partition, end } of replicas)
+          ends.set(partition, Math.max(ends.get(partition) ?? 0, valueAt(end, at)));
+      return ends.size < partitionCount ? Number.NaN : [...ends.values()].reduce((sum, end) => sum + end, 0);
+    };
+    const growth = sumAt(index + 1) - sumAt(index);
+    return growth >= 0 ? (growth * 1000) / STEP_MS : null;
+  });
 }
 
 async function lagCurve(context: PageContext, broker: BrokerView, groupId: string): Promise<Curves> {

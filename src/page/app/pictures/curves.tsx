@@ -1,4 +1,5 @@
-import type { JSX } from 'preact';
+import { useSignal } from '@preact/signals';
+import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { count } from '../../../base/text/counts.ts';
@@ -30,15 +31,28 @@ const KINDS: readonly ChartKind[] = [
       ['bytesIn', 'in'],
       ['bytesOut', 'out'],
     ],
-    format: (value) => sizeText(value),
+    format: (value) => sizeText(Math.round(value)),
   },
   { title: 'Lag in offsets', lines: [['lag', 'lag']], format: count },
 ];
 const UPDATE_MS = 2500;
 const HEIGHT_PX = 160;
 const MAX_LISTED_MARKS = 30;
-/** A young broker shows at least this many points. */
-const MIN_POINTS = 24;
+/** A young curve is drawn on an axis of this length. */
+const MIN_SPAN_MS = 120_000;
+/** Marks that are closer than this share one label. */
+const LABEL_PX = 22;
+/** The points that a key moves the readout by. */
+const KEY_STEPS: Readonly<Record<string, number>> = {
+  ArrowLeft: -1,
+  ArrowDown: -1,
+  ArrowRight: 1,
+  ArrowUp: 1,
+  PageDown: -12,
+  PageUp: 12,
+  Home: Number.NEGATIVE_INFINITY,
+  End: Number.POSITIVE_INFINITY,
+};
 
 /** The curves at an address, with their marks. */
 export function CurvesPanel({ path }: { readonly path: string }): JSX.Element {
@@ -49,9 +63,9 @@ export function CurvesPanel({ path }: { readonly path: string }): JSX.Element {
       <h2>The last 15 minutes</h2>
       <div class="charts">
         {curves &&
-          KINDS.filter(({ lines }) => lines.some(([name]) => name in curves.values)).map((kind) => (
-            <Chart key={kind.title} kind={kind} curves={curves} />
-          ))}
+          KINDS.map((kind) => ({ ...kind, lines: kind.lines.filter(([name]) => name in curves.values) }))
+            .filter(({ lines }) => lines.length > 0)
+            .map((kind) => <Chart key={kind.title} kind={kind} curves={curves} />)}
       </div>
       {[...(curves?.notes ?? []), ...(problem === undefined ? [] : [problem])].map((note) => (
         <p key={note} class="faint">
@@ -91,6 +105,36 @@ function summaryOf(
   return `${last === null ? 'unknown' : format(last)}${since}${highest > 0 ? `, at most ${format(highest)}` : ''}`;
 }
 
+/** The index of the first point that is drawn: nothing is known or marked before it. */
+function firstShown({ timesMs, values, marks }: Curves): number {
+  const lines = Object.values(values);
+  const markMs = marks[0]?.timeMs ?? Number.POSITIVE_INFINITY;
+  const first = timesMs.findIndex(
+    (_, at) => (timesMs[at + 1] ?? markMs) >= markMs || lines.some((line) => line[at] !== null),
+  );
+  return Math.max(0, first);
+}
+
+/** The index of the point that is nearest to a time. */
+function nearest(timesMs: readonly number[], timeMs: number): number {
+  const distances = timesMs.map((ms) => Math.abs(ms - timeMs));
+  return distances.indexOf(Math.min(...distances));
+}
+
+/** One point in words, with the marks at its time. */
+function readoutOf({ lines, format }: ChartKind, { timesMs, values, marks }: Curves, at: number): string {
+  const numbers = lines.map(([name, label]) => {
+    const value = values[name]?.[at] ?? null;
+    return `${label} ${value === null ? 'unknown' : format(value)}`;
+  });
+  const [fromMs = 0, toMs = Number.POSITIVE_INFINITY] = [
+    timesMs[at - 1],
+    at + 1 < timesMs.length ? timesMs[at] : undefined,
+  ];
+  const kinds = new Set(marks.filter(({ timeMs }) => timeMs > fromMs && timeMs <= toMs).map(({ kind }) => kind));
+  return `${time(timesMs[at] ?? 0)}: ${[...numbers, ...kinds].join(', ')}`;
+}
+
 function Chart({ kind, curves }: { readonly kind: ChartKind; readonly curves: Curves }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
@@ -113,10 +157,9 @@ function Chart({ kind, curves }: { readonly kind: ChartKind; readonly curves: Cu
     };
   }, []);
   useLayoutEffect(() => {
-    const lines = kind.lines.map(([name]) => curves.values[name] ?? []);
-    const firstKnown = lines[0]?.findIndex((value) => value !== null) ?? -1;
-    const from = Math.min(firstKnown < 0 ? Number.POSITIVE_INFINITY : firstKnown, curves.timesMs.length - MIN_POINTS);
-    plot.current?.setData([curves.timesMs.slice(from), ...lines.map((line) => line.slice(from))]);
+    const from = firstShown(curves);
+    const lines = kind.lines.map(([name]) => curves.values[name]?.slice(from) ?? []);
+    plot.current?.setData([curves.timesMs.slice(from), ...lines]);
   }, [curves]);
   return (
     <figure>
@@ -128,8 +171,58 @@ function Chart({ kind, curves }: { readonly kind: ChartKind; readonly curves: Cu
           </span>
         ))}
       </figcaption>
-      <div ref={box} class="chart" aria-hidden="true" />
+      <div class="plot">
+        <div ref={box} class="chart" aria-hidden="true" />
+        <Readout kind={kind} curves={curves} plot={plot} />
+      </div>
     </figure>
+  );
+}
+
+/** Lies over a chart, and tells the point that the pointer or the arrow keys have chosen. */
+function Readout(props: {
+  readonly kind: ChartKind;
+  readonly curves: Curves;
+  readonly plot: RefObject<uPlot | undefined>;
+}): JSX.Element {
+  const { kind, curves, plot } = props;
+  const { timesMs } = curves;
+  const chosenMs = useSignal<number | undefined>(undefined);
+  const [first, last] = [firstShown(curves), timesMs.length - 1];
+  const at = chosenMs.value === undefined ? last : Math.max(first, nearest(timesMs, chosenMs.value));
+  const text = readoutOf(kind, curves, at);
+  const chart = plot.current;
+  const leftPx = chart ? chart.over.offsetLeft + chart.valToPos(timesMs[at] ?? 0, 'x') : 0;
+  const point = ({ clientX }: PointerEvent): void => {
+    chosenMs.value = plot.current?.posToVal(clientX - plot.current.over.getBoundingClientRect().left, 'x');
+  };
+  const forget = (): void => {
+    chosenMs.value = undefined;
+  };
+  return (
+    <div
+      class="readout"
+      role="slider"
+      tabIndex={0}
+      aria-label={kind.title}
+      aria-valuemin={first}
+      aria-valuemax={last}
+      aria-valuenow={at}
+      aria-valuetext={text}
+      onPointerMove={point}
+      onPointerDown={point}
+      onPointerLeave={({ pointerType }) => pointerType === 'mouse' && forget()}
+      onBlur={forget}
+      onKeyDown={(event) => {
+        const step = KEY_STEPS[event.key];
+        if (step === undefined || event.altKey) return;
+        event.preventDefault();
+        chosenMs.value = timesMs[Math.max(first, Math.min(last, at + step))];
+      }}
+    >
+      {chosenMs.value !== undefined && <span class="needle" style={{ left: `${leftPx}px` }} />}
+      <span class="words">{text}</span>
+    </div>
   );
 }
 
@@ -147,12 +240,16 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
     ctx.fillStyle = colour('color')();
     ctx.textAlign = 'center';
     ctx.textBaseline = 'bottom';
+    const labels: { readonly x: number; readonly letters: Set<string> }[] = [];
     for (const { timeMs, kind } of latest().marks) {
-      const x = Math.min(chart.valToPos(timeMs, 'x', true), bbox.left + bbox.width);
+      const x = Math.round(Math.min(chart.valToPos(timeMs, 'x', true), bbox.left + bbox.width));
       if (x < bbox.left) continue;
       ctx.fillRect(x, bbox.top, 1, bbox.height);
-      ctx.fillText(kind === 'rebalance' ? 'R' : 'F', x, bbox.top);
+      if (x - (labels.at(-1)?.x ?? Number.NEGATIVE_INFINITY) > LABEL_PX * uPlot.pxRatio)
+        labels.push({ x, letters: new Set() });
+      labels.at(-1)?.letters.add(kind === 'rebalance' ? 'R' : 'F');
     }
+    for (const { x, letters } of labels) ctx.fillText([...letters].join(' '), x, bbox.top);
     ctx.restore();
   };
   return {
@@ -162,7 +259,15 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
     padding: [18, 28, 0, 0],
     legend: { show: false },
     cursor: { show: false },
-    scales: { y: { range: (_chart, _low, high) => [0, Math.max(4, (high ?? 0) * 1.1)] } },
+    scales: {
+      x: {
+        range: ({ data: [timesMs] }) => {
+          const lastMs = timesMs[timesMs.length - 1] ?? 0;
+          return [Math.min(timesMs[0] ?? 0, lastMs - MIN_SPAN_MS), lastMs];
+        },
+      },
+      y: { range: (_chart, _low, high) => [0, Math.max(4, (high ?? 0) * 1.1)] },
+    },
     axes: [
       { ...axis, size: 28, space: 90, values: (_, ticks) => ticks.map((ms) => time(ms)) },
       { ...axis, size: 72, values: (_, ticks) => ticks.map((value) => format(value)) },
