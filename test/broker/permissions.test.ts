@@ -9,13 +9,14 @@ import { Access } from '../../src/broker/requests/needs.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../../src/protocol/acls.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { readResponseHeader } from '../../src/protocol/header.ts';
+import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
 import { Reader } from '../../src/protocol/reader.ts';
 import { ALL_PERMISSIONS } from '../../src/security/acls/authorizer.ts';
 import { RequestGenerator } from '../behaviour/requests/generator.ts';
 import { KnownValues, TOPICS } from '../behaviour/requests/known-values.ts';
 import { Requester } from '../behaviour/requests/requester.ts';
-import { produceBatch } from '../support/raw-client.ts';
+import { connectTo, produceBatch } from '../support/raw-client.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 import { clusters } from './cluster-harness.ts';
@@ -122,6 +123,37 @@ test('a user without permissions changes nothing and learns nothing, with any re
   expect(
     [...neverRefused].filter((name) => !/^(?:Sasl|ApiVersions|List(?:Groups|Transactions))|Telemetry|Token/.test(name)),
   ).toEqual([]);
+});
+
+test('a fetch session that has read everything is refused when its permission goes', async () => {
+  const properties = { 'authorizer.class.name': AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' };
+  const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties }]);
+  const { bootstrapServers, internals } = await start(1);
+  await answer(bootstrapServers, [
+    19,
+    5,
+    { topics: [{ name: 't', numPartitions: 1, replicationFactor: 1 }], timeoutMs: 60_000 },
+  ]);
+  await until('the partition is there', () => internals.replicaManager.get('t', 0) !== undefined);
+  const connection = await connectTo(bootstrapServers);
+  const topics = [{ topic: 't', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }];
+  const { sessionId } = await connection.send(fetchRequest, fetchResponse, 12, { sessionEpoch: 0, topics });
+  let sessionEpoch = 1;
+  const errorCodes = async () => {
+    const { responses } = await connection.send(fetchRequest, fetchResponse, 12, {
+      sessionId,
+      sessionEpoch: sessionEpoch++,
+    });
+    return responses.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));
+  };
+  expect(await errorCodes()).toEqual([]);
+  expect(internals.replicaManager.get('t', 0)?.restingConsumers.all).toHaveLength(1);
+  const resource = { resourceType: AclResource.TOPIC, resourceName: 't', resourcePatternType: AclPattern.LITERAL };
+  const denial = { principal: 'User:*', host: '*', operation: AclOperation.READ, permissionType: AclPermission.DENY };
+  await answer(bootstrapServers, [30, 2, { creations: [{ ...resource, ...denial }] }]);
+  await until('the session hears of it', async () => (await errorCodes()).length > 0);
+  expect(await errorCodes()).toEqual([ErrorCode.TOPIC_AUTHORIZATION_FAILED]);
+  connection.close();
 });
 
 test.each([
