@@ -1,10 +1,13 @@
 /** Measures ottla with 100,000 partitions, once. Apache Kafka is not measured: it keeps a file open for each partition. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
-import { createTopic, range, succeeded } from '../coordinators/harness.ts';
+import { until } from '../../test/support/wait.ts';
+import { range, succeeded } from '../coordinators/harness.ts';
 import { type Broker, type Row, startBroker } from '../support.ts';
 import { IDLE_MS, idleCost } from './idle-cpu.ts';
 
@@ -44,7 +47,21 @@ async function longestWait(broker: Broker, what: string, work: (admin: KafkaConn
 }
 
 async function createAll(admin: KafkaConnection): Promise<void> {
-  for (const name of TOPICS) await createTopic(admin, name, PARTITIONS / TOPICS.length);
+  const numPartitions = PARTITIONS / TOPICS.length;
+  for (const name of TOPICS) {
+    const topics = [{ name, numPartitions, replicationFactor: 1 }];
+    succeeded(
+      (await admin.send(createTopicsRequest, createTopicsResponse, 7, { topics, timeoutMs: 60_000 })).topics[0],
+    );
+    // The logs are created in the order of their numbers.
+    const last = {
+      replicaId: -1,
+      topics: [{ name, partitions: [{ partitionIndex: numPartitions - 1, timestamp: -1 }] }],
+    };
+    const isLed = async (): Promise<boolean> =>
+      (await admin.send(listOffsetsRequest, listOffsetsResponse, 7, last)).topics[0]?.partitions[0]?.errorCode === 0;
+    await until(`${name} has its logs`, isLed, 60_000);
+  }
 }
 
 async function describeAll(admin: KafkaConnection): Promise<void> {

@@ -131,7 +131,7 @@ export class LogCore {
       this.config = config;
       this.#clientRules = undefined;
       this.#coordinatorRules = undefined;
-      this.reportChange();
+      if (this.logEndOffset > 0) this.reportChange();
     }
     // Unsynced records of a killed process also count for `flush.messages`.
     this.flushIfDue();
@@ -143,6 +143,12 @@ export class LogCore {
     return first !== undefined && first < this.highWatermark
       ? Math.max(first, this.logStartOffset)
       : this.highWatermark;
+  }
+
+  /** True when the log is empty and nothing was written to its index files. */
+  get isUnused(): boolean {
+    const { offsetIndex, timeIndex } = this.segments.active;
+    return this.logEndOffset === 0 && offsetIndex.entries.isUnused && timeIndex.entries.isUnused;
   }
 
   /** True when the log has traces of transactions. */

@@ -416,10 +416,10 @@ export class PartitionLog {
   // ---- closing ----
 
   /** Closes the files. With `isClean` it first syncs the log and writes the indexes and the producer snapshot. */
-  close(isClean = true): void {
+  close(isClean = true, skipsUnused = false): void {
     if (this.#core.isClosed) return;
     this.#core.guarded('closing', () => {
-      if (isClean) this.#core.writeState(this.recoveryPoint);
+      if (isClean && !(skipsUnused && this.#core.isUnused)) this.#core.writeState(this.recoveryPoint);
       for (const segment of this.#core.segments.all) segment.giveUp();
     });
     this.#core.isClosed = true;

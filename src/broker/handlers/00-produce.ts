@@ -3,7 +3,8 @@
  * lists refused records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v11: TRANSACTION_ABORTABLE.
  * v12: a transactional batch adds its partition to the transaction (KIP-890). v13: topics by id.
  *
- * The memory of the request is reused when `handle` returns. So batches that wait for their verification are copied.
+ * The memory of the request is reused when `handle` returns. So batches that wait for their verification or for a later
+ * turn are copied.
  *
  * A request with acks=0 gets no response; if it fails, the connection is closed.
  */
@@ -54,6 +55,8 @@ interface UnverifiedBatch extends WriteToVerify {
 
 type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K] };
 
+/** The first records of a log take over a millisecond, because they create and sync files. Further ones wait for a later turn. */
+const MAX_FIRST_WRITES_PER_TURN = 64;
 const FIRST_VERSION_WITH_LEADER = 10;
 const FIRST_VERSION_WITH_ABORTABLE = 11;
 const FIRST_VERSION_WITH_IMPLICIT_ADD = 12;
@@ -140,6 +143,8 @@ class ProduceCall {
   /** The partitions so far, unless there is only one. Each may have one batch: 50,000 would block other requests. */
   readonly #seenPartitions: PartitionSet | undefined;
   #unverified: UnverifiedBatch[] | undefined;
+  #firstWriteCount = 0;
+  #postponed: (() => void)[] | undefined;
   #hasError = false;
 
   constructor(
@@ -180,7 +185,7 @@ class ProduceCall {
       isWaiting = false;
       for (const write of writes) {
         if (write.errorCode !== 0) this.#refuseUnverified(write, sender.addsPartitions);
-        else this.#write(write.partition, write.batch, write.answer, { verificationGuard: write.guard });
+        else this.#writeSoon(write.partition, write.batch, write.answer, { verificationGuard: write.guard });
       }
       this.#appended();
     });
@@ -199,8 +204,19 @@ class ProduceCall {
   }
 
   #appended(): void {
-    if (this.#pending.length === 0) this.#finish();
+    const postponed = this.#postponed;
+    if (postponed?.length) this.#services.clock.schedule(0, () => this.#writePostponed(postponed));
+    else if (this.#pending.length === 0) this.#finish();
     else this.#awaitReplicas();
+  }
+
+  #writePostponed(writes: (() => void)[]): void {
+    try {
+      for (const write of writes.splice(0, MAX_FIRST_WRITES_PER_TURN)) write();
+      this.#appended();
+    } catch (error) {
+      this.#reply.fail(error);
+    }
   }
 
   #appendTopic(topic: TopicData): void {
@@ -237,8 +253,17 @@ class ProduceCall {
       const firstSequence = recordBatch.baseSequence(batch, 0);
       this.#unverified ??= [];
       this.#unverified.push({ partition, firstSequence, guard: undefined, errorCode: 0, batch, answer });
-    } else this.#write(partition, batch, answer, {});
+    } else this.#writeSoon(partition, batch, answer, {});
     return answer;
+  }
+
+  #writeSoon(partition: Partition, batch: Buffer, answer: MutableAnswer, options: AppendOptions): void {
+    if (partition.log.logEndOffset > 0 || ++this.#firstWriteCount <= MAX_FIRST_WRITES_PER_TURN) {
+      this.#write(partition, batch, answer, options);
+      return;
+    }
+    this.#postponed ??= [];
+    this.#postponed.push(this.#write.bind(this, partition, Buffer.from(batch), answer, options));
   }
 
   /** Appends a batch and fills in its answer. */

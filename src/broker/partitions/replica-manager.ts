@@ -9,6 +9,7 @@ import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
+import { DeletedPartitions } from './deleted-partitions.ts';
 import { DiskErrorLog } from './disk-errors.ts';
 import { FullDisk } from './full-disk.ts';
 import { Partition, type PartitionEnvironment } from './partition.ts';
@@ -23,6 +24,8 @@ import { WriterHistory } from './writer-history.ts';
  * millisecond.
  */
 const MAX_LOGS_PER_TURN = 16;
+/** A smaller topic, such as `__consumer_offsets`, does not wait for the creation of more logs than this. */
+const MANY_LOGS = 256;
 /** The delay before a failed log creation is tried again. */
 const STORAGE_BACKOFF_MS = 5000;
 /** The delay when the folder of a deleted log with the same name is still in the way. */
@@ -57,6 +60,7 @@ export class ReplicaManager {
   readonly traffic = new TopicTraffic();
   readonly recent: RecentTraffic;
   readonly #fullDisk: FullDisk;
+  readonly #deleted: DeletedPartitions;
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
   #creationTimer: Timer | undefined;
   #isShutDown = false;
@@ -66,6 +70,7 @@ export class ReplicaManager {
     const { nodeId, clock, logger } = options;
     this.#options = options;
     this.recent = new RecentTraffic(clock);
+    this.#deleted = new DeletedPartitions(clock, (partition) => this.#stop(partition, true));
     this.#fullDisk = new FullDisk({
       clock,
       logger,
@@ -176,6 +181,8 @@ export class ReplicaManager {
     if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#admissionEpoch++;
     if (changes.partitions.size > 0) this.recent.metadataChanged(this.#options.image, changes);
     for (const topic of changes.deletedTopics.values()) this.#deleteTopic(topic.name);
+    if (changes.deletedTopics.size > 0) this.#deleted.removeSome();
+    const waitingCount = this.#missingLogs.length;
     let createdCount = 0;
     for (const [topicId, partitions] of changes.partitions) {
       for (const index of partitions.keys()) {
@@ -184,6 +191,8 @@ export class ReplicaManager {
         else if (this.#applyCurrent(topicId, index)) createdCount++;
       }
     }
+    if (waitingCount > MANY_LOGS && this.#missingLogs.length - waitingCount <= MANY_LOGS)
+      this.#missingLogs.unshift(...this.#missingLogs.splice(waitingCount));
     if (this.#missingLogs.length > 0) this.#createMoreLater();
     this.replication.fetchers.closeIdle();
     if (changes.configs.size > 0) this.replication.configsChanged();
@@ -284,7 +293,7 @@ export class ReplicaManager {
     this.#partitions.delete(topic);
     this.traffic.topicDeleted(topic);
     this.recent.topicDeleted(topic);
-    for (const partition of partitions) if (partition !== undefined) this.#stop(partition, true);
+    for (const partition of partitions) if (partition !== undefined) this.#deleted.add(partition);
   }
 
   #applyPartition(topicImage: TopicImage, index: number, registration: PartitionRegistration): void {
@@ -339,6 +348,7 @@ export class ReplicaManager {
 
   #create(topic: string, topicId: Uuid, index: number, registration: PartitionRegistration): Partition {
     const { nodeId, logManager, logger } = this.#options;
+    this.#deleted.removeNow(`${topic}-${index}`);
     const assigned = registration.directories[registration.replicas.indexOf(nodeId)];
     const assignedDirectory = this.replication.moves.pathForNewLog(`${topic}-${index}`, assigned);
     const found = logManager.get(topic, index);
@@ -393,6 +403,7 @@ export class ReplicaManager {
     this.#isShutDown = true;
     this.#fullDisk.close();
     this.#creationTimer?.cancel();
+    this.#deleted.removeAll();
     this.replication.close();
     for (const partition of this.partitions()) if (partition.isLeader) this.#resign(partition);
     this.purgatory.completeAll();

@@ -69,6 +69,7 @@ export class SegmentList {
 
   /** The damaged parts in ascending order. At the end of the log `nextOffset` is infinite. */
   get damage(): LogDamage[] {
+    if (this.#segments.every(({ health }) => health.stretches.length === 0)) return [];
     return this.#segments.flatMap((segment) => {
       return segment.health.stretches.map((stretch) => this.#describe(segment, stretch));
     });

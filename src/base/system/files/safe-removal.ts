@@ -56,8 +56,8 @@ export const DATA_DIR_FILES: OwnFiles = [...FILES_BESIDE_LOCK, [/^\.lock$/]];
 
 /** True when a folder with a partition's name is a partition: it has a partition's file, or is still empty. */
 export function isPartitionFolder(fileSystem: FileSystem, folder: string): boolean {
-  if (!fileSystem.isDirectory(folder)) return false;
   if (fileSystem.exists(join(folder, 'partition.metadata'))) return true;
+  if (!fileSystem.isDirectory(folder)) return false;
   const names = fileSystem.list(folder);
   return names.length === 0 || names.some((name) => PARTITION_FILES.some(([pattern]) => pattern.test(name)));
 }
