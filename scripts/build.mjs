@@ -4,6 +4,7 @@
 // --types also writes the type declarations of the API.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { putBehindFront } from './build/fronts.mjs';
 import { writeLaunchers } from './build/launchers.mjs';
 import { writeLicenses } from './build/licenses.mjs';
 import { buildPage } from './build/page.mjs';
@@ -129,6 +130,7 @@ const built = await Promise.all([
 ]);
 built.push(await buildPage());
 writePrograms(built.flatMap(({ outputFiles }) => outputFiles ?? []));
+for (const name of ['index', 'suite']) putBehindFront(name);
 for (const [name, text] of Object.entries(SETUP_FILES)) writeFileSync(join(root, 'dist', name), `${text}\n`);
 writeFileSync(join(root, 'dist/package.json'), '{ "type": "commonjs" }\n');
 writeLicenses(built.flatMap(({ metafile }) => Object.keys(metafile.inputs)));

@@ -1,12 +1,13 @@
 /** Goal: a start is fast, because schemas and packages that it does not need are neither built nor loaded. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startBroker } from '../../src/index.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { loadTool, toolNames } from '../../src/tools/tools.ts';
 import { allSchemas, kafkaName } from '../protocol/all-schemas.ts';
-import { ottla, removeFolder, serve, temporaryFolder } from '../support/processes.ts';
+import { ottla, removeFolder, repository, run, serve, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 
 const builtSchemas = () => allSchemas.filter((schema) => schema.isBuilt).map(kafkaName);
@@ -64,6 +65,18 @@ describe('modules', () => {
     expect(notes).toMatch(/^NativeModule net$/m);
     expect(notes).not.toMatch(/^NativeModule (?:crypto|tls|worker_threads)$/m);
   });
+});
+
+test.each(['index.js', 'suite.js'])('an import finds all exports of %s in its few lines', async (name) => {
+  const path = join(repository, 'dist', name);
+  const script = `
+    const all = await import(${JSON.stringify(pathToFileURL(path))});
+    console.log(JSON.stringify([all, all.default].map((each) => Object.keys(each).sort())));`;
+  const { stdout } = await run(process.execPath, ['--input-type=module', '-e', script]);
+  const [imported, required]: string[][] = JSON.parse(stdout);
+  expect(required).toContain(name === 'index.js' ? 'startBroker' : 'prepareFile');
+  expect(imported).toEqual(expect.arrayContaining(required ?? []));
+  expect(readFileSync(path, 'utf8').length).toBeLessThan(1000);
 });
 
 describe('packages', () => {
