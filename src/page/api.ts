@@ -4,6 +4,7 @@
  * send `lost` when the Kafka that the page shows does not answer; any later event means that it is back, `back` means only that.
  */
 import type { ExplainedDeliveries } from '../doctor/types.ts';
+import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
 
 export type { FaultState } from '../control/faults/types.ts';
@@ -159,7 +160,9 @@ export interface OffsetChange {
 export interface ClientSummary {
   /** The id of the connection. */
   readonly connectionId: string;
-  /** `broker`: another broker of the cluster. `page`: a connection of this page or its schema registry. */
+  /** The broker at its other end. */
+  readonly nodeId: number;
+  /** `broker`: another node of the cluster. `page`: this page, or another part of ottla that watches or steers the broker. */
   readonly kind: 'client' | 'broker' | 'page';
   readonly clientId: string;
   /** `unknown` for old clients. */
@@ -172,7 +175,7 @@ export interface ClientSummary {
   readonly connectedMs: number;
   readonly writes: readonly string[];
   readonly reads: readonly string[];
-  /** The groups that the client named since somebody opened the page. */
+  /** The groups for which the client works, and those that it has named since somebody opened the page. */
   readonly groups: readonly string[];
   readonly requestCount: number;
   /** Requests that failed since somebody opened the page. */
@@ -182,7 +185,11 @@ export interface ClientSummary {
 
 /** Event `clients` of GET /_/clients/live, when something has changed, at most once a second. */
 export interface ClientsEvent {
+  /** The connections to all brokers. */
   readonly clients: readonly ClientSummary[];
+  readonly applications: readonly ApplicationSummary[];
+  /** The brokers that do not tell their clients. */
+  readonly silentBrokers: readonly number[];
   /** The number of connections that are not listed, because there are too many. */
   readonly more: number;
 }
@@ -209,7 +216,7 @@ export interface WireRequest {
 
 /**
  * Event `requests` of GET /_/clients/CONNECTION-ID/live: at first those that are remembered. GET /_/clients/CONNECTION-ID/export
- * downloads them as NDJSON.
+ * downloads them as NDJSON. Both take `?node=` for a connection to another broker.
  */
 export interface RequestsEvent {
   readonly isFirst: boolean;

@@ -15,12 +15,15 @@ export const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/favicon.svg': 'image/svg+xml',
   '/cluster.js': SCRIPT,
   '/curves.js': SCRIPT,
+  '/flow.js': SCRIPT,
+  '/clients.js': SCRIPT,
   '/log-bars.js': SCRIPT,
 };
 
 /** The first parts of the addresses that people see. The registry has other ones, such as /schemas. */
 export const SCREENS: ReadonlySet<string> = new Set([
   '',
+  'flow',
   'records',
   'groups',
   'clients',

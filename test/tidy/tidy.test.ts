@@ -71,7 +71,7 @@ const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
   groups: ['re2js', '@node-rs/xxhash'],
   registry: ['re2js'],
   security: ['re2js'],
-  page: ['preact', '@preact/signals', 're2js', 'uplot'],
+  page: ['preact', '@preact/signals', 're2js', 'uplot', '@dagrejs/dagre'],
   cluster: ['yaml'],
   control: ['valibot', '@valibot/to-json-schema', 'yaml'],
   tools: ['commander', 'inquirer', 'chalk', 'cli-table3', 'cli-progress', 're2js'],

@@ -33,6 +33,13 @@ export function useKeys(own: readonly KeyBinding[]): void {
   }, [own.map(({ keys }) => keys).join()]);
 }
 
+/** Moves the focus among the elements of a selector. */
+export function moveFocus(selector: string, by: number): void {
+  const elements = [...document.querySelectorAll<HTMLElement>(selector)];
+  const at = document.activeElement instanceof HTMLElement ? elements.indexOf(document.activeElement) : -1;
+  elements[at < 0 ? 0 : at + by]?.focus();
+}
+
 function isTyping(target: EventTarget | null): boolean {
   return (
     target instanceof HTMLElement && (target.isContentEditable || /^(?:INPUT|TEXTAREA|SELECT)$/.test(target.tagName))

@@ -1,7 +1,6 @@
 import type { ComponentType } from 'preact';
 import type { Hello } from '../api.ts';
 import { later } from './parts/later.tsx';
-import { Clients } from './screens/clients/clients.tsx';
 import { Doctor } from './screens/doctor.tsx';
 import { Faults } from './screens/faults.tsx';
 import { Groups } from './screens/groups/groups.tsx';
@@ -19,10 +18,13 @@ export interface Screen {
   readonly isShown: (hello: Hello) => boolean;
 }
 
+const Flow = later(async () => (await import('./screens/flow/flow.tsx')).Flow);
+const Clients = later(async () => (await import('./screens/clients/clients.tsx')).Clients);
 const Cluster = later(async () => (await import('./screens/cluster/cluster.tsx')).Cluster);
 
 export const SCREENS: readonly Screen[] = [
   { path: 'records', title: 'Records', key: 'r', component: Records, isShown: () => true },
+  { path: 'flow', title: 'Flow', key: 'w', component: Flow, isShown: () => true },
   { path: 'groups', title: 'Groups', key: 'g', component: Groups, isShown: () => true },
   { path: 'clients', title: 'Clients', key: 'c', component: Clients, isShown: ({ isInside }) => isInside },
   { path: 'topics', title: 'Topics', key: 't', component: Topics, isShown: () => true },

@@ -1,55 +1,145 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
-import { type Answer, type EventStream, HttpError } from '../../http/answer.ts';
+import { type Answer, type EventStream, HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { ClientEvent, ClientsEvent, RequestsEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { LiveLoop, liveEvent } from '../live-loop.ts';
-import { findConnection, summariseClient, summariseClients } from './client-summaries.ts';
+import type { ConnectionsAnswer, RequestsAnswer } from './api.ts';
+import { listClients } from './client-list.ts';
+import { findConnection, summaryOf } from './client-summaries.ts';
+import { Lease } from './lease.ts';
+import { askForRequests, followAtOtherBroker } from './other-broker.ts';
+import { Survey } from './survey.ts';
 import type { Wiretap } from './wiretap.ts';
 
 /** New requests are sent this often. */
 const REQUESTS_MS = 250;
 
-/** The screen Clients: all connections of this broker, and the requests of one of them. Another Kafka does not tell them. */
+/** The screen Clients: the applications of the cluster, and the requests of one connection. Another Kafka does not tell them. */
 export const clients: PagePart = (context) => {
   const { broker } = context;
   if (broker === undefined) return [];
-  let tap: Wiretap | undefined;
-  // The tap needs the schemas of all requests, so it is loaded with the first look.
-  const loadTap = async (): Promise<Wiretap> => {
-    const { Wiretap } = await import('./wiretap.ts');
-    tap ??= new Wiretap(context.clock, broker, (topicId) => broker.metadata.topicById(topicId)?.name);
-    return tap;
-  };
-  let list: LiveLoop | undefined;
+  const screen = new ClientsScreen(context, broker);
   return [
-    {
-      method: 'GET',
-      path: '/_/clients/live',
-      handle: async () => {
-        const loaded = await loadTap();
-        list ??= liveEvent<ClientsEvent>(context, 'clients', () => summariseClients(broker, loaded));
-        return observing(loaded, (stream) => list?.add(stream));
-      },
-    },
-    {
-      method: 'GET',
-      path: '/_/clients/:connection/live',
-      handle: async ({ params }) => {
-        const loaded = await loadTap();
-        const info = findConnection(broker, params['connection'] ?? '');
-        return observing(loaded, (stream) => {
-          if (info === undefined) stream.send('client', null);
-          else followClient(context, broker, loaded, info, stream);
-        });
-      },
-    },
-    {
-      method: 'GET',
-      path: '/_/clients/:connection/export',
-      handle: async ({ params }) => exportRequests(broker, await loadTap(), params['connection'] ?? ''),
-    },
+    { method: 'GET', path: '/_/clients/live', handle: () => screen.list() },
+    { method: 'GET', path: '/_/clients/:connection/live', handle: (request) => screen.follow(request) },
+    { method: 'GET', path: '/_/clients/:connection/export', handle: (request) => screen.export(request) },
+    { method: 'GET', path: '/_/clients/:connection/requests', handle: (request) => screen.requests(request) },
+    { method: 'GET', path: '/_/connections', handle: (request) => screen.connections(request) },
   ];
 };
+
+const idOf = ({ params }: RouteRequest): string => params['connection'] ?? '';
+
+class ClientsScreen {
+  readonly #context: PageContext;
+  readonly #broker: BrokerView;
+  /** The connections that the pages of other brokers watch, by their ids. */
+  readonly #watched = new Map<string, { readonly info: ConnectionView; readonly lease: Lease }>();
+  #errorLease: Lease | undefined;
+  #list: LiveLoop | undefined;
+
+  constructor(context: PageContext, broker: BrokerView) {
+    this.#context = context;
+    this.#broker = broker;
+  }
+
+  // The tap needs the schemas of all requests, so it is loaded with the first look.
+  async #tap(): Promise<Wiretap> {
+    const { Wiretap } = await import('./wiretap.ts');
+    const survey = Survey.of(this.#context);
+    const broker = this.#broker;
+    survey.tap ??= new Wiretap(this.#context.clock, broker, (topicId) => broker.metadata.topicById(topicId)?.name);
+    return survey.tap;
+  }
+
+  /** The broker that `?node=` names; undefined when it is this one. */
+  #otherNode({ query }: RouteRequest): number | undefined {
+    const text = query.get('node');
+    if (text === null) return undefined;
+    if (!/^\d{1,10}$/.test(text)) throw new HttpError(400, 'The parameter node must be the id of a broker.');
+    return Number(text) === this.#broker.node.nodeId ? undefined : Number(text);
+  }
+
+  async list(): Promise<Answer> {
+    const survey = Survey.of(this.#context);
+    const [tap] = await Promise.all([this.#tap(), survey.prepare()]);
+    this.#list ??= liveEvent<ClientsEvent>(this.#context, 'clients', async () => listClients(await survey.look()));
+    return observing(tap, (stream) => {
+      survey.errorViewerCount++;
+      stream.onClose(() => survey.errorViewerCount--);
+      this.#list?.add(stream);
+    });
+  }
+
+  async follow(request: RouteRequest): Promise<Answer> {
+    const nodeId = this.#otherNode(request);
+    if (nodeId !== undefined) {
+      return { events: (stream) => followAtOtherBroker(this.#context, nodeId, idOf(request), stream) };
+    }
+    const tap = await this.#tap();
+    const info = findConnection(this.#broker, idOf(request));
+    return observing(tap, (stream) => {
+      if (info === undefined) stream.send('client', null);
+      else followClient(this.#context, this.#broker, tap, info, stream);
+    });
+  }
+
+  /** The requests that the tab shows, one JSON object in each line. */
+  async export(request: RouteRequest): Promise<Answer> {
+    const nodeId = this.#otherNode(request);
+    const { client, requests } =
+      nodeId === undefined
+        ? this.#requestsOf(await this.#tap(), findConnection(this.#broker, idOf(request)), 0)
+        : await askForRequests(this.#context, nodeId, idOf(request), 0);
+    if (client === null) throw new HttpError(404, 'This connection is closed.');
+    return {
+      fileName: `requests-${client.clientId.slice(0, 50)}.ndjson`,
+      contentType: 'application/x-ndjson',
+      write: async (file) => {
+        for (const line of requests) if (!(await file.write(`${JSON.stringify(line)}\n`))) return;
+      },
+    };
+  }
+
+  async requests(request: RouteRequest): Promise<Answer> {
+    const tap = await this.#tap();
+    const id = idOf(request);
+    const open = findConnection(this.#broker, id);
+    if (open !== undefined) {
+      const start = (): (() => void) => {
+        const ends = [tap.start(), tap.watch(open), () => this.#watched.delete(id)];
+        return () => {
+          for (const end of ends) end();
+        };
+      };
+      getOrInsert(this.#watched, id, () => ({
+        info: open,
+        lease: new Lease(this.#context.clock, start),
+      })).lease.renew();
+    }
+    // The last request of a closed connection may be the reason for its end.
+    const answer = this.#requestsOf(tap, this.#watched.get(id)?.info, Number(request.query.get('from')) || 0);
+    return { json: open === undefined ? { ...answer, client: null } : answer };
+  }
+
+  #requestsOf(tap: Wiretap, info: ConnectionView | undefined, from: number): RequestsAnswer {
+    if (info === undefined) return { client: null, requests: [], skippedCount: 0 };
+    const { requests, skippedCount } = tap.trafficOf(info);
+    const client = summaryOf(this.#broker, info, tap);
+    return { client, requests: requests.filter(({ number }) => number >= from), skippedCount };
+  }
+
+  async connections({ query }: RouteRequest): Promise<Answer> {
+    if (query.has('errors')) {
+      const tap = await this.#tap();
+      this.#errorLease ??= new Lease(this.#context.clock, () => tap.start());
+      this.#errorLease.renew();
+    }
+    const answer: ConnectionsAnswer = { connections: await Survey.of(this.#context).ownConnections() };
+    return { json: answer };
+  }
+}
 
 /** An event stream during which the tap is open. */
 function observing(tap: Wiretap, follow: (stream: EventStream) => void): Answer {
@@ -70,10 +160,7 @@ function followClient(
 ): void {
   const { clock } = context;
   const traffic = tap.trafficOf(info);
-  traffic.watcherCount++;
-  stream.onClose(() => {
-    if (--traffic.watcherCount === 0) traffic.requests.length = 0;
-  });
+  stream.onClose(tap.watch(info));
   let nextNumber = traffic.requests[0]?.number ?? traffic.decodedCount;
   let skippedBefore = traffic.skippedCount;
   let isFirst = true;
@@ -102,22 +189,8 @@ function followClient(
     isGone = findConnection(broker, info.id) === undefined;
     // The last request may be the reason for the end. Browsers stop listening after null.
     if (isGone) sendNews();
-    const event: ClientEvent = isGone ? null : summariseClient(broker, tap, info);
+    const event: ClientEvent = isGone ? null : summaryOf(broker, info, tap);
     stream.send('client', event);
   });
   loop.add(stream);
-}
-
-/** The requests that the tab shows, one JSON object in each line. */
-function exportRequests(broker: BrokerView, tap: Wiretap, id: string): Answer {
-  const info = findConnection(broker, id);
-  if (info === undefined) throw new HttpError(404, 'This connection is closed.');
-  const { requests } = tap.trafficOf(info);
-  return {
-    fileName: `requests-${info.clientId.slice(0, 50)}.ndjson`,
-    contentType: 'application/x-ndjson',
-    write: async (file) => {
-      for (const request of [...requests]) if (!(await file.write(`${JSON.stringify(request)}\n`))) return;
-    },
-  };
 }

@@ -83,6 +83,15 @@ export class Wiretap {
     };
   }
 
+  /** Remembers the requests of a connection until the returned function is called. */
+  watch(connection: ConnectionView): () => void {
+    const traffic = this.trafficOf(connection);
+    traffic.watcherCount++;
+    return () => {
+      if (--traffic.watcherCount === 0) traffic.requests.length = 0;
+    };
+  }
+
   trafficOf(connection: ConnectionView): ConnectionTraffic {
     let traffic = this.#traffic.get(connection);
     if (traffic === undefined) {

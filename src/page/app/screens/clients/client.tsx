@@ -5,7 +5,7 @@ import { sizeText } from '../../../../base/text/sizes.ts';
 import type { ClientEvent, ClientSummary, RequestsEvent, WireRequest } from '../../../api.ts';
 import { Copy, Links, Lost, Missing } from '../../parts/basics.tsx';
 import { Filter, filterText } from '../../parts/query-controls.tsx';
-import { to } from '../../route.ts';
+import { query, to } from '../../route.ts';
 import { useLive } from '../../server.ts';
 import { exactTime } from '../../times.ts';
 
@@ -39,7 +39,9 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
     held.value ??= requests.value;
   };
   const path = `/_${to('clients', connectionId)}`;
-  const connection = useLive<Events>(isClosed.value ? null : `${path}/live`, {
+  const nodeId = query.value.get('node') ?? '';
+  const node = /^\d{1,10}$/.test(nodeId) ? `?node=${nodeId}` : '';
+  const connection = useLive<Events>(isClosed.value ? null : `${path}/live${node}`, {
     client: (event) => {
       isClosed.value = event === null;
       client.value = event ?? client.value;
@@ -86,7 +88,7 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
           {held.value === undefined ? 'Pause' : newCount > 0 ? `Continue with ${count(newCount)} new` : 'Continue'}
         </button>
         {!isClosed.value && (
-          <a class="button" href={`${path}/export`} download>
+          <a class="button" href={`${path}/export${node}`} download>
             Save
           </a>
         )}
@@ -130,7 +132,7 @@ function fits(request: WireRequest, text: string): boolean {
 }
 
 function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
-  const { address, listener, user, connectedMs, writes, reads, groups } = client;
+  const { address, nodeId, listener, user, connectedMs, writes, reads, groups } = client;
   const library = libraryText(client);
   const links = (label: string, screen: string, names: readonly string[]): JSX.Element | null =>
     names.length === 0 ? null : (
@@ -141,8 +143,8 @@ function Facts({ client }: { readonly client: ClientSummary }): JSX.Element {
   return (
     <section class="panel">
       <p>
-        {library === '' ? 'A library that does not tell its name' : library}, at {address} on listener {listener},
-        connected since {exactTime(connectedMs).slice(0, -4)}.
+        {library === '' ? 'A library that does not tell its name' : library}, at {address} on listener {listener} of
+        broker {nodeId}, connected since {exactTime(connectedMs).slice(0, -4)}.
       </p>
       {user !== null && <p>User {user}</p>}
       {links('Writes', 'topics', writes)}

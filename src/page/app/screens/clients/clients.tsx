@@ -1,14 +1,17 @@
+import './clients.css';
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { useEffect } from 'preact/hooks';
+import { count, counted, plural } from '../../../../base/text/counts.ts';
 import type { ClientSummary, ClientsEvent, Hello } from '../../../api.ts';
-import { Ago, Command, Lost, OtherPages } from '../../parts/basics.tsx';
-import { List } from '../../parts/list.tsx';
+import type { ApplicationSummary } from '../../../clients/api.ts';
+import { moveFocus, useKeys } from '../../keys.ts';
+import { Ago, Command, Links, Loading, Lost } from '../../parts/basics.tsx';
 import { Filter, filterText, Switch } from '../../parts/query-controls.tsx';
-import { parts, query, to } from '../../route.ts';
+import { parts, query, setQuery, to } from '../../route.ts';
 import { useLatest } from '../../server.ts';
 import { Client, clientName, libraryText } from './client.tsx';
 
-/** All clients of this broker, or the requests of one of them. */
+/** The applications of the cluster, or the requests of one connection. */
 export function Clients({ hello }: { readonly hello: Hello }): JSX.Element {
   const [, connectionId = ''] = parts.value;
   return connectionId === '' ? <ClientList hello={hello} /> : <Client key={connectionId} connectionId={connectionId} />;
@@ -18,10 +21,24 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
   const { latest, connection } = useLatest<ClientsEvent>('/_/clients/live', 'clients');
   const text = filterText();
   const withAll = query.value.has('all');
-  const { clients = [], more = 0 } = latest ?? {};
-  const found = clients.filter(
-    (client) => (withAll || client.kind === 'client') && JSON.stringify(client).toLowerCase().includes(text),
-  );
+  const { clients = [], applications = [], more = 0, silentBrokers = [] } = latest ?? {};
+  const byId = new Map(clients.map((client) => [`${client.nodeId} ${client.connectionId}`, client]));
+  const found = applications
+    .map((application) => ({
+      application,
+      own: application.connections.flatMap(({ nodeId, connectionId }) => byId.get(`${nodeId} ${connectionId}`) ?? []),
+    }))
+    .filter(({ application }) => withAll || application.kind === 'client')
+    .filter(({ application: { name, programs }, own }) =>
+      JSON.stringify([name, programs, own]).toLowerCase().includes(text),
+    );
+  useKeys([
+    { keys: 'j', does: 'the next row', run: () => moveFocus('.applications .list-row', 1) },
+    { keys: 'k', does: 'the previous row', run: () => moveFocus('.applications .list-row', -1) },
+  ]);
+  useEffect(() => {
+    document.querySelector('.applications [open]')?.scrollIntoView({ block: 'nearest' });
+  }, [latest === undefined]);
   return (
     <>
       <Lost connection={connection} />
@@ -29,63 +46,113 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
         <Filter label="Find a client, library, topic or group" />
         <Switch name="all" label="Brokers and this page" />
       </div>
-      <List
-        label="Clients"
-        items={found}
-        keyOf={({ connectionId }) => connectionId}
-        hrefOf={({ connectionId }) => to('clients', connectionId)}
-        columns="var(--client-columns)"
-        head={
-          <>
-            <span>Client</span>
-            <span class="wide">Library</span>
-            <span>Topics</span>
-            <span class="wide">Groups</span>
-            <span class="number wide">Requests</span>
-            <span class="number">Errors</span>
-            <span class="wide">Connected</span>
-          </>
-        }
-        row={clientCells}
-        empty={latest === undefined ? undefined : <NoClients hello={hello} isEmpty={text === ''} />}
-      />
-      {hello.otherPages.length > 0 && (
-        <OtherPages
-          hello={hello}
-          path="/clients"
-          text={`These clients are connected to broker ${hello.nodeId}. Others:`}
-        />
+      <section class="list applications" aria-label="Applications">
+        <div class="list-head">
+          <span>Application</span>
+          <span class="wide">Library</span>
+          <span>Topics</span>
+          <span class="wide">Groups</span>
+          <span class="number wide">Requests</span>
+          <span class="number">Errors</span>
+          <span class="wide">Connected</span>
+        </div>
+        {found.map(({ application, own }) => (
+          <Application key={application.id} application={application} clients={own} hello={hello} />
+        ))}
+        {latest === undefined ? <Loading /> : found.length === 0 && <NoClients hello={hello} isEmpty={text === ''} />}
+      </section>
+      {silentBrokers.length > 0 && (
+        <p class="faint">
+          The clients of {plural(silentBrokers.length, 'broker')} {silentBrokers.join(', ')} are missing: no answer.
+        </p>
       )}
       {more > 0 && <p class="faint">{count(more)} more connections are not listed.</p>}
     </>
   );
 }
 
-function topicsText({ writes, reads }: ClientSummary): string {
-  const texts = [
-    writes.length === 0 ? '' : `writes ${writes.join(', ')}`,
-    reads.length === 0 ? '' : `reads ${reads.join(', ')}`,
-  ];
-  return texts.filter((text) => text !== '').join('; ');
+function namesIn(
+  clients: readonly ClientSummary[],
+  of: (client: ClientSummary) => string | readonly string[],
+): string[] {
+  return [...new Set(clients.flatMap(of))].filter((name) => name !== '').sort();
 }
 
-function clientCells(client: ClientSummary): JSX.Element {
-  const { kind, user, groups, requestCount, errorCount, lastError, connectedMs, address } = client;
+/** The row of an application. The address says which one is open. */
+function Application(props: {
+  readonly application: ApplicationSummary;
+  readonly clients: readonly ClientSummary[];
+  readonly hello: Hello;
+}): JSX.Element {
+  const { application, clients, hello } = props;
+  const { id, name, kind, programs } = application;
+  const isOpen = query.value.get('open') === id;
+  const users = namesIn(clients, ({ user }) => user ?? '');
+  const topics = namesIn(clients, ({ writes, reads }) => [...writes, ...reads]);
+  const groups = namesIn(clients, (client) => client.groups);
+  const toggle = ({ currentTarget: { open } }: { readonly currentTarget: HTMLDetailsElement }): void => {
+    if (open !== (query.value.get('open') === id)) setQuery('open', open ? id : '');
+  };
+  return (
+    <details open={isOpen} onToggle={toggle}>
+      <summary class="list-row">
+        <span>
+          {name} {users.length > 0 && <span class="faint">as {users.join(', ')} </span>}
+          <span class="faint">{counted(clients.length, 'connection')}</span>
+        </span>
+        <Cells clients={clients} />
+      </summary>
+      {isOpen &&
+        clients.map((client) => {
+          const { nodeId, connectionId, address } = client;
+          const href = to('clients', connectionId) + (nodeId === hello.nodeId ? '' : `?node=${nodeId}`);
+          return (
+            <a key={href} class="list-row" href={href}>
+              <span title={`${clientName(client)} at ${address}`}>
+                <span class="faint">broker {nodeId}:</span> {clientName(client)}
+              </span>
+              <Cells clients={[client]} />
+            </a>
+          );
+        })}
+      {isOpen && kind === 'client' && (
+        <p class="application-links faint">
+          {programs.length > 0 && `Program: ${programs.join(', ')}. `}
+          {topics.length > 0 && (
+            <>
+              Topics: <Links screen="topics" names={topics} />.{' '}
+            </>
+          )}
+          {groups.length > 0 && (
+            <>
+              Groups: <Links screen="groups" names={groups} />.{' '}
+            </>
+          )}
+          {topics.length + groups.length > 0 && <a href={`/flow?q=${encodeURIComponent(name)}`}>Show in the flow</a>}
+        </p>
+      )}
+    </details>
+  );
+}
+
+/** The cells after the name, for one connection or for all of an application. */
+function Cells({ clients }: { readonly clients: readonly ClientSummary[] }): JSX.Element {
+  const sum = (field: 'requestCount' | 'errorCount'): number => clients.reduce((all, client) => all + client[field], 0);
+  const topics = (['writes', 'reads'] as const)
+    .map((verb) => ({ verb, names: namesIn(clients, (client) => client[verb]) }))
+    .flatMap(({ verb, names }) => (names.length === 0 ? [] : `${verb} ${names.join(', ')}`))
+    .join('; ');
   return (
     <>
-      <span title={address}>
-        {clientName(client)} {user !== null && <span class="faint">as {user} </span>}
-        {kind !== 'client' && <span class="faint">{kind === 'page' ? 'this page' : 'a broker'}</span>}
-      </span>
-      <span class="faint wide">{libraryText(client)}</span>
-      <span title={topicsText(client)}>{topicsText(client)}</span>
-      <span class="wide">{groups.join(', ')}</span>
-      <span class="number wide">{count(requestCount)}</span>
-      <span class="number problem" title={lastError ?? undefined}>
-        {errorCount === 0 ? '' : count(errorCount)}
+      <span class="faint wide">{namesIn(clients, libraryText).join(', ')}</span>
+      <span title={topics}>{topics}</span>
+      <span class="wide">{namesIn(clients, ({ groups }) => groups).join(', ')}</span>
+      <span class="number wide">{count(sum('requestCount'))}</span>
+      <span class="number problem" title={namesIn(clients, ({ lastError }) => lastError ?? '').join('\n')}>
+        {sum('errorCount') === 0 ? '' : count(sum('errorCount'))}
       </span>
       <span class="faint wide">
-        <Ago ms={connectedMs} />
+        <Ago ms={Math.min(...clients.map(({ connectedMs }) => connectedMs))} />
       </span>
     </>
   );

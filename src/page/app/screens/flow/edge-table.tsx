@@ -1,0 +1,51 @@
+import type { JSX } from 'preact';
+import { count } from '../../../../base/text/counts.ts';
+import type { FlowEdge, FlowEvent } from '../../../flow/api.ts';
+import { TablePanel } from '../../parts/table.tsx';
+import { to } from '../../route.ts';
+import { isTroubled } from './drawing.ts';
+import { applicationHref, edgesHref } from './words.ts';
+
+const FIRST_ROWS = 200;
+
+/** The picture as text: one row for each edge, those with trouble first. */
+export function EdgeTable({
+  flow,
+  edges,
+}: {
+  readonly flow: FlowEvent;
+  readonly edges: readonly FlowEdge[];
+}): JSX.Element {
+  const applications = new Map(flow.applications.map((application) => [application.id, application]));
+  const row = (edge: FlowEdge): JSX.Element => {
+    const { kind, topic, group, recordsPerSecond, lag, stuck, faults } = edge;
+    const application = applications.get(edge.application);
+    const href = application && applicationHref(application);
+    const trouble = [...(stuck === null ? [] : [`stuck: ${stuck}`]), ...faults.map((id) => `fault ${id}`)];
+    return (
+      <tr key={JSON.stringify([edge.application, kind, topic, group])}>
+        <td>{href === undefined ? application?.name : <a href={href}>{application?.name}</a>}</td>
+        <td>
+          {kind}s <a href={to('topics', topic)}>{topic}</a>
+          {trouble.length > 0 && (
+            <a class="flow-reason problem" href={edgesHref([edge])}>
+              {trouble.join(', ')}
+            </a>
+          )}
+        </td>
+        <td class="wide">{group !== null && <a href={to('groups', group)}>{group}</a>}</td>
+        <td class="number">{count(recordsPerSecond)}</td>
+        <td class="number">{lag !== null && count(lag)}</td>
+      </tr>
+    );
+  };
+  return (
+    <TablePanel
+      label="The flow as a table"
+      columns={['Application', 'Topic', ['Group', 'wide'], ['Records/s', 'number'], ['Lag', 'number']]}
+      items={[...edges].sort((a, b) => Number(isTroubled(b)) - Number(isTroubled(a)))}
+      first={[FIRST_ROWS, 'rows']}
+      row={row}
+    />
+  );
+}

@@ -1,0 +1,75 @@
+/** The texts and the addresses of boxes and arrows. */
+import { count, counted } from '../../../../base/text/counts.ts';
+import type { FlowApplication, FlowEdge, FlowTopic } from '../../../flow/api.ts';
+import { to } from '../../route.ts';
+import type { Box } from './drawing.ts';
+
+const sum = <T>(items: readonly T[], of: (item: T) => number): number => items.reduce((all, it) => all + of(it), 0);
+
+/** `9,999`, `12k`, `3.4M`: a label has little room. */
+function short(value: number): string {
+  if (value < 10_000) return count(value < 10 ? value : Math.round(value));
+  return value < 999_500 ? `${Math.round(value / 1000)}k` : `${count(value / 1e6)}M`;
+}
+
+export const isFolded = ({ topics, applications }: Box): boolean => topics.length + applications.length > 1;
+
+export function titleOf(box: Box): string {
+  const { topics, applications } = box;
+  if (!isFolded(box)) return (topics[0] ?? applications[0])?.name ?? '';
+  return topics.length > 0 ? counted(topics.length, 'topic') : counted(applications.length, 'application');
+}
+
+function topicNote({ offline, recordCount, recordsPerSecond }: FlowTopic, hasWriters: boolean): string {
+  if (offline > 0) return `${count(offline)} without leader`;
+  if (!hasWriters && recordsPerSecond > 0) return `${short(recordsPerSecond)}/s arrive`;
+  return counted(recordCount, 'record', short);
+}
+
+function applicationNote({ name, groups, programs, instanceCount, isConnected }: FlowApplication): string {
+  if (instanceCount === 0) return groups.length > 0 ? 'no members' : 'has ended';
+  if (!isConnected) return counted(instanceCount, 'member');
+  const program = programs.find((other) => other !== name) ?? 'running';
+  return instanceCount > 1 ? `${count(instanceCount)} × ${program}` : program;
+}
+
+/** The second line of a box. */
+export function noteOf(box: Box, hasWriters: boolean): string {
+  const [topic] = box.topics;
+  const [application] = box.applications;
+  const all = [...box.topics, ...box.applications];
+  const mark = all.some(({ faults }) => faults.length > 0) ? 'fault · ' : '';
+  if (isFolded(box)) return `${mark}${all[0]?.name}, …`;
+  return (
+    mark + (topic === undefined ? ((application && applicationNote(application)) ?? '') : topicNote(topic, hasWriters))
+  );
+}
+
+export function applicationHref({ id, groups, isConnected }: FlowApplication): string | undefined {
+  if (isConnected) return `/clients?open=${encodeURIComponent(id)}`;
+  return groups[0] === undefined ? undefined : to('groups', groups[0]);
+}
+
+export function recordsHref(topic: string): string {
+  return `/?q=${encodeURIComponent(`topic:${topic}`)}`;
+}
+
+/** The screen that explains the edges of an arrow; the list of topics when they have none in common. */
+export function edgesHref(edges: readonly FlowEdge[]): string {
+  const [first] = edges;
+  if (first === undefined) return '/topics';
+  if (edges.some(({ faults }) => faults.length > 0)) return '/faults';
+  if (first.group !== null && edges.every(({ group }) => group === first.group)) return to('groups', first.group);
+  return edges.every(({ topic }) => topic === first.topic) ? recordsHref(first.topic) : '/topics';
+}
+
+export const rateOf = (edges: readonly FlowEdge[]): number => sum(edges, ({ recordsPerSecond }) => recordsPerSecond);
+
+/** The one or two lines on an arrow. */
+export function labelOf(edges: readonly FlowEdge[]): string[] {
+  const rate = rateOf(edges) > 0 ? `${short(rateOf(edges))}/s` : 'idle';
+  const lag = edges.some((edge) => edge.lag !== null) ? [`lag ${short(sum(edges, (edge) => edge.lag ?? 0))}`] : [];
+  const isStuck = edges.some(({ stuck }) => stuck !== null);
+  if (!edges.some(({ faults }) => faults.length > 0)) return [isStuck ? 'stuck' : rate, ...lag];
+  return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? rate];
+}

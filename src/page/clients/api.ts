@@ -1,0 +1,64 @@
+/** The data of the screen Clients that concern applications and other brokers. `../api.ts` has the rest. */
+import type { ClientSummary, WireRequest } from '../api.ts';
+
+/** The connections of one program, with those of its other instances. docs/flow.md has the rule. */
+export interface ApplicationSummary {
+  /** The same id as in the flow. */
+  readonly id: string;
+  readonly name: string;
+  /** `broker`: the other brokers of the cluster. `page`: the parts of ottla that watch or steer it. */
+  readonly kind: ClientSummary['kind'];
+  /** The scripts or programs of its processes, as far as they are known. */
+  readonly programs: readonly string[];
+  /** Its connections among the `clients` of the event. */
+  readonly connections: readonly { readonly nodeId: number; readonly connectionId: string }[];
+}
+
+/** GET /_/clients/CONNECTION-ID/requests?from=NUMBER. The broker decodes the requests for some seconds after each question. */
+export interface RequestsAnswer {
+  /** null: the connection is closed. */
+  readonly client: ClientSummary | null;
+  readonly requests: readonly WireRequest[];
+  /** All requests of the connection that were too many to decode. */
+  readonly skippedCount: number;
+}
+
+/** The work of a connection with one topic. */
+export interface TopicUse {
+  readonly topic: string;
+  readonly recordsPerSecond: number;
+  /** The time since the last write or fetch. */
+  readonly idleMs: number;
+}
+
+export interface TopicRead extends TopicUse {
+  readonly partitions: readonly {
+    readonly partition: number;
+    /** The offsets after the one that the client has last asked for. */
+    readonly lag: number;
+    /** The time for which it has asked for the same offset while records waited. */
+    readonly stalledMs: number;
+    readonly idleMs: number;
+  }[];
+}
+
+/** A connection as its broker sees it. */
+export interface SeenConnection {
+  readonly summary: ClientSummary;
+  readonly host: string;
+  readonly isClosed: boolean;
+  /** `key` is the same on all brokers of a machine. null when the process is not known. */
+  readonly process: { readonly key: string; readonly program: string } | null;
+  /** The groups for which it works: as a member, or by committing their offsets. */
+  readonly groups: readonly string[];
+  /** The group for which it has committed without being a member. A tool that resets offsets does that, too. */
+  readonly committedGroup: string | null;
+  readonly transactionalId: string | null;
+  readonly writes: readonly TopicUse[];
+  readonly reads: readonly TopicRead[];
+}
+
+/** GET /_/connections. With `?errors`, the broker looks for errors in its responses for some seconds. */
+export interface ConnectionsAnswer {
+  readonly connections: readonly SeenConnection[];
+}

@@ -1,0 +1,187 @@
+/** Folds connections into applications. docs/flow.md states the rule. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import type { SeenConnection } from './api.ts';
+import { chosenName, withoutRole } from './client-names.ts';
+
+/** A member of a group, as its coordinator describes it. */
+export interface KnownMember {
+  readonly groupId: string;
+  readonly clientId: string;
+  readonly host: string;
+  /** Its partitions, as `TOPIC PARTITION`. */
+  readonly partitions: ReadonlySet<string>;
+}
+
+/** A connection with the facts that decide about its application. */
+export interface Client extends SeenConnection {
+  /** Empty when nobody has chosen one. */
+  readonly name: string;
+}
+
+export interface Application {
+  readonly id: string;
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly clients: readonly Client[];
+}
+
+type Part = readonly Client[];
+
+export function distinct(names: Iterable<string>): string[] {
+  return [...new Set(names)].filter((name) => name !== '').sort();
+}
+
+const groupsOf = (part: Part): string[] => distinct(part.flatMap(({ groups }) => groups));
+const writesOf = (part: Part): string[] => distinct(part.flatMap(({ writes }) => writes.map(({ topic }) => topic)));
+const readsOf = (part: Part): string[] => distinct(part.flatMap(({ reads }) => reads.map(({ topic }) => topic)));
+export const programsOf = (part: Part): string[] => distinct(part.map(({ process }) => process?.program ?? ''));
+const keyOf = (...facts: unknown[]): string => JSON.stringify(facts);
+
+/** The process of a client, or else the facts that its process has in common with few others. */
+function placeOf({ process, host, summary }: Client): string {
+  return process?.key ?? keyOf(host, summary.user, summary.software);
+}
+
+/** Joins the parts that share a key, also through other parts. */
+function joinBy(parts: readonly Part[], keysOf: (part: Part) => readonly string[]): Part[] {
+  const parents = parts.map((_, i) => i);
+  const rootOf = (start: number): number => {
+    let root = start;
+    while (parents[root] !== root) root = parents[root] ?? root;
+    parents[start] = root;
+    return root;
+  };
+  const owners = new Map<string, number>();
+  parts.forEach((part, i) => {
+    for (const key of keysOf(part)) parents[rootOf(i)] = rootOf(getOrInsert(owners, key, () => i));
+  });
+  return sortInto(parts, (_, i) => String(rootOf(i))).map((same) => same.flat());
+}
+
+function sortInto(parts: readonly Part[], keyOfPart: (part: Part, i: number) => string): Part[][] {
+  const found = new Map<string, Part[]>();
+  for (const [i, part] of parts.entries()) getOrInsert(found, keyOfPart(part, i), () => []).push(part);
+  return [...found.values()];
+}
+
+/** The keys that a connection shares only with connections of the same program. */
+function keysOfClient(client: Client): string[] {
+  const { name, process, groups, transactionalId, summary } = client;
+  const place = placeOf(client);
+  const keys = groups.map((groupId) => keyOf('group', place, groupId));
+  if (transactionalId !== null) keys.push(keyOf('transaction', place, transactionalId));
+  if (name !== '' || process !== null) return [...keys, keyOf('name', place, name)];
+  if (keys.length > 0) return keys;
+  // Any program on the host may have this client id, so readers and writers stay apart.
+  return [keyOf('work', place, summary.clientId, readsOf([client]), writesOf([client]))];
+}
+
+/** Adds the group for which a connection fetches. Most consumers talk to their coordinator on another connection. */
+function withGroups(connections: readonly SeenConnection[], members: readonly KnownMember[]): Client[] {
+  const byClient = new Map<string, KnownMember[]>();
+  for (const member of members) getOrInsert(byClient, keyOf(member.host, member.clientId), () => []).push(member);
+  return connections.map((connection) => {
+    const { summary, host, reads, committedGroup, process } = connection;
+    const client = { ...connection, name: chosenName(summary.clientId, summary.software) };
+    if (client.groups.length > 0 || reads.length === 0) return client;
+    if (committedGroup !== null) return { ...client, groups: [committedGroup] };
+    if (process !== null || client.name !== '') return client;
+    const fitting = (byClient.get(keyOf(host, summary.clientId)) ?? []).filter(({ partitions }) =>
+      reads.every(({ topic, partitions: read }) =>
+        read.some(({ partition }) => partitions.has(`${topic} ${partition}`)),
+      ),
+    );
+    // With several groups, it is not known for which one this connection reads. Each of them has its edge anyway.
+    const [first] = distinct(fitting.map(({ groupId }) => groupId));
+    return first === undefined ? client : { ...client, groups: [first] };
+  });
+}
+
+/** Joins parts of one place that have different names, unless one of them reads what another one writes. */
+function joinUnlessPipeline(parts: readonly Part[], topicsOf: (part: Part) => string[]): readonly Part[] {
+  const readers = new Map<string, Part[]>();
+  for (const part of parts) for (const topic of topicsOf(part)) getOrInsert(readers, topic, () => []).push(part);
+  const feedsOther = (part: Part): boolean =>
+    writesOf(part).some((topic) => readers.get(topic)?.some((reader) => reader !== part));
+  return parts.some(feedsOther) ? parts : [parts.flat()];
+}
+
+function nameOf(part: Part): string {
+  const names = distinct(part.map(({ name }) => name));
+  const [stem, otherStem] = distinct(names.map(withoutRole));
+  if (names.length === 1) return names[0] ?? '';
+  if (stem !== undefined && otherStem === undefined) return stem;
+  const groups = groupsOf(part).filter((groupId) => !/^(?:console|perf)-consumer-\d+$/.test(groupId));
+  const ids = distinct(part.map(({ summary }) => summary.clientId));
+  const [program] = programsOf(part);
+  const tool = ids.find((id) => /^(?:console|ottla|perf)-/.test(id));
+  const fallback = stem ?? tool ?? program ?? groups[0] ?? ids[0] ?? `unnamed client at ${part[0]?.host}`;
+  return groups.length === 1 ? (groups[0] ?? '') : fallback;
+}
+
+/** Joins the parts of each process or host that have different names and still are one program. */
+function joinNames(parts: readonly Part[], topicsOf: (part: Part) => string[]): Part[] {
+  const stemKey = (part: Part, i: number): string => {
+    const named = part.find(({ name }) => name !== '');
+    return named === undefined ? String(i) : keyOf(placeOf(named), withoutRole(named.name));
+  };
+  const byStem = sortInto(parts, stemKey).flatMap((same) => joinUnlessPipeline(same, topicsOf));
+  return sortInto(byStem, ([first], i) => first?.process?.key ?? String(i)).flatMap((ofProcess) => {
+    const working = ofProcess.filter((part) => topicsOf(part).length + writesOf(part).length > 0);
+    const [reader, otherReader] = working.filter((part) => topicsOf(part).length > 0);
+    const isOneStep = reader !== undefined && otherReader === undefined && writesOf(reader).length === 0;
+    return working.length === 1 || isOneStep ? joinUnlessPipeline(ofProcess, topicsOf) : ofProcess;
+  });
+}
+
+/** Joins each part that has ended with a running one that has its client id and writes its topics: an earlier run of it. */
+function joinEarlierRuns(parts: readonly Part[]): Part[] {
+  const idsOf = (part: Part): string[] => distinct(part.map(({ name, summary }) => name || summary.clientId));
+  const hasEnded = (part: Part): boolean => part.every(({ isClosed }) => isClosed);
+  const running = parts.filter((part) => !hasEnded(part)).map((part) => [...part]);
+  const byId = new Map<string, { readonly part: Client[]; readonly topics: ReadonlySet<string> }[]>();
+  for (const part of running) {
+    const entry = { part, topics: new Set(writesOf(part)) };
+    for (const id of idsOf(part)) getOrInsert(byId, id, () => []).push(entry);
+  }
+  const alone = parts.filter(hasEnded).filter((part) => {
+    const written = writesOf(part);
+    const later = idsOf(part)
+      .flatMap((id) => byId.get(id) ?? [])
+      .find(({ topics }) => written.length > 0 && written.every((topic) => topics.has(topic)));
+    later?.part.push(...part);
+    return later === undefined;
+  });
+  return [...running, ...alone];
+}
+
+/** @param groupTopics the topics of each group, also those that its members do not fetch at the moment */
+export function findApplications(
+  connections: readonly SeenConnection[],
+  members: readonly KnownMember[],
+  groupTopics: ReadonlyMap<string, readonly string[]>,
+): Application[] {
+  const topicsOf = (part: Part): string[] =>
+    distinct([...readsOf(part), ...groupsOf(part).flatMap((groupId) => groupTopics.get(groupId) ?? [])]);
+  const single = withGroups(connections, members).map((client) => [client]);
+  const programs = joinNames(
+    joinBy(single, (part) => part.flatMap(keysOfClient)),
+    topicsOf,
+  );
+  const instances = joinBy(programs, (part) => {
+    const groups = groupsOf(part);
+    return groups.length > 0 ? groups : [keyOf(nameOf(part), part[0]?.summary.user, readsOf(part), writesOf(part))];
+  });
+  const firstMs = (part: Part): number => part.reduce((ms, { summary }) => Math.min(ms, summary.connectedMs), Infinity);
+  const counts = new Map<string, number>();
+  return joinEarlierRuns(instances)
+    .sort((a, b) => firstMs(a) - firstMs(b))
+    .map((clients) => {
+      const name = nameOf(clients);
+      const groups = groupsOf(clients);
+      const id = groups[0] === undefined ? `client:${name}` : `group:${groups[0]}`;
+      const number = (counts.get(id) ?? 0) + 1;
+      counts.set(id, number);
+      return { id: number === 1 ? id : `${number}:${id}`, name, groups, clients };
+    });
+}

@@ -1,0 +1,47 @@
+import type { ClientSummary, ClientsEvent } from '../api.ts';
+import type { ApplicationSummary } from './api.ts';
+import { programsOf } from './applications.ts';
+import { firstOf } from './client-summaries.ts';
+import type { Findings } from './survey.ts';
+
+/** A screen with more connections helps nobody. */
+const MAX_CLIENTS = 500;
+const OWN_NAMES = { broker: 'the brokers', page: 'this page' } as const;
+
+type Entry = Omit<ApplicationSummary, 'connections'> & { readonly clients: readonly ClientSummary[] };
+
+function compare(a: string, b: string): number {
+  return a === b ? 0 : a < b ? -1 : 1;
+}
+
+/** The applications with their open connections: those with errors first, then by name, ottla's own last. */
+export function listClients({ applications, connections, silentBrokers }: Findings): ClientsEvent {
+  const entries = applications.map(({ id, name, groups, clients }): Entry => {
+    const open = clients.filter(({ isClosed }) => !isClosed);
+    // Consumers read on one connection and talk to the coordinator on another one.
+    const summaries = open.map(({ summary }) =>
+      summary.groups.length === 0 && summary.reads.length > 0 ? { ...summary, groups: firstOf(groups) } : summary,
+    );
+    return { id, name, kind: 'client', programs: programsOf(open), clients: summaries };
+  });
+  const hasErrors = ({ clients }: Entry): number => Number(clients.some(({ errorCount }) => errorCount > 0));
+  entries.sort((a, b) => hasErrors(b) - hasErrors(a) || compare(a.name, b.name) || compare(a.id, b.id));
+  for (const kind of ['broker', 'page'] as const) {
+    const clients = connections.flatMap(({ summary, isClosed }) => (summary.kind === kind && !isClosed ? summary : []));
+    entries.push({ id: kind, name: OWN_NAMES[kind], kind, programs: [], clients });
+  }
+  const running = entries.filter(({ clients }) => clients.length > 0);
+  // One application with very many connections must not push the others out.
+  const share = Math.max(10, Math.floor(MAX_CLIENTS / running.length));
+  const total = running.reduce((sum, { clients }) => sum + clients.length, 0);
+  const listed: ClientSummary[] = [];
+  const summaries = running.flatMap(({ clients, ...entry }): ApplicationSummary[] => {
+    const shown = clients
+      .toSorted((a, b) => b.errorCount - a.errorCount || a.nodeId - b.nodeId || compare(a.connectionId, b.connectionId))
+      .slice(0, total <= MAX_CLIENTS ? total : Math.min(share, MAX_CLIENTS - listed.length));
+    listed.push(...shown);
+    const own = shown.map(({ nodeId, connectionId }) => ({ nodeId, connectionId }));
+    return own.length === 0 ? [] : [{ ...entry, connections: own }];
+  });
+  return { clients: listed, applications: summaries, more: total - listed.length, silentBrokers };
+}

@@ -1,0 +1,47 @@
+/** Passes the requests of a connection to another broker on to the browser, which may not be able to reach that broker. */
+import { type EventStream, HttpError } from '../../http/answer.ts';
+import { getJson } from '../../http/client.ts';
+import type { RequestsEvent } from '../api.ts';
+import type { PageContext } from '../context.ts';
+import type { RequestsAnswer } from './api.ts';
+
+const ASK_MS = 500;
+const TIMEOUT_MS = 3000;
+
+/** Throws HttpError when the broker does not answer. */
+export async function askForRequests(
+  context: PageContext,
+  nodeId: number,
+  id: string,
+  from: number,
+): Promise<RequestsAnswer> {
+  const target = context.httpOf(nodeId);
+  if (target === undefined) return { client: null, requests: [], skippedCount: 0 };
+  const { json } = await getJson(target, `/_/clients/${encodeURIComponent(id)}/requests?from=${from}`, TIMEOUT_MS);
+  if (json === undefined) throw new HttpError(503, `Broker ${nodeId} does not answer.`);
+  return json as RequestsAnswer;
+}
+
+export function followAtOtherBroker(context: PageContext, nodeId: number, id: string, stream: EventStream): void {
+  let from = 0;
+  /** Undefined before the first event. */
+  let skippedBefore: number | undefined;
+  const ask = async (): Promise<void> => {
+    if (stream.isClosed) return;
+    const answer = await askForRequests(context, nodeId, id, from).catch(() => undefined);
+    if (answer === undefined) stream.send('lost', {});
+    else {
+      const { client, requests, skippedCount } = answer;
+      const forgotten = from === 0 ? 0 : (requests[0]?.number ?? from) - from;
+      const skipped = Math.max(0, skippedCount - (skippedBefore ?? skippedCount)) + forgotten;
+      const event: RequestsEvent = { isFirst: skippedBefore === undefined, requests, skipped };
+      if ((event.isFirst || requests.length + skipped > 0) && stream.send('requests', event)) {
+        from = (requests.at(-1)?.number ?? from - 1) + 1;
+        skippedBefore = skippedCount;
+      }
+      if (stream.send('client', client) && client === null) return;
+    }
+    context.clock.schedule(ASK_MS, () => void ask(), true);
+  };
+  void ask();
+}

@@ -1,0 +1,167 @@
+import type { Clock } from '../../base/clock.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { type FindOwners, findSocketOwners, machineKey } from '../../base/system/processes/socket-owners.ts';
+import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
+import { isLoopback } from '../../http/addresses.ts';
+import { Rates } from '../rates.ts';
+import type { SeenConnection, TopicRead, TopicUse } from './api.ts';
+import { isKafkaClient, kindOf, summaryOf } from './client-summaries.ts';
+import { programOf } from './programs.ts';
+import type { Wiretap } from './wiretap.ts';
+
+const AVERAGE_MS = 5000;
+/** A closed connection is shown for this long after its last work. */
+const REMEMBERED_MS = 15 * 60_000;
+const MAX_CLOSED = 1000;
+const MAX_GROUPS = 20;
+/** A consumer leaves a partition out of its fetches while it has records of it. After this time, it has given it up. */
+const GIVEN_UP_MS = 30_000;
+
+/** The place of a reader in a partition. The times are monotonic. */
+interface Position {
+  offset: number;
+  fetchedMs: number;
+  /** The last look at which it had moved or nothing waited. */
+  movedMs: number;
+}
+
+/** The facts about a connection that only several looks give. */
+interface Memory {
+  /** Undefined until it is looked up. */
+  process: SeenConnection['process'] | undefined;
+  readonly groups: Set<string>;
+  readonly reads: Map<string, { recordCount: number; readonly positions: Map<number, Position> }>;
+  /** The last look at which it was open. */
+  openMs: number;
+}
+
+/** Describes the connections of this broker. It works only when it is asked, and compares with the look before. */
+export class SeenConnections {
+  readonly #clock: Clock;
+  readonly #broker: BrokerView;
+  readonly #findOwners: FindOwners;
+  readonly #memories = new Map<ConnectionView, Memory>();
+  readonly #rates = new Rates(AVERAGE_MS);
+  #rateNames = new Set<string>();
+  #lookedMs = Number.NEGATIVE_INFINITY;
+  #lookUp: Promise<void> = Promise.resolve();
+
+  constructor(clock: Clock, broker: BrokerView, findOwners = findSocketOwners) {
+    this.#clock = clock;
+    this.#broker = broker;
+    this.#findOwners = findOwners;
+  }
+
+  async look(tap: Wiretap | undefined): Promise<SeenConnection[]> {
+    const present = this.#broker.connections().filter(isKafkaClient);
+    for (const info of [...present, ...this.#broker.recentWriters()]) getOrInsert(this.#memories, info, newMemory);
+    // A look must not overtake the one that has begun to find the process of a connection.
+    this.#lookUp = this.#lookUp.then(() => this.#findProcesses(present));
+    await this.#lookUp;
+    const open = new Set(this.#broker.connections());
+    const nowMs = this.#clock.monotonicMs();
+    const rateNames = new Set<string>();
+    const rateOf = (name: string, sum: number): number => {
+      // All of a new sum has come since the last look.
+      if (!this.#rateNames.has(name) && nowMs - this.#lookedMs < AVERAGE_MS) this.#rates.of(name, 0, this.#lookedMs);
+      rateNames.add(name);
+      return this.#rates.of(name, sum, nowMs);
+    };
+    const seen: SeenConnection[] = [];
+    let closedCount = 0;
+    for (const [info, memory] of [...this.#memories].reverse()) {
+      const isClosed = !open.has(info);
+      if (!isClosed) memory.openMs = nowMs;
+      if (info.groupId && memory.groups.size < MAX_GROUPS) memory.groups.add(info.groupId);
+      const writes = this.#writesOf(info, nowMs, rateOf).filter(({ idleMs }) => !isClosed || idleMs < REMEMBERED_MS);
+      const wasMember = memory.groups.size > 0 && nowMs - memory.openMs < REMEMBERED_MS;
+      if (isClosed && (!(writes.length > 0 || wasMember) || ++closedCount > MAX_CLOSED)) {
+        this.#memories.delete(info);
+        continue;
+      }
+      const reads = isClosed ? [] : this.#readsOf(info, memory, nowMs, rateOf);
+      const groups = [...memory.groups];
+      seen.push({
+        summary: summaryOf(this.#broker, info, tap, groups),
+        host: info.remoteAddress,
+        isClosed,
+        process: memory.process ?? null,
+        groups,
+        committedGroup: info.committedGroupId || null,
+        transactionalId: info.transactionalId ?? null,
+        writes,
+        reads,
+      });
+    }
+    this.#rates.keepOnly(rateNames);
+    this.#rateNames = rateNames;
+    this.#lookedMs = nowMs;
+    return seen;
+  }
+
+  async #findProcesses(connections: readonly ConnectionView[]): Promise<void> {
+    const sockets = connections.flatMap((info) => {
+      const memory = this.#memories.get(info);
+      if (memory === undefined || memory.process !== undefined) return [];
+      memory.process = null;
+      const isLocal = isLoopback(info.remoteAddress) || info.remoteAddress === info.localAddress;
+      return isLocal && kindOf(info) === 'client' ? [{ port: info.remotePort, peerPort: info.localPort, memory }] : [];
+    });
+    if (sockets.length === 0) return;
+    const machine = await machineKey();
+    for (const [{ memory }, { pid, command }] of await this.#findOwners(sockets)) {
+      const program = programOf(command);
+      if (program !== undefined) memory.process = { key: `${machine} ${pid}`, program };
+    }
+  }
+
+  #writesOf(info: ConnectionView, nowMs: number, rateOf: (name: string, sum: number) => number): TopicUse[] {
+    return [...(this.#broker.writtenBy(info) ?? [])].flatMap(([topicId, { recordCount, lastMs }]) => {
+      const topic = this.#broker.metadata.topicById(topicId)?.name;
+      if (topic === undefined) return [];
+      const recordsPerSecond = rateOf(`write ${info.id} ${topicId}`, recordCount);
+      return { topic, recordsPerSecond, idleMs: Math.round(nowMs - lastMs) };
+    });
+  }
+
+  #readsOf(
+    info: ConnectionView,
+    { reads }: Memory,
+    nowMs: number,
+    rateOf: (name: string, sum: number) => number,
+  ): TopicRead[] {
+    if (kindOf(info) !== 'client') return [];
+    const fetchedMs = info.lastFetchMs;
+    for (const { topicName, partition, fetchOffset: offset } of info.fetched) {
+      if (topicName === undefined) continue;
+      const read = getOrInsert(reads, topicName, () => ({ recordCount: 0, positions: new Map<number, Position>() }));
+      const position = getOrInsert(read.positions, partition, () => ({ offset, fetchedMs, movedMs: nowMs }));
+      read.recordCount += Math.max(0, offset - position.offset);
+      if (offset !== position.offset) position.movedMs = nowMs;
+      Object.assign(position, { offset, fetchedMs });
+    }
+    return [...reads].flatMap(([topic, { recordCount, positions }]) => {
+      const partitions = [...positions].flatMap(([partition, position]) => {
+        const log = this.#broker.replica(topic, partition)?.log;
+        if (log === undefined || fetchedMs - position.fetchedMs > GIVEN_UP_MS) {
+          positions.delete(partition);
+          return [];
+        }
+        const lag = Math.max(0, log.highWatermark - Math.max(position.offset, log.logStartOffset));
+        if (lag === 0) position.movedMs = nowMs;
+        const [stalledMs = 0, idleMs = 0] = [position.movedMs, position.fetchedMs].map((ms) => Math.round(nowMs - ms));
+        return { partition, lag, stalledMs, idleMs };
+      });
+      if (partitions.length === 0) {
+        reads.delete(topic);
+        return [];
+      }
+      const recordsPerSecond = rateOf(`read ${info.id} ${topic}`, recordCount);
+      return { topic, recordsPerSecond, idleMs: Math.round(nowMs - fetchedMs), partitions };
+    });
+  }
+}
+
+function newMemory(): Memory {
+  return { process: undefined, groups: new Set(), reads: new Map(), openMs: Number.NEGATIVE_INFINITY };
+}

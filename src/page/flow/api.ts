@@ -1,0 +1,57 @@
+/** The data of the screen Flow. Server and browser share these types. */
+
+export interface FlowTopic {
+  readonly name: string;
+  readonly partitionCount: number;
+  readonly recordCount: number;
+  /** The growth of its offsets. */
+  readonly recordsPerSecond: number;
+  /** The partitions without a leader. */
+  readonly offline: number;
+  /** True for Kafka's own topics, and for those in which a Streams application keeps its state. */
+  readonly isInternal: boolean;
+  /** The ids of the faults that name it. */
+  readonly faults: readonly number[];
+}
+
+export interface FlowApplication {
+  readonly id: string;
+  readonly name: string;
+  readonly groups: readonly string[];
+  readonly clientIds: readonly string[];
+  readonly programs: readonly string[];
+  /** The processes or the members of its group, whichever are more. 0: it does not run. */
+  readonly instanceCount: number;
+  /** True when the screen Clients has it. */
+  readonly isConnected: boolean;
+  /** The ids of the faults that name its client id, user or group. */
+  readonly faults: readonly number[];
+}
+
+export interface FlowEdge {
+  readonly kind: 'write' | 'read';
+  readonly application: string;
+  readonly topic: string;
+  /** null for a write, and for a reader without a group. */
+  readonly group: string | null;
+  readonly recordsPerSecond: number;
+  /** null for a write, and when the position of the reader is not known. */
+  readonly lag: number | null;
+  /** The reason why waiting records are not read; null when nothing is stuck. */
+  readonly stuck: string | null;
+  /** The ids of the faults that can hit its requests. */
+  readonly faults: readonly number[];
+}
+
+/** Event `flow` of GET /_/flow/live, when something has changed, at most once a second. */
+export interface FlowEvent {
+  readonly topics: readonly FlowTopic[];
+  readonly applications: readonly FlowApplication[];
+  readonly edges: readonly FlowEdge[];
+  /** The active faults that do more than count. */
+  readonly faults: readonly { readonly id: number; readonly description: string }[];
+  /** The brokers that do not tell their clients. */
+  readonly silentBrokers: readonly number[];
+  /** True when topics and groups could not be read, so that they are from an earlier moment. */
+  readonly isOutdated: boolean;
+}

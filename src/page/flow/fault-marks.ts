@@ -1,0 +1,50 @@
+/** Finds the parts of the flow that faults can hit. */
+import type { FaultState } from '../api.ts';
+import type { Client } from '../clients/applications.ts';
+import type { FlowEdge } from './api.ts';
+
+const WRITE_APIS = /^(?:Produce|InitProducerId|AddPartitionsToTxn|EndTxn)$/;
+const READ_APIS = /^(?:Fetch|ListOffsets|ShareFetch|ShareAcknowledge)$/;
+const GROUP_APIS = /^(?:JoinGroup|SyncGroup|\w*Heartbeat|\w*OffsetCommit|OffsetFetch|FindCoordinator)$/;
+
+/** True for an active rule that does more than count. */
+export function hurts({ isActive, error, delayMs, disconnect, silence }: FaultState): boolean {
+  return isActive && (error !== undefined || delayMs !== undefined || disconnect === true || silence === true);
+}
+
+function fitsClient({ clientId, user, node }: FaultState, { summary, isClosed }: Client): boolean {
+  const name = summary.user ?? 'ANONYMOUS';
+  const isUser = user === undefined || user === name || user === `User:${name}`;
+  return (
+    !isClosed &&
+    isUser &&
+    (clientId ?? summary.clientId) === summary.clientId &&
+    (node ?? summary.nodeId) === summary.nodeId
+  );
+}
+
+export function faultsOfEdge(
+  faults: readonly FaultState[],
+  { kind, topic, group }: Pick<FlowEdge, 'kind' | 'topic' | 'group'>,
+  clients: readonly Client[],
+): number[] {
+  const fitsApi = (api: string): boolean =>
+    kind === 'write' ? WRITE_APIS.test(api) : READ_APIS.test(api) || (group !== null && GROUP_APIS.test(api));
+  return faults
+    .filter((fault) => (fault.topic ?? topic) === topic && (fault.group ?? group) === group)
+    .filter((fault) => (fault.api === undefined || fitsApi(fault.api)) && clients.some((it) => fitsClient(fault, it)))
+    .map(({ id }) => id);
+}
+
+export function faultsOfApplication(
+  faults: readonly FaultState[],
+  groups: readonly string[],
+  clients: readonly Client[],
+): number[] {
+  return faults
+    .filter(({ clientId, user, group }) =>
+      group === undefined ? (clientId ?? user) !== undefined : groups.includes(group),
+    )
+    .filter((fault) => clients.some((client) => fitsClient(fault, client)))
+    .map(({ id }) => id);
+}

@@ -1,0 +1,135 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { partitionName } from '../../client/index.ts';
+import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import { withLags } from '../../inspect/lag.ts';
+import type { LogOffsets } from '../../inspect/topics.ts';
+import type { TopicSummary } from '../api.ts';
+import type { KnownMember } from '../clients/applications.ts';
+import type { PageContext } from '../context.ts';
+import { readGroups, topicsOf } from '../groups/group-summary.ts';
+import { Rates } from '../rates.ts';
+import { readTopicStates, summaryOf } from '../topics/topic-state.ts';
+
+const AVERAGE_MS = 5000;
+/** The speed of a group is the average of its commits of this time. */
+const COMMITS_MS = 10_000;
+
+/** The work of a group with one topic. */
+export interface GroupRead {
+  readonly topic: string;
+  /** null when nothing is committed. */
+  readonly lag: number | null;
+  /** The committed records; null unless the group was seen to commit twice, and is not overdue. */
+  readonly recordsPerSecond: number | null;
+  /** The longest time for which one partition has had waiting records and the same offset. */
+  readonly stalledMs: number;
+}
+
+export interface WatchedGroup {
+  readonly groupId: string;
+  readonly state: string;
+  readonly isStreams: boolean;
+  /** False when its coordinator has not told its members. */
+  readonly isDescribed: boolean;
+  readonly members: readonly KnownMember[];
+  readonly reads: readonly GroupRead[];
+}
+
+/** The part of the flow that every Kafka tells. */
+export interface Backlogs {
+  readonly topics: readonly TopicSummary[];
+  readonly groups: readonly WatchedGroup[];
+}
+
+/** The commits of a group in one topic, as far as they were seen. The times are monotonic. */
+class Progress {
+  readonly #positions = new Map<number, { readonly committed: number | null; readonly sinceMs: number }>();
+  /** The looks at which the offsets had changed, with the records up to then. */
+  #commits: { readonly atMs: number; readonly recordCount: number }[] = [];
+
+  look(topic: string, partitions: readonly GroupPartitionFacts[], hasMembers: boolean, nowMs: number): GroupRead {
+    let added = 0;
+    let stalledMs = 0;
+    let lag: number | null = null;
+    for (const { partition, committed, lag: waiting } of partitions) {
+      const last = this.#positions.get(partition);
+      const isStalled = last?.committed === committed && (waiting ?? 0) > 0 && hasMembers;
+      if (isStalled) stalledMs = Math.max(stalledMs, nowMs - last.sinceMs);
+      else this.#positions.set(partition, { committed, sinceMs: nowMs });
+      if (committed !== null) added += Math.max(0, committed - (last?.committed ?? committed));
+      if (waiting !== undefined) lag = (lag ?? 0) + waiting;
+    }
+    return { topic, lag, stalledMs, recordsPerSecond: this.#rate(added, nowMs) };
+  }
+
+  // Consumers commit in steps, so a rate is measured from one commit to another.
+  #rate(added: number, nowMs: number): number | null {
+    if (added > 0) {
+      const recordCount = (this.#commits.at(-1)?.recordCount ?? 0) + added;
+      const kept = this.#commits.filter(({ atMs }, i, all) => nowMs - atMs <= COMMITS_MS || i === all.length - 1);
+      this.#commits = [...kept, { atMs: nowMs, recordCount }];
+    }
+    const [first] = this.#commits;
+    const last = this.#commits.at(-1);
+    if (first === undefined || last === undefined || last.atMs === first.atMs) return null;
+    const spanMs = last.atMs - first.atMs;
+    if (nowMs - last.atMs > AVERAGE_MS / 2 + spanMs / (this.#commits.length - 1)) return null;
+    return ((last.recordCount - first.recordCount) * 1000) / spanMs;
+  }
+}
+
+/** Reads topics and groups, and compares them with the looks before. */
+export class GroupWatch {
+  readonly #context: PageContext;
+  readonly #rates = new Rates(AVERAGE_MS);
+  #progress = new Map<string, Progress>();
+
+  constructor(context: PageContext) {
+    this.#context = context;
+  }
+
+  async read(): Promise<Backlogs> {
+    const client = await this.#context.admin();
+    const found = await readGroups(client);
+    const states = await readTopicStates(this.#context);
+    const nowMs = this.#context.clock.monotonicMs();
+    const topics = states.map((state) => summaryOf(state, [], this.#rates, nowMs));
+    this.#rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
+    const logs = new Map<string, LogOffsets>();
+    for (const { name, partitions } of states) {
+      for (const { partition, startOffset, endOffset } of partitions) {
+        logs.set(partitionName(name, partition), { startOffset, endOffset });
+      }
+    }
+    const facts = await withLags(client, found, logs);
+    const progress = new Map<string, Progress>();
+    const groups = facts.map((group) => this.#watch(group, progress, nowMs));
+    this.#progress = progress;
+    return { topics, groups };
+  }
+
+  #watch(group: GroupFacts, progress: Map<string, Progress>, nowMs: number): WatchedGroup {
+    const { groupId, state, groupType, partitionAssignor, members } = group;
+    const names = [...topicsOf(group), ...members.flatMap(({ subscribedTopics }) => subscribedTopics)];
+    const byTopic = new Map<string, GroupPartitionFacts[]>(names.map((topic) => [topic, []]));
+    for (const entry of group.partitions) byTopic.get(entry.topic)?.push(entry);
+    const reads = [...byTopic].map(([topic, partitions]) => {
+      const key = `${topic} ${groupId}`;
+      const known = getOrInsert(progress, key, () => this.#progress.get(key) ?? new Progress());
+      return known.look(topic, partitions, members.length > 0, nowMs);
+    });
+    return {
+      groupId,
+      state,
+      isStreams: groupType === 'streams' || partitionAssignor === 'stream',
+      isDescribed: group.coordinator !== undefined,
+      members: members.map(({ clientId, host, assignment }) => ({
+        groupId,
+        clientId,
+        host: host.replace(/^\//, ''),
+        partitions: new Set(assignment.map(({ topic, partition }) => `${topic} ${partition}`)),
+      })),
+      reads,
+    };
+  }
+}
