@@ -21,7 +21,7 @@ import { hugeBroker } from './idle/huge.ts';
 import { idleBroker } from './idle/one-broker.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
-import { pageAndFriends } from './page.ts';
+import { flow, pageAndFriends } from './page.ts';
 import { pytestTimes } from './pytest.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
 import { costOfAcls } from './security/acls.ts';
@@ -64,6 +64,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   members: largeRebalances,
   coordinator: coordinatorFailover,
   page: pageAndFriends,
+  flow,
   junit: junitTimes,
   pytest: pytestTimes,
   calls: testCalls,

@@ -5,6 +5,9 @@
 import { Agent, request } from 'node:http';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
+import type { ConnectionInfo } from '../src/broker/listeners/connection-info.ts';
+import type { Partition } from '../src/broker/partitions/partition.ts';
+import { WriterHistory } from '../src/broker/partitions/writer-history.ts';
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { openPage, startBrowser } from '../test/support/browser.ts';
 import { repository, run } from '../test/support/processes.ts';
@@ -49,7 +52,9 @@ async function writeLiveRecords(broker: Broker): Promise<Stop> {
 // It runs in the browser. The time begins with the request, and ends with the frame that shows the record.
 const NOTE_FIRST_SCREEN = `
   new MutationObserver((_, observer) => {
-    if (!document.body?.textContent.includes(location.pathname === '/healthz' ? 'ok' : '${MARK}')) return;
+    const text = location.pathname === '/healthz' ? 'ok' : '${MARK}';
+    const isShown = location.pathname === '/flow' ? document.querySelector('.flow-box') : document.body?.textContent.includes(text);
+    if (!isShown) return;
     observer.disconnect();
     requestAnimationFrame(() => { document.documentElement.dataset.shownMs = performance.now(); });
   }).observe(document, { childList: true, subtree: true, characterData: true });`;
@@ -83,6 +88,35 @@ async function firstScreen(browser: Browser, runs: number): Promise<Row[]> {
     { name: 'request to the first screen with live records', unit: 'ms', ottla: median(pages), note: 'goal: 300' },
     { name: 'the same for a page with one word', unit: 'ms', ottla: median(words) },
   ];
+}
+
+/** The flow as the first page of a new broker. It is complete when it shows its boxes. */
+async function firstFlow(browser: Browser, runs: number): Promise<Row> {
+  const times: number[] = [];
+  for (let i = 0; i < Math.max(runs, 3); i++) {
+    const broker = await startBroker('ottla');
+    const stopWriting = await writeLiveRecords(broker);
+    times.push(await timeToShow(browser, `${urlOf(broker)}/flow`));
+    stopWriting();
+    await broker.stop();
+  }
+  return { name: 'request to the picture of the flow', unit: 'ms', ottla: median(times) };
+}
+
+/** The work for the page that a broker does also when nobody watches: it notes the writer of each batch. */
+function noteOfWriter(): Row {
+  const batches = 5_000_000;
+  const history = new WriterHistory();
+  const partition = { topicId: 'a' } as Partition;
+  const write = { clientId: 'a', connection: {} as ConnectionInfo, receivedAtMs: 0.5 };
+  const before = process.cpuUsage();
+  for (let offset = 0; offset < batches; offset++) history.note(partition, offset, offset + 1, write);
+  const { user, system } = process.cpuUsage(before);
+  return {
+    name: 'unwatched broker: noting the writer of a batch',
+    unit: 'ns',
+    ottla: ((user + system) * 1000) / batches,
+  };
 }
 
 /** Somebody who watches a broker while it works. */
@@ -119,6 +153,19 @@ const WATCHERS: readonly Watcher[] = [
       await scrape();
       const timer = setInterval(() => void scrape(), 1000);
       return () => clearInterval(timer);
+    },
+  },
+];
+
+const FLOW_WATCHERS: readonly Watcher[] = [
+  { name: 'the flow open elsewhere', start: (broker) => readStream(broker, '/_/flow/live') },
+  {
+    name: 'the flow closed again',
+    start: async (broker) => {
+      const stop = await readStream(broker, '/_/flow/live');
+      await wait(1500);
+      stop();
+      return () => {};
     },
   },
 ];
@@ -229,5 +276,12 @@ export async function pageAndFriends(runs: number): Promise<Row[]> {
   }
   rows.push(await registryLookups(runs));
   for (const watcher of WATCHERS) rows.push(...(await watched(runs, watcher)));
+  return rows;
+}
+
+export async function flow(runs: number): Promise<Row[]> {
+  const browser = await startBrowser();
+  const rows = [await firstFlow(browser, runs).finally(() => browser.close()), noteOfWriter()];
+  for (const watcher of FLOW_WATCHERS) rows.push(...(await watched(runs, watcher)));
   return rows;
 }

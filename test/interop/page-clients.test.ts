@@ -31,7 +31,8 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       const producer = kafka.producer({ retry: { retries: 0 } });
       await producer.connect();
       await producer.send({ topic: 'orders', messages: [{ value: 'tea' }] });
-      await page.getByRole('link', { name: /^shop writes orders/ }).click();
+      await page.locator('summary', { hasText: /^shop.*writes orders/ }).click();
+      await page.getByRole('link', { name: /^broker 1: shop writes orders/ }).click();
       const requests = page.getByRole('list', { name: 'Requests, newest first' });
       await page.getByText('Each request appears here when it is answered.').waitFor();
 

@@ -164,5 +164,9 @@ export function nearest(part: Part, boxCount: number): Part {
   ];
   const neighbours = neighboursBy(part.arrows, 'down', 'up');
   const reached = reach(starts.length > 0 ? starts : [part.boxes[0]?.id ?? ''], neighbours);
-  return only(new Set([...reached].slice(0, boxCount)), part);
+  const near = new Set([...reached].slice(0, boxCount));
+  // Without a box that many of them share, they would seem to have no writer or reader.
+  const isHub = (id: string): boolean =>
+    (neighbours.get(id) ?? []).filter((other) => near.has(other)).length >= MIN_FOLDED;
+  return only(new Set([...near, ...[...reached].slice(boxCount).filter(isHub).slice(0, MIN_FOLDED)]), part);
 }

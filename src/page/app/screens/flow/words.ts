@@ -38,11 +38,10 @@ export function noteOf(box: Box, hasWriters: boolean): string {
   const [topic] = box.topics;
   const [application] = box.applications;
   const all = [...box.topics, ...box.applications];
-  const mark = all.some(({ faults }) => faults.length > 0) ? 'fault · ' : '';
-  if (isFolded(box)) return `${mark}${all[0]?.name}, …`;
-  return (
-    mark + (topic === undefined ? ((application && applicationNote(application)) ?? '') : topicNote(topic, hasWriters))
-  );
+  if (all.some(({ faults }) => faults.length > 0)) return 'has a fault';
+  if (isFolded(box)) return `${all[0]?.name}, …`;
+  if (application !== undefined) return applicationNote(application);
+  return topic === undefined ? '' : topicNote(topic, hasWriters);
 }
 
 export function applicationHref({ id, groups, isConnected }: FlowApplication): string | undefined {
