@@ -1,7 +1,7 @@
 /** Folds connections into applications. docs/flow.md states the rule. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { SeenConnection } from './api.ts';
-import { chosenName, withoutRole } from './client-names.ts';
+import { chosenName, withoutRole } from './names.ts';
 
 /** A member of a group, as its coordinator describes it. */
 export interface KnownMember {

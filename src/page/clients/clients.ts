@@ -7,8 +7,7 @@ import { LiveLoop, liveEvent } from '../live-loop.ts';
 import type { ConnectionsAnswer, RequestsAnswer } from './api.ts';
 import { listClients } from './client-list.ts';
 import { findConnection, summaryOf } from './client-summaries.ts';
-import { Lease } from './lease.ts';
-import { askForRequests, followAtOtherBroker } from './other-broker.ts';
+import { askForRequests, followAtOtherBroker, Lease } from './other-broker.ts';
 import { Survey } from './survey.ts';
 import type { Wiretap } from './wiretap.ts';
 

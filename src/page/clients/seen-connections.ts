@@ -6,7 +6,7 @@ import { isLoopback } from '../../http/addresses.ts';
 import { Rates } from '../rates.ts';
 import type { SeenConnection, TopicRead, TopicUse } from './api.ts';
 import { isKafkaClient, kindOf, summaryOf } from './client-summaries.ts';
-import { programOf } from './programs.ts';
+import { programOf } from './names.ts';
 import type { Wiretap } from './wiretap.ts';
 
 const AVERAGE_MS = 5000;

@@ -1,9 +1,163 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { Answer } from '../../http/answer.ts';
+import type { FaultState } from '../api.ts';
+import type { TopicRead } from '../clients/api.ts';
+import { type Application, distinct, programsOf } from '../clients/applications.ts';
 import { Survey } from '../clients/survey.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
-import type { FlowEvent } from './api.ts';
-import { graphOf } from './graph.ts';
+import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
+import { faultsOfApplication, faultsOfEdge, hurts } from './fault-marks.ts';
+import type { Backlogs, GroupRead, WatchedGroup } from './group-watch.ts';
+
+/** Consumers commit every five seconds by default, and Kafka Streams every 30 seconds. */
+const STUCK_MS = 10_000;
+const STREAMS_STUCK_MS = 40_000;
+const MAX_NAMES = 20;
+const STATE_TOPIC = /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/;
+
+type Edge = Omit<FlowEdge, 'application' | 'faults'>;
+
+/** The fetches of an application from one topic. */
+interface Fetches {
+  readonly recordsPerSecond: number;
+  readonly lag: number;
+  readonly stalledMs: number;
+}
+
+const rounded = (rate: number): number => (rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate));
+
+function fetchesOf({ clients }: Application): Map<string, Fetches> {
+  const byTopic = new Map<string, TopicRead[]>();
+  for (const read of clients.flatMap(({ reads }) => reads)) getOrInsert(byTopic, read.topic, () => []).push(read);
+  const sumUp = (reads: readonly TopicRead[]): Fetches => {
+    // After a new leader or a rebalance, only the latest fetch from a partition has its position.
+    const oldestFirst = reads.flatMap(({ partitions }) => partitions).sort((a, b) => b.idleMs - a.idleMs);
+    const latest = [...new Map(oldestFirst.map((entry) => [entry.partition, entry])).values()];
+    return {
+      recordsPerSecond: reads.reduce((sum, { recordsPerSecond }) => sum + recordsPerSecond, 0),
+      lag: latest.reduce((sum, { lag }) => sum + lag, 0),
+      stalledMs: latest.reduce((max, { stalledMs }) => Math.max(max, stalledMs), 0),
+    };
+  };
+  return new Map([...byTopic].map(([topic, reads]) => [topic, sumUp(reads)]));
+}
+
+function stuckReason(group: WatchedGroup, { lag, stalledMs }: GroupRead, fetches: Fetches | undefined): string | null {
+  if (group.state === 'NotReady') return 'its group is not ready';
+  if (lag === null) return fetchReason(fetches);
+  if (lag === 0 || !group.isDescribed) return null;
+  // A consumer that chooses its partitions itself commits without being a member.
+  if (group.members.length === 0) return fetches === undefined ? 'its group has no members' : fetchReason(fetches);
+  return stalledMs >= (group.isStreams ? STREAMS_STUCK_MS : STUCK_MS) ? 'it commits no progress' : null;
+}
+
+function fetchReason(fetches: Fetches | undefined): string | null {
+  return fetches !== undefined && fetches.stalledMs >= STUCK_MS ? 'it fetches no further' : null;
+}
+
+function edgesOf(application: Application, groups: readonly WatchedGroup[]): Edge[] {
+  const written = new Map<string, number>();
+  for (const { topic, recordsPerSecond } of application.clients.flatMap(({ writes }) => writes)) {
+    written.set(topic, (written.get(topic) ?? 0) + recordsPerSecond);
+  }
+  const plain = { group: null, lag: null, stuck: null };
+  const edges = [...written].map(
+    ([topic, recordsPerSecond]): Edge => ({ ...plain, kind: 'write', topic, recordsPerSecond }),
+  );
+  const fetched = fetchesOf(application);
+  const alone = new Map(fetched);
+  for (const group of groups) {
+    for (const read of group.reads) {
+      const { topic } = read;
+      const fetches = fetched.get(topic);
+      alone.delete(topic);
+      edges.push({
+        kind: 'read',
+        topic,
+        group: group.groupId,
+        recordsPerSecond: read.recordsPerSecond ?? fetches?.recordsPerSecond ?? 0,
+        lag: read.lag ?? fetches?.lag ?? null,
+        stuck: stuckReason(group, read, fetches),
+      });
+    }
+  }
+  for (const [topic, fetches] of alone) {
+    const { recordsPerSecond, lag } = fetches;
+    // Streams reads a changelog only until it has restored its state.
+    if (!STATE_TOPIC.test(topic) || groups.length === 0 || recordsPerSecond > 0) {
+      edges.push({ ...plain, kind: 'read', topic, recordsPerSecond, lag, stuck: fetchReason(fetches) });
+    }
+  }
+  return edges;
+}
+
+function describe(
+  application: Application,
+  groups: readonly WatchedGroup[],
+  faults: readonly FaultState[],
+): FlowApplication {
+  const { id, name, clients } = application;
+  const open = clients.filter(({ isClosed }) => !isClosed);
+  const processes = distinct(open.map(({ process }) => process?.key ?? ''));
+  const hosts = distinct(open.map(({ host }) => host));
+  const members = groups.flatMap((group) => group.members);
+  return {
+    id,
+    name,
+    groups: application.groups,
+    clientIds: distinct([
+      ...clients.map(({ summary }) => summary.clientId),
+      ...members.map(({ clientId }) => clientId),
+    ]).slice(0, MAX_NAMES),
+    programs: programsOf(open).slice(0, MAX_NAMES),
+    instanceCount: Math.max(processes.length, hosts.length, ...groups.map((group) => group.members.length)),
+    isConnected: open.length > 0,
+    faults: faultsOfApplication(faults, application.groups, clients),
+  };
+}
+
+function graphOf(
+  known: readonly Application[],
+  backlogs: Backlogs,
+  allFaults: readonly FaultState[],
+): Omit<FlowEvent, 'silentBrokers' | 'isOutdated'> {
+  const faults = allFaults.filter(hurts);
+  const groups = new Map(backlogs.groups.map((group) => [group.groupId, group]));
+  const taken = new Set(known.flatMap((application) => application.groups));
+  const others = [...groups.keys()]
+    .filter((groupId) => !taken.has(groupId))
+    .map((groupId): Application => ({ id: `group:${groupId}`, name: groupId, groups: [groupId], clients: [] }));
+  const names = new Set(backlogs.topics.map(({ name }) => name));
+  const applications: FlowApplication[] = [];
+  const edges: FlowEdge[] = [];
+  for (const application of [...known, ...others].sort((a, b) => (a.id < b.id ? -1 : 1))) {
+    const own = application.groups.flatMap((groupId) => groups.get(groupId) ?? []);
+    const found = edgesOf(application, own).filter(({ topic }) => names.has(topic));
+    if (found.length > 0) applications.push(describe(application, own, faults));
+    for (const edge of found.sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic))) {
+      const marks = faultsOfEdge(faults, edge, application.clients);
+      edges.push({
+        ...edge,
+        application: application.id,
+        recordsPerSecond: rounded(edge.recordsPerSecond),
+        faults: marks,
+      });
+    }
+  }
+  const streams = backlogs.groups.filter(({ isStreams }) => isStreams);
+  const holdsState = (name: string): boolean =>
+    STATE_TOPIC.test(name) && streams.some(({ groupId }) => name.startsWith(`${groupId}-`));
+  const topics = backlogs.topics.map(
+    ({ name, partitionCount, recordCount, recordsPerSecond, offline, isInternal }) => ({
+      ...{ name, partitionCount, recordCount, recordsPerSecond, offline },
+      isInternal: isInternal || holdsState(name),
+      faults: faults.filter(({ topic }) => topic === name).map(({ id }) => id),
+    }),
+  );
+  topics.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return { topics, applications, edges, faults: faults.map(({ id, description }) => ({ id, description })) };
+}
 
 /** The screen Flow: who writes to which topic, and who reads it. */
 export const flow: PagePart = (context) => {

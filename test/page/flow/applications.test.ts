@@ -5,7 +5,7 @@ import { findSocketOwners, ownersByLsof } from '../../../src/base/system/process
 import type { ClientSummary } from '../../../src/page/api.ts';
 import type { SeenConnection } from '../../../src/page/clients/api.ts';
 import { findApplications, type KnownMember } from '../../../src/page/clients/applications.ts';
-import { programOf } from '../../../src/page/clients/programs.ts';
+import { programOf } from '../../../src/page/clients/names.ts';
 import { isMissing } from '../../support/processes.ts';
 
 interface Facts {

@@ -4,13 +4,13 @@ import { createRequire } from 'node:module';
 import { networkNamespace } from './proc-files.ts';
 
 /** The two ends of a connection within this machine. */
-export interface LocalSocket {
+interface LocalSocket {
   /** The port of the end whose owner is wanted. */
   readonly port: number;
   readonly peerPort: number;
 }
 
-export interface SocketOwner {
+interface SocketOwner {
   readonly pid: number;
   /** The program and its arguments. They may hold passwords. */
   readonly command: readonly string[];

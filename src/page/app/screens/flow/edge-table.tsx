@@ -34,7 +34,7 @@ export function EdgeTable({
           )}
         </td>
         <td class="wide">{group !== null && <a href={to('groups', group)}>{group}</a>}</td>
-        <td class="number">{count(recordsPerSecond)}</td>
+        <td class="number">{count(recordsPerSecond)}/s</td>
         <td class="number">{lag !== null && count(lag)}</td>
       </tr>
     );
@@ -42,7 +42,7 @@ export function EdgeTable({
   return (
     <TablePanel
       label="The flow as a table"
-      columns={['Application', 'Topic', ['Group', 'wide'], ['Records/s', 'number'], ['Lag', 'number']]}
+      columns={['Application', 'Topic', ['Group', 'wide'], ['Rate', 'number'], ['Lag', 'number']]}
       items={[...edges].sort((a, b) => Number(isTroubled(b)) - Number(isTroubled(a)))}
       first={[FIRST_ROWS, 'rows']}
       row={row}

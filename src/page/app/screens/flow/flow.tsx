@@ -207,9 +207,9 @@ function NoFlow({ hello }: { readonly hello: Hello }): JSX.Element {
       <h1>{hello.isInside ? 'Nobody writes or reads yet' : 'No group reads a topic'}</h1>
       <p>
         Your applications and their topics appear here as a picture, with the records a second and the lag between them.
-        {hello.isInside && ' These two commands draw a first one:'}
+        {hello.isInside && ' These commands draw a first one:'}
       </p>
-      {hello.isInside && hello.firstCommands.slice(1).map((text) => <Command key={text} text={text} />)}
+      {hello.isInside && hello.firstCommands.map((text) => <Command key={text} text={text} />)}
     </div>
   );
 }

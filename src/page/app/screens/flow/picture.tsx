@@ -94,7 +94,7 @@ function BoxView(props: {
       </button>
     );
   }
-  // Of a writer that has ended, only its records are left.
+  // A writer that has ended leads to its records.
   const written = recordsHref(arrows.find(({ from }) => from === box.id)?.edges[0]?.topic ?? '');
   const href = application === undefined ? to('topics', title) : (applicationHref(application) ?? written);
   return (
