@@ -61,8 +61,6 @@ export interface BrokerView {
   readonly recent: RecentView;
   /** The client that wrote a record through this broker; undefined when it is not remembered. */
   writerOf(topic: string, partition: number, offset: number): Writer | undefined;
-  /** The remembered writers of all partitions. A client can appear several times. */
-  writers(): (Writer & { readonly partition: { readonly topic: string } })[];
   /** The connections that have begun to write last. Some are closed. */
   recentWriters(): readonly ConnectionView[];
   /** The records that a connection has written, by the id of their topic; undefined when it has written none. */

@@ -44,10 +44,6 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
       const replica = replicaManager.get(topic, partition);
       return replica && replicaManager.writers.find(replica, offset);
     },
-    writers: () => [
-      ...[...replicaManager.partitions()].flatMap(({ newestWriter }) => newestWriter ?? []),
-      ...replicaManager.writers.earlier,
-    ],
     recentWriters: () => replicaManager.writers.connections,
     writtenBy: (connection) => replicaManager.writers.writtenBy(connection),
     connections: () => Array.from(listeners.connections(), ({ info }) => info),

@@ -67,11 +67,12 @@ export class FetchSession<T extends FetchTarget> {
     if (this.#positions.delete(target)) this.#forgotten.add(target);
   }
 
-  /** Fetches exactly these partitions, in their order. */
-  setAll(targets: ReadonlyMap<T, FetchPosition>): void {
+  /** The next request, for exactly these partitions in their order. */
+  nextFor(targets: ReadonlyMap<T, FetchPosition>, partitionMaxBytes: number): SessionRequest | undefined {
     for (const target of this.#positions.keys()) if (!targets.has(target)) this.forget(target);
     for (const [target, position] of targets) this.set(target, position);
     this.#positions = new Map(targets);
+    return this.next(partitionMaxBytes);
   }
 
   /** The next request; undefined when there is nothing to fetch or to forget. */

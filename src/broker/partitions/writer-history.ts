@@ -86,11 +86,6 @@ export class WriterHistory {
     return this.#written.get(connection);
   }
 
-  /** The remembered ranges except the newest one of each partition, in no order. */
-  get earlier(): readonly WriterRun[] {
-    return this.#earlier;
-  }
-
   /** Finds the client that wrote a record; undefined when it is not known. */
   find(partition: Partition, offset: number): WriterRun | undefined {
     const { newestWriter } = partition;

@@ -40,7 +40,7 @@ export interface Fetcher {
   readonly apiVersion: number;
   readonly isFollower: boolean;
   readonly viewpoint: Viewpoint;
-  /** Where a partition can rest after an answer with nothing but offsets; undefined when the next fetch has to look at it. */
+  /** The place at which a partition can rest after an answer with nothing but offsets; undefined when it must stay awake. */
   restingPlace(answer: FetchPartitionAnswer): RestingPlace | undefined;
 }
 

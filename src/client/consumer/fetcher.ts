@@ -297,8 +297,7 @@ export class Fetcher {
     const version = connection.versions.choose(fetchRequest, hasIds ? {} : { maxVersion: LAST_VERSION_WITH_NAMES });
     const session = this.#sessions.get(node.id) ?? new FetchSession<FetchTarget>();
     this.#sessions.set(node.id, session);
-    session.setAll(positions);
-    const body = { ...this.#limits(), ...session.next(this.config.maxPartitionBytes) };
+    const body = { ...this.#limits(), ...session.nextFor(positions, this.config.maxPartitionBytes) };
     const timeoutMs = this.client.config.requestTimeoutMs;
     this.#busy.add(node.id);
     connection.request(fetchRequest, fetchResponse, version, body, timeoutMs, (error, response) => {

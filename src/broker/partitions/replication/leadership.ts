@@ -158,7 +158,7 @@ export class Leadership {
   }
 
   /**
-   * Where the fetch of a follower can rest; undefined when the same fetch would change something here if it came again, or
+   * The place at which the fetch of a follower can rest; undefined when the same fetch would change something here if it came again, or
    * would get records.
    */
   restingPlace(

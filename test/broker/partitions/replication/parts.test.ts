@@ -28,10 +28,8 @@ describe('the fetcher’s side of a fetch session', () => {
     currentLeaderEpoch: 3,
     lastFetchedEpoch: 2,
   });
-  const nextFor = (session: FetchSession<FetchTarget>, targets: Map<FetchTarget, FetchPosition>) => {
-    session.setAll(targets);
-    return session.next(100);
-  };
+  const nextFor = (session: FetchSession<FetchTarget>, targets: Map<FetchTarget, FetchPosition>) =>
+    session.nextFor(targets, 100);
   const offsets = (request: ReturnType<FetchSession<FetchTarget>['next']>) =>
     request?.topics.map(({ topicId, partitions }) => [topicId, partitions?.map(({ fetchOffset }) => fetchOffset)]);
 
