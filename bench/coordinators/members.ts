@@ -1,5 +1,6 @@
 /** Members of consumer, share and streams groups. They take each assignment at once. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { randomUuid, systemRandom } from '../../src/base/random.ts';
 import {
   consumerGroupHeartbeatRequest,
@@ -101,9 +102,10 @@ export class StreamsMember extends Member {
 }
 
 /** Sends heartbeats until all members have the same epoch and some partitions, and all partitions have a member. */
-export async function settle(members: readonly Member[], partitionCount: number): Promise<void> {
+export async function settle(members: readonly Member[], partitionCount: number, pauseMs = 0): Promise<void> {
   const deadlineMs = performance.now() + 120_000;
-  while (performance.now() < deadlineMs) {
+  for (let round = 0; performance.now() < deadlineMs; round++) {
+    if (round > 0 && pauseMs > 0) await sleep(pauseMs);
     await Promise.all(members.map((member) => member.heartbeat()));
     const epoch = members[0]?.memberEpoch;
     if (members.some(({ memberEpoch, partitions }) => memberEpoch !== epoch || partitions.length === 0)) continue;

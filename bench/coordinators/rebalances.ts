@@ -23,7 +23,7 @@ import { ConsumerMember, type Member, NO_DELAYS, ShareMember, StreamsMember, set
 const PARTITIONS_PER_MEMBER = 3;
 const TOPIC = 'wide';
 
-type Rebalance = (connections: readonly KafkaConnection[], groupId: string) => Promise<void>;
+type Rebalance = (connections: readonly KafkaConnection[], groupId: string, pauseMs: number) => Promise<void>;
 
 const classic: Rebalance = async (connections, groupId) => {
   const protocols = [{ name: 'range', metadata: encodeValue(consumerProtocolSubscription, { topics: [TOPIC] }) }];
@@ -68,9 +68,9 @@ function assignmentOf(memberIndex: number, memberCount: number): Buffer {
 }
 
 function byHeartbeats(Kind: new (connection: KafkaConnection, groupId: string, topic: string) => Member): Rebalance {
-  return async (connections, groupId) => {
+  return async (connections, groupId, pauseMs) => {
     const members = connections.map((connection) => new Kind(connection, groupId, TOPIC));
-    await settle(members, members.length * PARTITIONS_PER_MEMBER);
+    await settle(members, members.length * PARTITIONS_PER_MEMBER, pauseMs);
     await Promise.all(members.map((member) => member.leave()));
   };
 }
@@ -84,16 +84,26 @@ const PROTOCOLS = {
 
 export function rebalances(runs: number): Promise<Row[]> {
   // The operating system counts processor time in steps of 10 ms, so a round has several rebalances.
-  return measure(runs, { members: 100, repeats: 15, label: '' });
+  return measure(runs, { members: 100, repeats: 15, label: '', overrides: NO_DELAYS, pauseMs: 0 });
 }
 
 export function largeRebalances(runs: number): Promise<Row[]> {
-  return measure(runs, { members: 1000, repeats: 1, label: ' of 1000 members' });
+  // An assignment for each of so many joins would take longer than a session, so the default interval of a second stays.
+  const overrides = ['group.streams.initial.rebalance.delay.ms=0', 'group.share.max.size=1000'];
+  return measure(runs, { members: 1000, repeats: 1, label: ' of 1000 members', overrides, pauseMs: 1000 });
 }
 
-async function measure(runs: number, size: { members: number; repeats: number; label: string }): Promise<Row[]> {
-  const { members, repeats, label } = size;
-  const overrides = [...NO_DELAYS, `group.share.max.size=${members}`];
+interface Setting {
+  readonly members: number;
+  readonly repeats: number;
+  readonly label: string;
+  readonly overrides: string[];
+  /** The pause between two rounds of heartbeats. */
+  readonly pauseMs: number;
+}
+
+async function measure(runs: number, setting: Setting): Promise<Row[]> {
+  const { members, repeats, label, overrides, pauseMs } = setting;
   const rows: Row[] = [];
   for (const [protocol, rebalance] of Object.entries(PROTOCOLS)) {
     const both = await onWarmBrokers(runs, overrides, async (broker, admin, round) => {
@@ -101,7 +111,7 @@ async function measure(runs: number, size: { members: number; repeats: number; l
       await waitForGroupCoordinator(admin, protocol);
       return withConnections(broker, members, (connections) =>
         timed(broker, async () => {
-          for (const _ of range(repeats)) await rebalance(connections, protocol);
+          for (const _ of range(repeats)) await rebalance(connections, protocol, pauseMs);
         }),
       );
     });

@@ -7,8 +7,10 @@ import { IDLE_MS, type IdleCost, idleCost } from './idle-cpu.ts';
 
 const SIZES = [0, 100, 1000, 10_000];
 const PARTITIONS_PER_TOPIC = 100;
-/** The time in which a broker ends the work that a creation has left: checkpoints, compilation and garbage collection. */
+/** The time in which a broker ends the work that a creation has left: compilation and garbage collection. */
 const SETTLE_MS = 10_000;
+/** One checkpoint follows a creation within a minute. The median of three measurements leaves it out. */
+const MIN_MEASUREMENTS = 3;
 const MAX_GROWTH = 1.5;
 
 async function grow(broker: Broker, from: number, to: number): Promise<void> {
@@ -26,7 +28,7 @@ async function measure(runs: number): Promise<IdleCost[][][]> {
   const brokers: Broker[] = [];
   const measureRuns = async ({ pid }: Broker): Promise<IdleCost[]> => {
     const costs: IdleCost[] = [];
-    for (const _ of range(runs)) costs.push(await idleCost([pid]));
+    for (const _ of range(Math.max(runs, MIN_MEASUREMENTS))) costs.push(await idleCost([pid]));
     return costs;
   };
   try {
