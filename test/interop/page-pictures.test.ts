@@ -37,14 +37,15 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
   const kafka = (clientId: string): Kafka =>
     new Kafka({ clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING, retry: { retries: 10 } });
 
-  /** Makes two partitions of ten records. The group has six left in the first one. */
-  async function fill(topic: string, groupId: string): Promise<void> {
+  /** Writes ten records to each of the last two partitions. The group has six left in the first of them. */
+  async function fill(topic: string, groupId: string, numPartitions = 2): Promise<void> {
+    const first = numPartitions - 2;
     const [admin, producer] = [kafka('setup').admin(), kafka('setup').producer()];
     await Promise.all([admin.connect(), producer.connect()]);
-    await admin.createTopics({ topics: [{ topic, numPartitions: 2 }] });
+    await admin.createTopics({ topics: [{ topic, numPartitions }] });
     await producer.send({
       topic,
-      messages: Array.from({ length: 20 }, (_, i) => ({ partition: i % 2, value: 'tea' })),
+      messages: Array.from({ length: 20 }, (_, i) => ({ partition: first + (i % 2), value: 'tea' })),
     });
     await producer.disconnect();
     await admin.disconnect();
@@ -52,7 +53,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     await alterConsumerGroupOffsets(
       client,
       groupId,
-      [4, 10].map((offset, partition) => ({ topic, partition, offset })),
+      [4, 10].map((offset, i) => ({ topic, partition: first + i, offset })),
     );
     client.close();
   }
@@ -140,6 +141,15 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     await chart.press('ArrowLeft');
     await expect.poll(stepsBack, PATIENCE).toBeGreaterThan(0);
     expect(page.errors).toEqual([]);
+    await page.close();
+  }, 240_000);
+
+  test('among many partitions, the one that is most behind is found', async () => {
+    await fill('clicks', 'counting', 40);
+    const page = await open(`${broker.url}/groups/counting`);
+    await page.getByRole('button', { name: 'Show all 40 bars' }).waitFor();
+    await page.getByLabel('Most behind first').check();
+    await bars(page).first().getByText('Partition 38').waitFor();
     await page.close();
   }, 240_000);
 

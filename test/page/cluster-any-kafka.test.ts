@@ -35,3 +35,11 @@ test('offsets, sizes, leaders and the controller come from requests', async () =
   const past = await fetch(`${url}/cluster/at?offset=1`);
   expect([past.status, await past.text()]).toEqual([404, expect.stringContaining('only a broker of ottla')]);
 });
+
+test('a large topic does not hide the partitions of the others', async () => {
+  const kafka = await start({ topics: [{ name: 'clicks', partitions: 210 }, 'orders'] });
+  const url = `${await servePage(kafka.bootstrapServers)}/_/cluster/live`;
+  const { partitions } = await first<ClusterView>(url, 'cluster');
+  expect(partitions).toHaveLength(200);
+  expect(partitions.filter(({ topic }) => topic === 'orders')).toHaveLength(1);
+});

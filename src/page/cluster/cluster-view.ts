@@ -17,11 +17,22 @@ type ShownPartition = ClusterView['partitions'][number];
 type KnownNode = Pick<ClusterNode, 'id' | 'address' | 'rack' | 'isBroker' | 'isController' | 'state'>;
 type Moment = Pick<ClusterView, 'offset' | 'timeMs' | 'activeController' | 'controllerEpoch'>;
 
+interface Candidate {
+  /** Lowest for partitions without a leader, then for those out of sync. Internal topics follow the ordinary ones. */
+  readonly rank: number;
+  readonly order: number;
+  readonly shown: ShownPartition;
+}
+
+/** Low partition numbers win, so that one large topic does not hide all others. */
+function bestOf(candidates: Candidate[]): Candidate[] {
+  return candidates.sort((a, b) => a.rank - b.rank || a.shown.partition - b.shown.partition).slice(0, MAX_PARTITIONS);
+}
+
 /** Counts replicas and chooses the partitions to show, while all partitions pass by. */
 class PartitionSummary {
   readonly #counts = new Map<number, { led: number; followed: number; outOfSync: number }>();
-  /** Partitions with a problem, those of ordinary topics, and those of internal topics. */
-  readonly #shown: readonly [ShownPartition[], ShownPartition[], ShownPartition[]] = [[], [], []];
+  #candidates: Candidate[] = [];
   partitionCount = 0;
   underReplicated = 0;
   offline = 0;
@@ -33,8 +44,9 @@ class PartitionSummary {
     const isBehind = isr.length < replicas.length;
     if (isOffline) this.offline++;
     else if (isBehind) this.underReplicated++;
-    const shown = this.#shown[isOffline || isBehind ? 0 : INTERNAL_TOPICS.has(topic) ? 2 : 1];
-    if (shown.length < MAX_PARTITIONS) shown.push(partition);
+    const rank = (isOffline ? 0 : isBehind ? 2 : 4) + (INTERNAL_TOPICS.has(topic) ? 1 : 0);
+    this.#candidates.push({ rank, order: this.partitionCount, shown: partition });
+    if (this.#candidates.length >= 2 * MAX_PARTITIONS) this.#candidates = bestOf(this.#candidates);
     for (const id of replicas) {
       const count = this.#counts.get(id) ?? { led: 0, followed: 0, outOfSync: 0 };
       this.#counts.set(id, count);
@@ -46,7 +58,9 @@ class PartitionSummary {
 
   view(moment: Moment, topicCount: number, nodes: readonly KnownNode[]): ClusterView {
     const { partitionCount, underReplicated, offline } = this;
-    const shown = this.#shown.flat().slice(0, MAX_PARTITIONS);
+    const shown = bestOf(this.#candidates)
+      .sort((a, b) => a.rank - b.rank || a.order - b.order)
+      .map((candidate) => candidate.shown);
     return {
       ...moment,
       topicCount,

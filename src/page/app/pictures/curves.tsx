@@ -269,7 +269,7 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
       y: { range: (_chart, _low, high) => [0, Math.max(4, (high ?? 0) * 1.1)] },
     },
     axes: [
-      { ...axis, size: 28, space: 90, values: (_, ticks) => ticks.map((ms) => time(ms)) },
+      { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => time(ms)) },
       { ...axis, size: 72, values: (_, ticks) => ticks.map((value) => format(value)) },
     ],
     series: [

@@ -1,5 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
 import { count } from '../../../base/text/counts.ts';
 import type { TopicPositions } from '../../topics/api.ts';
 import { useFirst } from '../parts/table.tsx';
@@ -11,6 +12,7 @@ type Log = TopicPositions['partitions'][number];
 type Group = TopicPositions['groups'][number];
 
 const UPDATE_MS = 1000;
+/** With more than two groups, fewer bars are shown at first. */
 const FIRST_PARTITIONS = 24;
 
 /** The partitions of a topic as bars, with the positions of one group or of those in `groupIds`. */
@@ -25,7 +27,12 @@ export function LogBars(props: {
   const path = `/_${to('topics', topic)}/positions?group=${encodeURIComponent(only)}`;
   const { partitions = [], groups = [] } =
     useAnswer<TopicPositions>(path, { everyMs: UPDATE_MS, keepsLast: true }).value ?? {};
-  const { shown, more } = useFirst(partitions, FIRST_PARTITIONS, 'bars');
+  const isByLag = useSignal(false);
+  const lagOf = ({ partition }: Log): number =>
+    groups.reduce((sum, { positions }) => sum + (positions[partition]?.lag ?? 0), 0);
+  const ordered = isByLag.value ? [...partitions].sort((a, b) => lagOf(b) - lagOf(a)) : partitions;
+  const { shown, more } = useFirst(ordered, Math.ceil(FIRST_PARTITIONS / Math.max(1, groups.length / 2)), 'bars');
+  const isCrowded = partitions.length > 6;
   const longest = partitions.reduce((most, log) => Math.max(most, log.endOffset - log.startOffset), 1);
   return (
     <section class="panel" aria-label={title}>
@@ -37,6 +44,17 @@ export function LogBars(props: {
             .join(', ')}
         </span>
         <span class="space" />
+        {isCrowded && groups.length > 0 && (
+          <label class="check">
+            <input
+              type="checkbox"
+              onChange={(event) => {
+                isByLag.value = event.currentTarget.checked;
+              }}
+            />
+            Most behind first
+          </label>
+        )}
         {groupIds.length > 1 && (
           <label class="inline">
             Group
@@ -57,7 +75,7 @@ export function LogBars(props: {
           </label>
         )}
       </div>
-      <ul class={partitions.length > 6 ? 'log-bars crowded' : 'log-bars'}>
+      <ul class={isCrowded ? 'log-bars crowded' : 'log-bars'}>
         {shown.map((log) => (
           <Bar key={log.partition} log={log} groups={groups} longest={longest} />
         ))}
@@ -65,6 +83,25 @@ export function LogBars(props: {
       {more}
       {groups.length > 0 && <p class="faint">▲ is the position of a group. The striped part after it is unread.</p>}
     </section>
+  );
+}
+
+function positionText(offset: number | null, lag: number | null, { endOffset }: Log): string {
+  if (offset === null) return 'no position';
+  if (lag === null) return `at ${count(offset)}`;
+  if (lag > 0) return `${count(lag)} behind`;
+  return offset > endOffset ? `at ${count(offset)}, after the end` : 'at the end';
+}
+
+/** The members that have a partition. They light up when they change. */
+function Holder({ names }: { readonly names: string }): JSX.Element {
+  const first = useRef<string | undefined>(names);
+  if (names !== first.current) first.current = undefined;
+  if (names === '') return <span class="faint">no member</span>;
+  return (
+    <span key={names} class={first.current === undefined ? 'holder changed' : 'holder'}>
+      {names}
+    </span>
   );
 }
 
@@ -83,33 +120,23 @@ function Bar({
   const offsets = endOffset > startOffset ? `offsets ${count(startOffset)} to ${count(endOffset - 1)}` : 'empty';
   return (
     <li>
-      <span class="track" aria-hidden="true">
-        <span class="log" style={{ width: place(endOffset) }} />
-      </span>
       <span>
         Partition {partition} <span class={hasLeader ? 'faint' : 'problem'}>{hasLeader ? offsets : 'no leader'}</span>
       </span>
+      <span class="track" aria-hidden="true">
+        <span class="log" style={{ width: place(endOffset) }} />
+      </span>
       {groups.map(({ groupId, positions }) => {
         const { offset = null, lag = null, members = [] } = positions[partition] ?? {};
-        const names = members.join(', ');
         return [
+          <span key={`text ${groupId}`} class="reader">
+            <a href={to('groups', groupId)}>{groupId}</a> <Holder names={members.join(', ')} />{' '}
+            {positionText(offset, lag, log)}
+          </span>,
           <span key={`track ${groupId}`} class="track" aria-hidden="true">
             {offset !== null && (
               <span class="unread" style={{ left: place(offset), right: `calc(100% - ${place(endOffset)})` }} />
             )}
-          </span>,
-          <span key={`text ${groupId}`} class="reader">
-            <a href={to('groups', groupId)}>{groupId}</a>{' '}
-            <span key={names} class={names === '' ? 'faint' : 'holder'}>
-              {names || 'no member'}
-            </span>{' '}
-            {offset === null
-              ? 'no position'
-              : lag === null
-                ? `at ${count(offset)}`
-                : lag === 0
-                  ? 'at the end'
-                  : `${count(lag)} behind`}
           </span>,
         ];
       })}

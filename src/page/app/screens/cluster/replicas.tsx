@@ -8,6 +8,9 @@ import './replicas.css';
 
 type Partition = ClusterView['partitions'][number];
 
+/** The partitions that are drawn of one topic. Those with trouble come first. */
+const MAX_OF_TOPIC = 32;
+
 const nameOf = ({ topic, partition }: Partition): string => `${topic} ${partition}`;
 
 /** The partitions whose leader is another one than when the screen first showed them. */
@@ -24,7 +27,9 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
   const topics = new Map<string, Partition[]>();
   for (const entry of view.partitions)
     if (!entry.topic.startsWith('__')) getOrInsert(topics, entry.topic, () => []).push(entry);
-  const shownCount = [...topics.values()].flat().length;
+  const shownCount = [...topics.values()].reduce((sum, { length }) => sum + Math.min(length, MAX_OF_TOPIC), 0);
+  const isCut =
+    view.partitions.length < view.partitionCount || [...topics.values()].some(({ length }) => length > MAX_OF_TOPIC);
   const chip = (entry: Partition, id: number): JSX.Element => {
     const role = entry.leader === id ? 'leader' : entry.isr.includes(id) ? 'follower' : 'out of sync';
     const isNew = role === 'leader' && moved.has(entry);
@@ -54,10 +59,12 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
                 </h2>
                 <p class="faint">
                   leads {count(partitionsLed)}, follows {count(partitionsFollowed)}
-                  {partitionsOutOfSync > 0 && `, ${count(partitionsOutOfSync)} behind`}
+                  {partitionsOutOfSync > 0 && ` (${count(partitionsOutOfSync)} out of sync)`}
                 </p>
                 {[...topics.keys()].sort().map((topic) => {
-                  const own = (topics.get(topic) ?? [])
+                  const all = topics.get(topic) ?? [];
+                  const own = all
+                    .slice(0, MAX_OF_TOPIC)
                     .filter(({ replicas }) => replicas.includes(id))
                     .sort((a, b) => a.partition - b.partition);
                   return (
@@ -65,6 +72,7 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
                       <p key={topic} class="chips">
                         <a href={to('topics', topic)}>{topic}</a>
                         {own.map((entry) => chip(entry, id))}
+                        {all.length > MAX_OF_TOPIC && <span class="faint">and more</span>}
                       </p>
                     )
                   );
@@ -79,7 +87,7 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
         <span class="replica follower">follower</span>
         <span class="replica out-of-sync">out of sync</span>
         {shownCount < view.partitionCount &&
-          `The counts include ${counted(view.partitionCount - shownCount, 'more partition')}.`}
+          `Counted, but not drawn: ${counted(view.partitionCount - shownCount, 'partition')}${isCut ? '' : ' of internal topics'}.`}
       </p>
     </section>
   );

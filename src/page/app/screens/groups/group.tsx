@@ -12,7 +12,7 @@ import type {
   Hello,
   TimelineEvent,
 } from '../../../api.ts';
-import { Ago, Command, Findings, Lost, Missing, OtherPages } from '../../parts/basics.tsx';
+import { Ago, Command, Findings, Links, Lost, Missing, OtherPages } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
@@ -99,6 +99,11 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       {detail?.topics.slice(0, MAX_DRAWN_TOPICS).map((topic) => (
         <LogBars key={topic} topic={topic} groupIds={[groupId]} title={`The log of ${topic}`} />
       ))}
+      {detail != null && detail.topics.length > MAX_DRAWN_TOPICS && (
+        <p class="panel">
+          The logs of its other topics: <Links screen="topics" names={detail.topics.slice(MAX_DRAWN_TOPICS)} />
+        </p>
+      )}
       {detail != null &&
         detail.partitions.length > 0 &&
         (detail.type === 'Share' ? <SharePartitions group={detail} /> : <Partitions group={detail} />)}

@@ -152,7 +152,7 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
 function Head(): JSX.Element {
   return (
     <>
-      <span>Time</span>
+      <span class="record-time">Time</span>
       <span>Topic:partition</span>
       <span class="number">Offset</span>
       <span class="record-key">Key</span>
@@ -166,7 +166,7 @@ function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew
   const { topic, partition, offset, timestampMs, key, value, sizeBytes, transaction } = record;
   return (
     <>
-      <span class={isNew ? 'faint arrived' : 'faint'}>{time(timestampMs)}</span>
+      <span class={isNew ? 'record-time faint arrived' : 'record-time faint'}>{time(timestampMs)}</span>
       <span class="place">
         <span>{topic}</span>
         <span class="faint">:{partition}</span>
