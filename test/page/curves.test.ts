@@ -7,6 +7,8 @@ import type { Curves } from '../../src/page/curves/api.ts';
 import type { TopicPositions } from '../../src/page/topics/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { ManualClock } from '../support/clock.ts';
+import { joinAlone } from '../support/joined-group.ts';
+import { connectTo } from '../support/raw-client.ts';
 import { untilTrue } from '../support/wait.ts';
 import { pageServers } from './page-server.ts';
 
@@ -68,4 +70,19 @@ test('ottla ui draws what it has seen of offsets, for 15 minutes and 20 names', 
 
   for (let i = 0; i < 20; i++) expect((await get(`missing-${i}`)).values).toEqual({ recordsIn: [null] });
   expect((await get('orders')).timesMs).toHaveLength(1);
+}, 120_000);
+
+test('ottla ui marks a change of the members', async () => {
+  const kafka = await start({});
+  const url = `${await servePage(kafka.bootstrapServers)}/_/curves/groups/billing`;
+  const marks = async (): Promise<unknown> => ((await (await fetch(url)).json()) as Curves).marks;
+  const connection = await connectTo(kafka.bootstrapServers);
+  const joining = { groupId: 'billing', protocolType: 'consumer' };
+  await joinAlone(connection, joining);
+  expect(await marks()).toEqual([]);
+  // A static member that joins again gets another id.
+  await joinAlone(connection, joining);
+  connection.close();
+  looks.advance(STEP_MS);
+  await expect.poll(marks, PATIENCE).toMatchObject([{ kind: 'rebalance' }]);
 }, 120_000);
