@@ -107,6 +107,11 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
       await press(page, `Start node ${victim}`);
       await page.getByText('all replicas in sync').waitFor();
+      // The restarted broker has not seen the failover, and has lost its counts.
+      await untilOrdersAreDrawn(urlOf(victim));
+      await expect
+        .poll(async () => (await fetch(`${urlOf(victim)}/_/curves/topics/orders`)).text(), { timeout: PATIENCE_MS })
+        .toMatch(new RegExp(`of orders \\(before: broker ${victim}\\).*Counts of broker ${victim} are missing`));
       await press(page, `Cut off node ${victim}`);
       await page.getByText(/fenced, cut off from \d, \d/).waitFor();
       await press(page, `Heal node ${victim}`);

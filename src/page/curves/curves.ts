@@ -63,10 +63,10 @@ function presentSteps({ clock }: PageContext): Steps {
   return [last - STEP_COUNT, last];
 }
 
-function marksOf(broker: BrokerView, parts: readonly Part[], { steps, topics }: Question): Mark[] {
+function marksOf(parts: readonly Part[], { steps, topics }: Question): Mark[] {
   const name = (id: number): string => (id < 0 ? 'nobody' : `broker ${id}`);
-  const failovers = topics.flatMap((topic) =>
-    broker.recent.leaderChanges(topic).map(({ timeMs, from, to, count }): Mark => {
+  const failovers = topics.flatMap((topic, at) =>
+    (parts[0]?.leaderChanges[at] ?? []).map(({ timeMs, from, to, count }): Mark => {
       const text = `${name(to)} leads ${counted(count, 'partition')} of ${topic} (before: ${name(from)})`;
       return { timeMs, kind: 'failover', text };
     }),
@@ -76,9 +76,20 @@ function marksOf(broker: BrokerView, parts: readonly Part[], { steps, topics }: 
     .sort((a, b) => a.timeMs - b.timeMs);
 }
 
+/** A note when brokers may have forgotten rebalances. Those that started together have missed none. */
+function lostRebalances(broker: BrokerView, parts: readonly Part[], steps: Steps): string[] {
+  const sinceMs = Math.max(steps[0] * STEP_MS, (parts[0]?.startMs ?? 0) + STEP_MS);
+  const ids = [...broker.metadata.brokers.keys()].filter(
+    (id) => !parts.some(({ nodeId, startMs }) => nodeId === id && startMs <= sinceMs),
+  );
+  return ids.length === 0
+    ? []
+    : [`Rebalances that broker ${ids.join(' or ')} coordinated before it stopped have no mark.`];
+}
+
 /** True when a broker has led a partition of the topic during a step. */
-function hasLed(broker: BrokerView, topic: string, id: number): (step: number) => boolean {
-  const changes = broker.recent.leaderChanges(topic).filter(({ from, to }) => from === id || to === id);
+function hasLed(broker: BrokerView, parts: readonly Part[], topic: string, id: number): (step: number) => boolean {
+  const changes = (parts[0]?.leaderChanges[0] ?? []).filter(({ from, to }) => from === id || to === id);
   const present = broker.metadata.topic(topic)?.partitions.filter(({ leader }) => leader === id).length ?? 0;
   return (step) => {
     const since = changes.filter(({ timeMs }) => stepOf(timeMs) >= step);
@@ -96,7 +107,7 @@ async function topicCurves(
   const steps = presentSteps(context);
   const question = { steps, topics: [topic], groupIds: groupIds.slice(0, MAX_NAMES), isForLag: false };
   const parts = await allParts(context, broker, question);
-  const leaders = [...broker.metadata.brokers.keys()].map((id) => ({ id, ledIn: hasLed(broker, topic, id) }));
+  const leaders = [...broker.metadata.brokers.keys()].map((id) => ({ id, ledIn: hasLed(broker, parts, topic, id) }));
   const missing = new Set<number>();
   const rows = Array.from({ length: STEP_COUNT }, (_, index): number[] | undefined => {
     const step = steps[0] + index;
@@ -116,11 +127,14 @@ async function topicCurves(
   return {
     timesMs: rows.map((_, index) => (steps[0] + index + 1) * STEP_MS),
     values: { recordsIn, bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
-    marks: marksOf(broker, parts, question),
-    notes: [...missing].map(
-      (id) =>
-        `Counts of broker ${id} are missing: it does not answer, or has started later. For that time, only records in are known, from the offsets of other replicas.`,
-    ),
+    marks: marksOf(parts, question),
+    notes: [
+      ...[...missing].map(
+        (id) =>
+          `Counts of broker ${id} are missing: it does not answer, or has started later. For that time, only records in are known, from the offsets of other replicas.`,
+      ),
+      ...(groupIds.length > 0 ? lostRebalances(broker, parts, steps) : []),
+    ],
   };
 }
 
@@ -191,5 +205,5 @@ async function lagCurve(context: PageContext, broker: BrokerView, groupId: strin
     return sum;
   });
   const timesMs = lag.map((_, index) => Math.min((steps[0] + index) * STEP_MS, context.clock.nowMs()));
-  return { timesMs, values: { lag }, marks: marksOf(broker, parts, question), notes: [] };
+  return { timesMs, values: { lag }, marks: marksOf(parts, question), notes: lostRebalances(broker, parts, steps) };
 }

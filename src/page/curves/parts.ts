@@ -18,6 +18,10 @@ export interface Question {
 /** The answer of one broker. */
 export interface Part {
   readonly nodeId: number;
+  /** The time at which the broker started. It knows nothing earlier. */
+  readonly startMs: number;
+  /** One list for each topic of the question. */
+  readonly leaderChanges: readonly ReturnType<BrokerView['recent']['leaderChanges']>[];
   readonly sums: RecentTopic | null;
   /** One entry for each topic of the question. */
   readonly logs: readonly RecentLogs[];
@@ -30,6 +34,8 @@ export function ownPart(broker: BrokerView, { steps, topics, groupIds, isForLag 
   const [groupId = ''] = groupIds;
   return {
     nodeId: broker.node.nodeId,
+    startMs: recent.startMs,
+    leaderChanges: topics.map((topic) => recent.leaderChanges(topic)),
     sums: isForLag ? null : recent.topic(topics[0] ?? '', steps),
     logs: isForLag ? topics.map((topic) => recent.logs(topic, steps)) : [],
     positions: isForLag ? [recent.commits(groupId, steps), recent.shareProgress(groupId, steps)] : [],
@@ -43,7 +49,7 @@ export function ownPart(broker: BrokerView, { steps, topics, groupIds, isForLag 
   };
 }
 
-/** The answers of the brokers that answer. */
+/** The answers of the brokers that answer. The broker that has run longest comes first. */
 export async function allParts(context: PageContext, broker: BrokerView, question: Question): Promise<Part[]> {
   const body = Buffer.from(JSON.stringify(question));
   const call = { method: 'POST', path: '/_/curves/part', body, timeoutMs: PATIENCE_MS };
@@ -55,5 +61,5 @@ export async function allParts(context: PageContext, broker: BrokerView, questio
       return response?.status === 200 ? [JSON.parse(response.body) as Part] : [];
     }),
   );
-  return parts.flat();
+  return parts.flat().sort((a, b) => a.startMs - b.startMs);
 }

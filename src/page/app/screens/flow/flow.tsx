@@ -125,6 +125,7 @@ function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
       {flow.faults.length > 0 && (
         <a class="problem" href="/faults">
           <strong>{counted(flow.faults.length, 'fault')}:</strong> {flow.faults[0]?.description}
+          {flow.faults.length > 1 && `; and ${count(flow.faults.length - 1)} more`}
         </a>
       )}
     </p>

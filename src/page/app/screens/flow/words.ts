@@ -70,5 +70,5 @@ export function labelOf(edges: readonly FlowEdge[]): string[] {
   const lag = edges.some((edge) => edge.lag !== null) ? [`lag ${short(sum(edges, (edge) => edge.lag ?? 0))}`] : [];
   const isStuck = edges.some(({ stuck }) => stuck !== null);
   if (!edges.some(({ faults }) => faults.length > 0)) return [isStuck ? 'stuck' : rate, ...lag];
-  return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? rate];
+  return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];
 }
