@@ -10,6 +10,7 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
+import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
 import { noteFencing } from './fenced-members.ts';
@@ -22,6 +23,7 @@ export const consumerGroupHeartbeat = defineHandler({
   listeners: ['broker'],
   checkFeature: requireConsumerGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
+  expectedMs: expectedHeartbeatMs,
   handle(services, request, context, reply) {
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;

@@ -8,6 +8,7 @@ import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
+import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
@@ -21,6 +22,7 @@ export const shareGroupHeartbeat = defineHandler({
   listeners: ['broker'],
   checkFeature: requireShareGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
+  expectedMs: expectedHeartbeatMs,
   handle(services, request, context, reply) {
     if (request.memberId === '' || request.memberId.length > MAX_MEMBER_ID_LENGTH)
       throw new KafkaError('INVALID_REQUEST');

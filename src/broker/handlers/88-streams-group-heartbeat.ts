@@ -14,6 +14,7 @@ import {
   streamsGroupHeartbeatRequest,
   streamsGroupHeartbeatResponse,
 } from '../../protocol/messages/88-streams-group-heartbeat.ts';
+import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { type Access, checked, onGroup } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
@@ -28,6 +29,7 @@ export const streamsGroupHeartbeat = defineHandler({
   listeners: ['broker'],
   checkFeature: requireStreamsGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC'), checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC')],
+  expectedMs: expectedHeartbeatMs,
   handle(services, request, context, reply) {
     const topics = topicsOfTopology(request.topology?.subtopologies ?? []);
     const errorMessage = topicNameError(topics);
