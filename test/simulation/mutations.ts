@@ -146,8 +146,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'the log of a deleted topic is left to the next topic of the same name',
     file: 'src/broker/partitions/replica-manager.ts',
-    from: 'for (const partition of partitions) if (partition !== undefined) this.#stop(partition, true);',
-    to: 'for (const partition of partitions) if (partition !== undefined) this.#stop(partition, false);',
+    from: '(partition) => this.#stop(partition, true)',
+    to: '(partition) => this.#stop(partition, false)',
   },
   {
     name: 'a metadata snapshot says that all replicas are in sync',
