@@ -1,4 +1,4 @@
-import { createServer, type Server, Socket, type SocketConstructorOpts } from 'node:net';
+import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { noteSocket } from '../../base/system/files/descriptors.ts';
 import { isNode } from '../../base/system/runtime.ts';
@@ -89,7 +89,6 @@ function directSocket(socket: Socket): (AcceptedStream & Socket) | undefined {
  * client tries again only after a second.
  */
 const MIN_BACKLOG = 4096;
-const IPV6 = 6;
 
 export const tcpListen: ListenFunction = (options) => listen(options, false);
 
@@ -107,7 +106,7 @@ function listen(options: ListenOptions, isBackground: boolean): Promise<Listenin
   if (isBackground) server.unref();
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.once('listening', () => {
+    server.listen({ host, port, backlog: Math.max(backlog, MIN_BACKLOG) }, () => {
       server.removeListener('error', reject);
       server.on('error', onError);
       const address = server.address();
@@ -116,16 +115,5 @@ function listen(options: ListenOptions, isBackground: boolean): Promise<Listenin
         close: () => server.close(),
       });
     });
-    bind(server, host, port, Math.max(backlog, MIN_BACKLOG));
   });
-}
-
-/**
- * `listen` needs 6 ms to find out that `::1` is an IPv6 address, so this address goes straight to the step behind that question.
- * Node keeps the step under its old name; without it, `listen` does the same work.
- */
-function bind(server: Server, host: string, port: number, backlog: number): void {
-  const listenAt: unknown = Reflect.get(server, '_listen2');
-  if (host === '::1' && isNode && typeof listenAt === 'function') listenAt.call(server, host, port, IPV6, backlog);
-  else server.listen({ host, port, backlog });
 }
