@@ -117,7 +117,7 @@ async function measure(runs: number, setting: Setting): Promise<Row[]> {
     });
     const name = `rebalance of a ${protocol} group${label}`;
     rows.push(
-      { name, unit: 'ms', ...both((m) => m.wallMs / repeats), goal: LOWER },
+      { name, unit: 'ms', ...both((m) => m.wallMs / repeats), ...(pauseMs > 0 ? {} : { goal: LOWER }) },
       { name: `broker CPU for the ${name}`, unit: 'ms', ...both((m) => m.cpuMs / repeats), goal: HALF },
     );
   }
