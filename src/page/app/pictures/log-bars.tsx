@@ -81,7 +81,12 @@ export function LogBars(props: {
         ))}
       </ul>
       {more}
-      {groups.length > 0 && <p class="faint">▲ is the position of a group. The striped part after it is unread.</p>}
+      {groups.length > 0 && (
+        <p class="faint">
+          ▲ is the position of a group. The striped part after it is unread. A member lights up when it gets a
+          partition.
+        </p>
+      )}
     </section>
   );
 }
@@ -94,10 +99,10 @@ function positionText(offset: number | null, lag: number | null, { endOffset }: 
 }
 
 /** The members that have a partition. They light up when they change. */
-function Holder({ names }: { readonly names: string }): JSX.Element {
+function Holder({ names, isBehind }: { readonly names: string; readonly isBehind: boolean }): JSX.Element {
   const first = useRef<string | undefined>(names);
   if (names !== first.current) first.current = undefined;
-  if (names === '') return <span class="faint">no member</span>;
+  if (names === '') return <span class={isBehind ? 'problem' : 'faint'}>no member</span>;
   return (
     <span key={names} class={first.current === undefined ? 'holder changed' : 'holder'}>
       {names}
@@ -130,8 +135,8 @@ function Bar({
         const { offset = null, lag = null, members = [] } = positions[partition] ?? {};
         return [
           <span key={`text ${groupId}`} class="reader">
-            <a href={to('groups', groupId)}>{groupId}</a> <Holder names={members.join(', ')} />{' '}
-            {positionText(offset, lag, log)}
+            <a href={to('groups', groupId)}>{groupId}</a>{' '}
+            <Holder names={members.join(', ')} isBehind={(lag ?? 0) > 0} /> {positionText(offset, lag, log)}
           </span>,
           <span key={`track ${groupId}`} class="track" aria-hidden="true">
             {offset !== null && (
