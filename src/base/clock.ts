@@ -60,17 +60,25 @@ class SystemTimer implements Timer {
 // Node turns a timer of 0 ms into one of 1 ms. After a slow turn such a timer runs before new input is read.
 class NextTurn implements Timer {
   readonly #handle: NodeJS.Immediate;
+  readonly #alarm: NodeJS.Timeout | undefined;
 
   constructor(run: () => void, isBackground: boolean) {
-    this.#handle = setImmediate(run);
-    if (!isBackground) return;
-    this.#handle.unref();
-    // Node does not wake up for such an immediate, so it would wait for the next request or timer.
-    setTimeout(() => {}, 1).unref();
+    if (!isBackground) {
+      this.#handle = setImmediate(run);
+      return;
+    }
+    // Node does not wake up for an immediate that does not keep it alive. The alarm repeats, because it can ring before Node sleeps.
+    const alarm: NodeJS.Timeout = setTimeout(() => alarm.refresh(), 1).unref();
+    this.#alarm = alarm;
+    this.#handle = setImmediate(() => {
+      clearTimeout(alarm);
+      run();
+    }).unref();
   }
 
   cancel(): void {
     clearImmediate(this.#handle);
+    clearTimeout(this.#alarm);
   }
 }
 

@@ -20,7 +20,12 @@ test('a chain of background jobs runs in a process that waits for nothing else',
   const output = await outputOf(`
     const alive = setTimeout(() => { console.log('stuck'); process.exit(); }, 30000);
     const step = (left) => {
-      if (left > 0) return void systemClock.schedule(0, () => step(left - 1), true);
+      if (left > 0) {
+        systemClock.schedule(0, () => step(left - 1), true);
+        // Every other job goes on until a timer of a millisecond is due.
+        for (const endMs = performance.now() + (left % 2) * 3; performance.now() < endMs; );
+        return;
+      }
       console.log('done');
       clearTimeout(alive);
     };
