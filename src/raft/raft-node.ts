@@ -257,6 +257,11 @@ export class RaftNode {
     return isChange;
   }
 
+  /** Looks whether another program has written to the log. Each append does that, too. */
+  lookForForeignWrite(): void {
+    this.#core.attempt(() => this.#core.log.lookForForeignWrite());
+  }
+
   /** True when a snapshot up to `offset` must be taken immediately, independent of the configs. */
   needsSnapshot(offset: number): boolean {
     return this.#core.log.mustStartAnewAt(offset);
@@ -270,7 +275,11 @@ export class RaftNode {
   createSnapshot(snapshotId: OffsetAndEpoch, lastContainedLogTimestamp: number, values: Iterable<Uint8Array>): boolean {
     const { log, control, options, syncer } = this.#core;
     const { offset, epoch } = snapshotId;
-    if (offset < log.startOffset || log.snapshots.has(snapshotId)) return false;
+    if (offset < log.startOffset) return false;
+    if (log.snapshots.has(snapshotId)) {
+      if (log.mustStartAnewAt(offset) && log.truncateToLatestSnapshot()) syncer.restarted(log.endOffset);
+      return false;
+    }
     if (offset > log.highWatermark) {
       throw new RangeError(
         `a snapshot up to ${offset} would contain records that are not committed: the high watermark is ${log.highWatermark}`,

@@ -6,6 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
+  appendFileSync,
   closeSync,
   existsSync,
   openSync,
@@ -131,6 +132,16 @@ describe('a data folder that is in use', () => {
     );
     // The broker replaces the damaged log as soon as the other program has ended.
     await until('the metadata log was replaced', () => !existsSync(log));
+    // The broker answers only when the replacement is complete.
+    await topics(broker, '--list');
+    // An idle broker appends nothing, and its snapshot is up to date. It must notice such a write all the same.
+    const folder = join(dataDir, '__cluster_metadata-0');
+    const newLog = join(
+      folder,
+      await until('there is a new log', () => readdirSync(folder).find((name) => name.endsWith('.log'))),
+    );
+    appendFileSync(newLog, Buffer.alloc(100, 1));
+    await until('the new log is empty again', () => statSync(newLog, { throwIfNoEntry: false })?.size === 0);
     await broker.stop('SIGKILL');
     expect(await topics(await start([], dataDir), '--list')).toBe('after\nbefore\nmeanwhile\n');
   });

@@ -14,6 +14,9 @@ export interface MetadataListenerOptions extends FromNode<'clock' | 'logger' | '
   readonly onFatal: (error: unknown) => void;
 }
 
+/** An idle log has no append at which a write of another program would be noticed. */
+const LOOK_INTERVAL_MS = 2000;
+
 /** Applies the committed metadata log to the loader, and takes regular snapshots. */
 export class MetadataListener implements RaftListener {
   readonly #options: MetadataListenerOptions;
@@ -21,6 +24,7 @@ export class MetadataListener implements RaftListener {
   #newestTimestampMs = 0;
   #oldestNewMs: number | undefined;
   #timer: Timer | undefined;
+  #lookTimer: Timer | undefined;
   #isClosed = false;
 
   constructor(options: MetadataListenerOptions) {
@@ -54,7 +58,18 @@ export class MetadataListener implements RaftListener {
   }
 
   handleLeaderChange(leader: LeaderAndEpoch): void {
+    if (this.#lookTimer === undefined) this.#lookLater();
     this.#options.onLeaderChange(leader);
+  }
+
+  #lookLater(): void {
+    const { clock, raft, loader } = this.#options;
+    const look = (): void => {
+      raft.lookForForeignWrite();
+      if (!this.#isClosed && raft.needsSnapshot(loader.lastAppliedOffset + 1)) this.#snapshot();
+      this.#lookLater();
+    };
+    if (!this.#isClosed) this.#lookTimer = clock.schedule(LOOK_INTERVAL_MS, look, true);
   }
 
   #guard(run: () => void): void {
@@ -99,6 +114,7 @@ export class MetadataListener implements RaftListener {
   close(isClean: boolean): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#lookTimer?.cancel();
     if (isClean && this.#oldestNewMs !== undefined) this.#snapshot();
   }
 }

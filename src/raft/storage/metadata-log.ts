@@ -46,8 +46,8 @@ export class MetadataLog {
   readonly #directory: string;
   #loss: MetadataLoss | undefined;
   #formerEnd: OffsetAndEpoch | undefined;
-  /** The file of the last append, with its modification time after the append. */
-  #lastAppend: { readonly path: string; readonly modifiedMs: number | undefined } | undefined;
+  /** The active file, with its modification time after the last append or look. */
+  #lastSeen: { readonly path: string; readonly modifiedMs: number | undefined } | undefined;
   /** The monotonic time in ms of the last write by another program. */
   #foreignWriteMs: number | undefined;
 
@@ -235,20 +235,26 @@ export class MetadataLog {
   // Runs an append and detects writes of other programs. Apache Kafka in combined mode leads the metadata log for a moment
   // before it requests the folder's lock.
   #append(run: () => void): void {
+    this.lookForForeignWrite();
+    this.#lastSeen = undefined;
+    run();
+    const path = this.#activePath;
+    this.#lastSeen = { path, modifiedMs: this.#environment.fileSystem.modifiedMs(path) };
+  }
+
+  /** Notes a write of another program since the last append or look. See {@link mustStartAnewAt}. */
+  lookForForeignWrite(): void {
     const { fileSystem, clock, logger } = this.#environment;
     const path = this.#activePath;
     const modifiedMs = fileSystem.modifiedMs(path);
-    const isKnown = path === this.#lastAppend?.path && modifiedMs !== undefined;
-    if (isKnown && modifiedMs !== this.#lastAppend?.modifiedMs && !this.#isEndWhole(path)) {
+    const isKnown = path === this.#lastSeen?.path && modifiedMs !== undefined;
+    if (isKnown && modifiedMs !== this.#lastSeen?.modifiedMs && !this.#isEndWhole(path)) {
       if (this.#foreignWriteMs === undefined) {
         logger.error(`another program has written to ${path}: was Apache Kafka started on this folder?`);
       }
       this.#foreignWriteMs = clock.monotonicMs();
     }
-    this.#lastAppend = undefined;
-    run();
-    const written = this.#activePath;
-    this.#lastAppend = { path: written, modifiedMs: fileSystem.modifiedMs(written) };
+    this.#lastSeen = { path, modifiedMs };
   }
 
   // NFS and shared folders of virtual machines can change a file's time later, without a write.
@@ -339,7 +345,7 @@ export class MetadataLog {
 
   /** Removes all records from `offset` on and syncs the file. Returns the new log end. */
   truncateTo(offset: number): number {
-    this.#lastAppend = undefined;
+    this.#lastSeen = undefined;
     this.#log.truncateTo(offset);
     return this.endOffset;
   }
@@ -351,8 +357,9 @@ export class MetadataLog {
     if (compareOffsetAndEpoch(latest, this.end) <= 0 && !this.mustStartAnewAt(latest.offset)) return false;
     this.#log.truncateFullyAndStartAt(latest.offset);
     this.snapshots.removeBefore(latest);
-    this.#lastAppend = undefined;
+    this.#lastSeen = undefined;
     this.#foreignWriteMs = undefined;
+    this.lookForForeignWrite();
     return true;
   }
 
