@@ -1,4 +1,5 @@
 // The plugins for esbuild. They decide what stays out of a bundle, and how it is loaded later.
+import { readFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { root } from './project.mjs';
 
@@ -76,6 +77,10 @@ export const modulesLoadLate = {
       const file = resolve(use.resolveDir, use.path);
       const feature = featureOf(file);
       const isLate = isStatic(use) && feature !== undefined && feature !== featureOf(use.importer);
+      // A stand-in cannot list its exports, so such a namespace would look empty.
+      const isNamespace = (line) => line.includes(' * ') && line.includes(`from '${use.path}'`);
+      if (isLate && readFileSync(use.importer, 'utf8').split('\n').some(isNamespace))
+        return { errors: [{ text: `${use.path} is loaded late, so its exports must be imported by name` }] };
       return isLate ? standInFor(`./${relative(root, file).replaceAll('\\', '/')}`) : undefined;
     });
     onLoad({ filter: /.*/, namespace: 'stand-in' }, ({ path }) => ({ contents: standIn(path), resolveDir: root }));

@@ -7,8 +7,13 @@ import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../
 import { MessageSchema } from '../../../protocol/schema.ts';
 import { includesVersion } from '../../../protocol/versions.ts';
 import type { RecordCursor } from '../../../records/record-cursor.ts';
-import * as shareStateRecords from '../../../share/state/record-schemas.ts';
-import * as transactionRecords from '../../../transactions/record-schemas.ts';
+import {
+  shareSnapshotKey,
+  shareSnapshotValue,
+  shareUpdateKey,
+  shareUpdateValue,
+} from '../../../share/state/record-schemas.ts';
+import { TRANSACTION_STATES, transactionLogKey, transactionLogValue } from '../../../transactions/record-schemas.ts';
 import { JavaException } from '../java/errors.ts';
 import { type ReadableSchema, schemaJson } from './schema-json.ts';
 import { WideReader } from './wide-reader.ts';
@@ -20,8 +25,8 @@ interface RecordType {
 
 const MODULES = {
   group: [classicRecords, consumerRecords, shareRecords, streamsRecords],
-  transaction: [transactionRecords],
-  share: [shareStateRecords],
+  transaction: [{ transactionLogKey, transactionLogValue }],
+  share: [{ shareSnapshotKey, shareSnapshotValue, shareUpdateKey, shareUpdateValue }],
 };
 
 /** The kind of log that the records come from. */
@@ -71,7 +76,7 @@ function withConsumerProtocol(json: string): string {
 /** Replaces the number of a transaction's status by its name, like Kafka's tool. */
 function withStatusName(json: string): string {
   return json.replace(/"transactionStatus":(\d+)/, (whole, status: string) => {
-    const name = transactionRecords.TRANSACTION_STATES[Number(status)];
+    const name = TRANSACTION_STATES[Number(status)];
     return name === undefined ? whole : `"transactionStatus":"${name}"`;
   });
 }
