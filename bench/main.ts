@@ -21,7 +21,7 @@ import { hugeBroker } from './idle/huge.ts';
 import { idleBroker } from './idle/one-broker.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
-import { flow, pageAndFriends } from './page.ts';
+import { firstScreenAlone, flow, pageAndFriends } from './page.ts';
 import { pytestTimes } from './pytest.ts';
 import { manyConnections, manyPartitions } from './scale.ts';
 import { costOfAcls } from './security/acls.ts';
@@ -63,6 +63,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   rebalance: rebalances,
   members: largeRebalances,
   coordinator: coordinatorFailover,
+  'first-screen': firstScreenAlone,
   page: pageAndFriends,
   flow,
   junit: junitTimes,
@@ -75,7 +76,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
 
 const usage = `usage: npm run bench -- [--runs N] [--only ${Object.keys(groups).join(',')}]
 
-  npm run bench                                everything; takes half an hour if Java is installed
+  npm run bench                                everything; takes hours if Java is installed
   npm run bench -- --only start,tools --runs 5 some groups, medians of five runs (default 3)
 `;
 
@@ -101,7 +102,7 @@ async function measureAll(only: readonly string[], runs: number): Promise<void> 
     try {
       const measured = (await groups[name]?.(runs)) ?? [];
       rows.push(...measured);
-      // The whole run takes half an hour. These results are printed at once, so that they are not lost if it is stopped.
+      // The whole run takes hours. These results are printed at once, so that they are not lost if it is stopped.
       if (measured.length > 0) process.stderr.write(`${table(measured)}\n`);
     } catch (error) {
       process.stderr.write(`${name} failed: ${error instanceof Error ? error.stack : error}\n`);

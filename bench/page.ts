@@ -266,11 +266,16 @@ async function memoryOfPage(browser: Browser, runs: number): Promise<Row[]> {
   ];
 }
 
+export async function firstScreenAlone(runs: number): Promise<Row[]> {
+  const browser = await startBrowser();
+  return firstScreen(browser, runs).finally(() => browser.close());
+}
+
 export async function pageAndFriends(runs: number): Promise<Row[]> {
   const rows: Row[] = [];
   const browser = await startBrowser();
   try {
-    rows.push(...(await firstScreen(browser, runs)), ...(await memoryOfPage(browser, runs)));
+    rows.push(...(await memoryOfPage(browser, runs)));
   } finally {
     await browser.close();
   }
