@@ -190,14 +190,15 @@ export class CoordinatorHost {
       } catch (error) {
         this.#options.logger.error(`${partition} cannot be loaded by its coordinator`, error);
         const isDiskError = error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR';
-        if (isDiskError) this.#loadLater(partition, loader);
+        const isDamage = error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE';
+        if (isDiskError || (isDamage && mayBeRepaired(partition, offset))) this.#loadLater(partition, loader);
         else loader.fail(error);
       }
     };
     loadChunk();
   }
 
-  // Tries again after a read error. If the whole disk has failed, this broker loses the partition anyway.
+  // Tries again after a read error, or damage that another replica may repair. If the whole disk has failed, this broker loses the partition anyway.
   #loadLater(partition: Partition, loader: PartitionLoader): void {
     this.#options.clock.schedule(RELOAD_MS, () => {
       if (loader.isActive) this.leadershipChanged(partition, partition.isLeader);
