@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { ottla, removeFolder, run, temporaryFolder } from '../test/support/processes.ts';
 import { connectTo } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
-import { createTopic } from './failover.ts';
-import { cpuSeconds, hasApacheKafka, median, type Row, residentMiB, type System, systems } from './support.ts';
-import { startThreeBrokers } from './three-brokers.ts';
+import { compareAll, cpuSeconds, type Row, residentMiB, type System } from './support.ts';
+import { createTopic, startThreeBrokers, untilLogsExist } from './three-brokers.ts';
 
 const RECORDS = 300_000;
 const PARTITIONS = 1000;
@@ -18,6 +17,7 @@ interface Measured {
   cpuPerGB: number;
   produceMBps: number;
   createMs: number;
+  logsMs: number;
   moveMs: number;
 }
 
@@ -67,21 +67,18 @@ async function measure(system: System): Promise<Measured> {
     const creating = performance.now();
     await createTopic(connection, 'many', PARTITIONS);
     const createMs = performance.now() - creating;
+    await untilLogsExist(brokers, 'many', PARTITIONS);
+    const logsMs = performance.now() - creating;
     const moveMs = await moveAll(bootstrap, 'many', PARTITIONS);
     connection.close();
-    return { startMs: brokers.startMs, memoryMiB, cpuPerGB, produceMBps, createMs, moveMs };
+    return { startMs: brokers.startMs, memoryMiB, cpuPerGB, produceMBps, createMs, logsMs, moveMs };
   } finally {
     await brokers.stop();
   }
 }
 
 export async function clusterOfThree(runs: number): Promise<Row[]> {
-  const found: Record<System, Measured[]> = { ottla: [], kafka: [] };
-  for (let i = 0; i < runs; i++) for (const system of systems) found[system].push(await measure(system));
-  const both = (pick: (measured: Measured) => number) => ({
-    ottla: median(found.ottla.map(pick)),
-    ...(hasApacheKafka ? { kafka: median(found.kafka.map(pick)) } : {}),
-  });
+  const both = await compareAll(runs, measure);
   return [
     { name: 'command to three unfenced brokers', unit: 'ms', ...both((m) => m.startMs), goal: { atMost: 1 / 8 } },
     { name: 'resident memory of three brokers', unit: 'MiB', ...both((m) => m.memoryMiB), goal: { atMost: 1 / 4 } },
@@ -93,6 +90,7 @@ export async function clusterOfThree(runs: number): Promise<Row[]> {
     },
     { name: 'produced with acks=all, kcat', unit: 'MB/s', ...both((m) => m.produceMBps), goal: { atLeast: 1.5 } },
     { name: `create ${PARTITIONS} partitions, 3 replicas`, unit: 'ms', ...both((m) => m.createMs) },
+    { name: 'the same until all brokers have their logs', unit: 'ms', ...both((m) => m.logsMs) },
     { name: `reassign ${PARTITIONS} partitions`, unit: 'ms', ...both((m) => m.moveMs) },
   ];
 }

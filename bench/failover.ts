@@ -3,26 +3,11 @@
  * timeouts.
  */
 
-import { metadataRequest, metadataResponse } from '../src/protocol/messages/03-metadata.ts';
-import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { describeQuorumRequest, describeQuorumResponse } from '../src/protocol/messages/55-describe-quorum.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { compare, type Row } from './support.ts';
-import { startThreeBrokers, type ThreeBrokers } from './three-brokers.ts';
-
-export async function createTopic(connection: KafkaConnection, name: string, partitions: number): Promise<void> {
-  const topics = [{ name, numPartitions: partitions, replicationFactor: 3 }];
-  const response = await connection.send(createTopicsRequest, createTopicsResponse, 5, { topics, timeoutMs: 60_000 });
-  if (response.topics[0]?.errorCode !== 0)
-    throw new Error(`creating ${name} failed: ${response.topics[0]?.errorMessage}`);
-}
-
-async function leadersOf(connection: KafkaConnection, topic: string): Promise<Map<number, number>> {
-  const response = await connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: topic }] });
-  const partitions = response.topics[0]?.partitions ?? [];
-  return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
-}
+import { createTopic, leadersOf, startThreeBrokers, type ThreeBrokers } from './three-brokers.ts';
 
 async function activeController(connection: KafkaConnection): Promise<number> {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];

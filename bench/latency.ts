@@ -4,7 +4,7 @@ import { fetchRequest, fetchResponse } from '../src/protocol/messages/01-fetch.t
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
-import { compare, hasApacheKafka, median, percentile, type Row, type System, startBroker } from './support.ts';
+import { compareAll, percentile, type Row, startBroker } from './support.ts';
 
 const RECORDS = 2000;
 
@@ -51,17 +51,12 @@ export async function latencies(bootstrap: string): Promise<number[]> {
 }
 
 export async function endToEndLatency(runs: number): Promise<Row[]> {
-  const slow: Record<System, number[]> = { ottla: [], kafka: [] };
-  const p50 = await compare(runs, async (system) => {
+  const both = await compareAll(runs, async (system) => {
     const broker = await startBroker(system);
-    const found = await latencies(broker.bootstrap);
-    await broker.stop();
-    slow[system].push(percentile(found, 0.99));
-    return percentile(found, 0.5);
+    return await latencies(broker.bootstrap).finally(() => broker.stop());
   });
-  const p99 = { ottla: median(slow.ottla), ...(hasApacheKafka ? { kafka: median(slow.kafka) } : {}) };
   return [
-    { name: 'end-to-end latency p50', unit: 'ms', ...p50 },
-    { name: 'end-to-end latency p99', unit: 'ms', ...p99 },
+    { name: 'end-to-end latency p50', unit: 'ms', ...both((found) => percentile(found, 0.5)) },
+    { name: 'end-to-end latency p99', unit: 'ms', ...both((found) => percentile(found, 0.99)) },
   ];
 }

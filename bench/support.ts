@@ -143,14 +143,25 @@ export function percentile(values: readonly number[], fraction: number): number 
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
 }
 
+/** Does the same as {@link compare} for runs with several figures. The returned function gives the medians of one. */
+export async function compareAll<Measured>(
+  runs: number,
+  measure: (system: System) => Promise<Measured>,
+): Promise<(pick: (measured: Measured) => number) => { ottla: number; kafka?: number }> {
+  const found: Record<System, Measured[]> = { ottla: [], kafka: [] };
+  for (let i = 0; i < runs; i++) for (const system of systems) found[system].push(await measure(system));
+  return (pick) => ({
+    ottla: median(found.ottla.map(pick)),
+    ...(hasApacheKafka && { kafka: median(found.kafka.map(pick)) }),
+  });
+}
+
 /** Runs `measure` several times for each system. The systems take turns. Returns the median for each. */
 export async function compare(
   runs: number,
   measure: (system: System) => Promise<number>,
 ): Promise<{ ottla: number; kafka?: number }> {
-  const found: Record<System, number[]> = { ottla: [], kafka: [] };
-  for (let i = 0; i < runs; i++) for (const system of systems) found[system].push(await measure(system));
-  return hasApacheKafka ? { ottla: median(found.ottla), kafka: median(found.kafka) } : { ottla: median(found.ottla) };
+  return (await compareAll(runs, measure))((figure) => figure);
 }
 
 function formatNumber(value: number | undefined): string {

@@ -2,8 +2,11 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { randomUuid, systemRandom } from '../src/base/random.ts';
 import { metadataRequest, metadataResponse } from '../src/protocol/messages/03-metadata.ts';
+import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
+import { describeLogDirsRequest, describeLogDirsResponse } from '../src/protocol/messages/35-describe-log-dirs.ts';
 import { TestCluster } from '../test/support/clusters.ts';
 import {
   apacheKafka,
@@ -13,7 +16,7 @@ import {
   run,
   temporaryFolder,
 } from '../test/support/processes.ts';
-import { connectTo } from '../test/support/raw-client.ts';
+import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import type { System } from './support.ts';
 
@@ -121,4 +124,33 @@ async function startApacheKafka(properties: readonly string[]): Promise<ThreeBro
 
 export function startThreeBrokers(system: System, properties: readonly string[] = []): Promise<ThreeBrokers> {
   return system === 'ottla' ? startOttla(properties) : startApacheKafka(properties);
+}
+
+export async function createTopic(connection: KafkaConnection, name: string, partitions: number): Promise<void> {
+  const topics = [{ name, numPartitions: partitions, replicationFactor: 3 }];
+  const response = await connection.send(createTopicsRequest, createTopicsResponse, 5, { topics, timeoutMs: 60_000 });
+  if (response.topics[0]?.errorCode !== 0)
+    throw new Error(`creating ${name} failed: ${response.topics[0]?.errorMessage}`);
+}
+
+export async function leadersOf(connection: KafkaConnection, topic: string): Promise<Map<number, number>> {
+  const response = await connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: topic }] });
+  const partitions = response.topics[0]?.partitions ?? [];
+  return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
+}
+
+/** Waits until each broker has the logs of a topic. Both systems answer CreateTopics before that. */
+export async function untilLogsExist({ nodes }: ThreeBrokers, topic: string, count: number): Promise<void> {
+  const topics = [{ topic, partitions: Array.from({ length: count }, (_, partition) => partition) }];
+  for (const { address } of nodes) {
+    const connection = await connectTo(address);
+    const hasAll = async (): Promise<boolean> => {
+      const { results } = await connection.send(describeLogDirsRequest, describeLogDirsResponse, 4, { topics });
+      if (results[0]?.topics.find(({ name }) => name === topic)?.partitions.length === count) return true;
+      // Frequent requests would slow the creation down.
+      await sleep(100);
+      return false;
+    };
+    await until(`${address} has the logs of ${topic}`, hasAll, 300_000).finally(() => connection.close());
+  }
 }

@@ -1,28 +1,18 @@
 /** Measures what idle partitions cost three brokers: processor time, and the latency of one busy partition beside them. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
-import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
+import { connectTo } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
-import { createTopic } from '../failover.ts';
 import { latencies } from '../latency.ts';
-import { hasApacheKafka, median, type Row, type System, systems } from '../support.ts';
-import { startThreeBrokers } from '../three-brokers.ts';
-import { idleCost } from './idle-cpu.ts';
+import { compareAll, type Row, type System } from '../support.ts';
+import { createTopic, leadersOf, startThreeBrokers, untilLogsExist } from '../three-brokers.ts';
+import { idleCost, untilQuiet } from './idle-cpu.ts';
 
 const PARTITIONS = 3000;
-/** The time for the work that follows a creation, before the brokers count as idle. */
-const SETTLE_MS = 10_000;
 
 interface Measured {
   readonly aloneMs: number;
   readonly besideMs: number;
   readonly idleSeconds: number;
-}
-
-async function leaderOf(connection: KafkaConnection, name: string): Promise<number> {
-  const { topics } = await connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name }] });
-  return topics[0]?.partitions[0]?.leaderId ?? -1;
 }
 
 async function meanLatencyMs(leader: string): Promise<number> {
@@ -35,15 +25,18 @@ async function measure(system: System): Promise<Measured> {
   try {
     const connection = await connectTo(brokers.nodes[0]?.address ?? '');
     await createTopic(connection, 'latency', 1);
-    await until('the partition has a leader', async () => (await leaderOf(connection, 'latency')) > 0);
-    const leader = brokers.nodes[(await leaderOf(connection, 'latency')) - 1]?.address ?? '';
+    const leaderId = async (): Promise<number> => (await leadersOf(connection, 'latency')).get(0) ?? -1;
+    await until('the partition has a leader', async () => (await leaderId()) > 0);
+    const leader = brokers.nodes[(await leaderId()) - 1]?.address ?? '';
     // The first round lets both systems compile their code.
     await meanLatencyMs(leader);
     const aloneMs = await meanLatencyMs(leader);
     await createTopic(connection, 'idle', PARTITIONS);
     connection.close();
-    await sleep(SETTLE_MS);
-    const { cpuSeconds } = await idleCost(brokers.nodes.map(({ pid }) => pid));
+    await untilLogsExist(brokers, 'idle', PARTITIONS);
+    const pids = brokers.nodes.map(({ pid }) => pid);
+    await untilQuiet(pids);
+    const { cpuSeconds } = await idleCost(pids);
     return { aloneMs, besideMs: await meanLatencyMs(leader), idleSeconds: cpuSeconds };
   } finally {
     await brokers.stop();
@@ -51,12 +44,7 @@ async function measure(system: System): Promise<Measured> {
 }
 
 export async function idleCluster(runs: number): Promise<Row[]> {
-  const found: Record<System, Measured[]> = { ottla: [], kafka: [] };
-  for (let i = 0; i < runs; i++) for (const system of systems) found[system].push(await measure(system));
-  const both = (pick: (measured: Measured) => number): Pick<Row, 'ottla' | 'kafka'> => ({
-    ottla: median(found.ottla.map(pick)),
-    kafka: hasApacheKafka ? median(found.kafka.map(pick)) : undefined,
-  });
+  const both = await compareAll(runs, measure);
   const growth = both(({ aloneMs, besideMs }) => besideMs / aloneMs);
   return [
     {

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The length of one measurement of idle processes. */
 export const IDLE_MS = 20_000;
+const SETTLE_STEP_MS = 5000;
+const MAX_SETTLE_MS = 300_000;
 
 export interface IdleCost {
   readonly cpuSeconds: number;
@@ -40,4 +42,15 @@ export async function idleCost(pids: readonly number[], durationMs = IDLE_MS): P
   let nanoseconds = 0;
   for (const [thread, time] of threadTimes(pids)) nanoseconds += time - (before.get(thread) ?? 0);
   return { cpuSeconds: nanoseconds / 1e9, writtenBytes: writtenBytes(pids) - bytesBefore };
+}
+
+/** Waits for the end of earlier work: until the processes use less than one core, and their use has stopped falling. */
+export async function untilQuiet(pids: readonly number[]): Promise<void> {
+  let before = Number.POSITIVE_INFINITY;
+  for (let waitedMs = 0; waitedMs < MAX_SETTLE_MS; waitedMs += SETTLE_STEP_MS) {
+    const cores = ((await idleCost(pids, SETTLE_STEP_MS)).cpuSeconds * 1000) / SETTLE_STEP_MS;
+    if (cores < 1 && cores > 0.8 * before) return;
+    before = cores;
+  }
+  throw new Error(`the brokers still use ${before.toFixed(1)} cores after ${MAX_SETTLE_MS} ms`);
 }
