@@ -119,6 +119,7 @@ export class LogAppender {
         `Message batch size is ${plan.sizeBytes} bytes in append to partition ${this.#core.topicPartition}, which exceeds the maximum configured segment size of ${this.#core.config.segmentBytes}.`,
       );
     }
+    this.#core.makeFolder();
     this.#core.metadata.sync();
     if (this.#core.segments.active.shouldRoll(this.#core.config, plan)) {
       // The earliest possible start: otherwise a gap from the leader's compaction would look like lost records.

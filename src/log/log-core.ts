@@ -16,6 +16,9 @@ import type { LogSegment } from './segments/log-segment.ts';
 import { SegmentList } from './segments/segment-list.ts';
 import { validationRules } from './validation-rules.ts';
 
+/** The folder of a log: `found` at its opening, `new`, `deferred` until the first write, or `partial` after a disk error there. */
+type FolderState = 'found' | 'new' | 'deferred' | 'partial';
+
 /** The shared state of the parts of one log (append, trim, read): its files, its offsets, and how disk errors are thrown. */
 export class LogCore {
   readonly topic: string;
@@ -42,6 +45,7 @@ export class LogCore {
   isChanged: boolean;
   isClosed = false;
   readonly #wasKilled: boolean;
+  #folder: FolderState;
   /** Called when damage is found. */
   onDamage: (() => void) | undefined;
   /** Called after the log start has moved up. */
@@ -57,7 +61,7 @@ export class LogCore {
   isWatched = true;
   onChanged: (() => void) | undefined;
 
-  constructor(options: OpenLogOptions, loaded: LoadedLog, isNew: boolean, metadata: PartitionMetadata) {
+  constructor(options: OpenLogOptions, loaded: LoadedLog, folder: FolderState, metadata: PartitionMetadata) {
     const { environment } = options;
     this.topic = options.topic;
     this.partition = options.partition;
@@ -67,6 +71,7 @@ export class LogCore {
     this.directory = options.directory;
     this.config = options.config;
     this.metadata = metadata;
+    this.#folder = folder;
     this.onRecoveryPointLowered = options.onRecoveryPointLowered;
     this.syncRecoveryPoint = options.syncRecoveryPoint;
     this.onRecordsReplaced = options.onRecordsReplaced;
@@ -82,14 +87,14 @@ export class LogCore {
     this.flusher = new LogFlusher(this, loaded.recoveryPoint);
     this.epochs = loaded.epochs;
     this.producers = loaded.producers;
-    if (!isNew) this.epochs.checkLater((entries) => this.#correctEpochs(entries));
+    if (folder === 'found') this.epochs.checkLater((entries) => this.#correctEpochs(entries));
     this.replication = { topicPartition: this.topicPartition, origin: 'replication', transactionVersion: 0 };
     this.logStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
     this.highWatermark = loaded.logStartOffset;
     this.firstUnstableOffset = loaded.producers.firstUnstableOffset;
     this.#wasKilled = !options.hadCleanShutdown;
-    this.isChanged = isNew || !options.hadCleanShutdown;
+    this.isChanged = folder === 'new' || !options.hadCleanShutdown;
     // After a kill the names of new files may not be on the disk yet.
     if (this.#wasKilled && this.logEndOffset > loaded.recoveryPoint) this.flusher.filesChanged();
   }
@@ -145,10 +150,30 @@ export class LogCore {
       : this.highWatermark;
   }
 
-  /** True when the log is empty and nothing was written to its index files. */
-  get isUnused(): boolean {
-    const { offsetIndex, timeIndex } = this.segments.active;
-    return this.logEndOffset === 0 && offsetIndex.entries.isUnused && timeIndex.entries.isUnused;
+  get hasFolder(): boolean {
+    return this.#folder !== 'deferred';
+  }
+
+  get #hasFiles(): boolean {
+    return this.#folder === 'found' || this.#folder === 'new';
+  }
+
+  /** Makes a deferred folder and its files. Must be called before an empty log writes anything. */
+  makeFolder(): void {
+    if (this.#hasFiles) return;
+    const { fileSystem } = this.environment;
+    this.guarded('creating the folder', () => {
+      if (this.#folder === 'deferred') {
+        // It may belong to a topic whose name differs only in letter case.
+        if (fileSystem.exists(this.directory)) throw new Error('another folder has taken its name');
+        fileSystem.makeDirectory(this.directory);
+        this.#folder = 'partial';
+      }
+      this.segments.active.file.handle();
+      this.metadata.write();
+    });
+    this.#folder = 'new';
+    this.isChanged = true;
   }
 
   /** True when the log has traces of transactions. */
@@ -160,6 +185,7 @@ export class LogCore {
 
   /** Starts a new segment at `offset`, or at the log end if that is higher. Keeps an empty active segment that starts there. */
   rollAt(offset: number): void {
+    if (!this.#hasFiles) return;
     const baseOffset = Math.max(offset, this.logEndOffset);
     // A full disk may stop the next lines after some files were created.
     this.flusher.filesChanged();

@@ -20,12 +20,6 @@ import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-fil
 import { LogUpkeep } from './upkeep/log-upkeep.ts';
 
 /**
- * Apache Kafka logs an error for a missing index, and creates it. So a clean stop leaves empty index files for unused logs,
- * except with more logs than this: then the files would add seconds to the stop and to each start.
- */
-const MAX_LOGS_WITH_EMPTY_INDEXES = 10_000;
-
-/**
  * All partition logs of a broker in all its data directories: opens, creates and deletes them, writes checkpoints, applies
  * retention and stops cleanly. The raft layer manages `__cluster_metadata-0` itself.
  */
@@ -176,6 +170,7 @@ export class LogManager {
     config = this.#options.configOf(topic),
   ): PartitionLog {
     const name = `${topic}-${partition}`;
+    const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
     const options: OpenLogOptions = {
       directory: `${directory.path}/${name}`,
       topic,
@@ -183,6 +178,7 @@ export class LogManager {
       topicId,
       config,
       hadCleanShutdown,
+      defersFolder: directory.logs.size >= maxEagerLogs && !directory.hadRecords(name),
       recoveryPoint: directory.found.recoveryPoints.get(name) ?? 0,
       logStartOffset: directory.found.logStartOffsets.get(name) ?? 0,
       highWatermark: directory.found.highWatermarks.get(name) ?? 0,
@@ -414,8 +410,7 @@ export class LogManager {
     this.#stopTimers();
     for (const directory of this.#directories.online) {
       try {
-        const skipsUnused = directory.logs.size > MAX_LOGS_WITH_EMPTY_INDEXES;
-        for (const log of directory.logs.values()) log.close(!directory.hasFailed, skipsUnused);
+        for (const log of directory.logs.values()) log.close(!directory.hasFailed);
         // A folder that waits for its rename holds a log that was not closed cleanly.
         if (directory.hasFailed || this.#directories.renames.isWaitingIn(directory.path)) directory.closeUncleanly();
         else directory.closeCleanly(brokerEpoch);

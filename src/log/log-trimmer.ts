@@ -47,6 +47,7 @@ export class LogTrimmer {
   truncateTo(offset: number): boolean {
     if (offset < 0)
       throw new RangeError(`cannot truncate ${this.#core.topicPartition} to the negative offset ${offset}`);
+    this.#core.makeFolder();
     if (offset >= this.#core.logEndOffset) {
       this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromEnd(this.#core.logEndOffset));
       return false;
@@ -75,6 +76,7 @@ export class LogTrimmer {
 
   /** Removes all records. The log starts again at `offset`. */
   truncateFullyAndStartAt(offset: number, logStartOffset = offset): void {
+    this.#core.makeFolder();
     this.#core.guarded('truncating', () => {
       this.#core.onRecordsReplaced?.(offset);
       this.#core.metadata.sync();

@@ -5,10 +5,9 @@ import type { LogConfig } from '../configs/topic-configs.ts';
 import { type CleanableLog, cleanableLog } from './cleaning/compaction.ts';
 import { retentionDueMs } from './cleaning/retention.ts';
 import type { FolderRenames } from './directories/folder-renames.ts';
-import { PartitionMetadata } from './directories/partition-metadata.ts';
 import { markedPath, removeLater } from './directories/retired-directory.ts';
 import { LogAppender } from './log-appender.ts';
-import { guarded, LogCore } from './log-core.ts';
+import type { LogCore } from './log-core.ts';
 import { collectAborted, emptyRead } from './log-reader.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
@@ -26,8 +25,8 @@ import type {
   VerificationGuard,
 } from './partition-log-types.ts';
 import type { LogDamage } from './recovery/log-damage.ts';
-import { LogLoader } from './recovery/log-loader.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
+import { openLogCore } from './recovery/open-log.ts';
 
 /**
  * One partition's log on the disk, in Apache Kafka's file format. All calls are synchronous. Errors are KafkaErrors with
@@ -44,25 +43,7 @@ export class PartitionLog {
 
   /** Opens or creates a log, and recovers it after an unclean stop. */
   static open(options: OpenLogOptions): PartitionLog {
-    const { fileSystem } = options.environment;
-    const { directory, topicId } = options;
-    return guarded(`opening the log in ${directory}`, () => {
-      const isNew = !fileSystem.exists(directory);
-      if (isNew) fileSystem.makeDirectory(directory);
-      // Loading changes files, so it must not begin in the folder of another topic.
-      else if (topicId !== undefined) PartitionMetadata.checkOwner(fileSystem, directory, topicId);
-      const loaded = new LogLoader(options).load(isNew);
-      const isUnused = loaded.logEndOffset === 0 && loaded.epochs.latestEpoch === undefined;
-      const metadata =
-        isNew || (isUnused && topicId !== undefined)
-          ? PartitionMetadata.create(fileSystem, directory, topicId)
-          : PartitionMetadata.read(fileSystem, directory, isUnused);
-      if (topicId !== undefined) metadata.assign(topicId);
-      const core = new LogCore(options, loaded, isNew, metadata);
-      // A recovery by Apache Kafka cuts a segment at the first bad bytes. New records go to a new segment, so they are not lost.
-      if (core.segments.active.health.stretches.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
-      return new PartitionLog(core);
-    });
+    return new PartitionLog(openLogCore(options));
   }
 
   private constructor(core: LogCore) {
@@ -361,6 +342,7 @@ export class PartitionLog {
 
   /** Syncs the leader epochs to the disk, now and after each change. */
   keepEpochsOnDisk(): void {
+    this.#core.makeFolder();
     this.#core.guarded('writing the leader epochs', () => this.#core.epochs.keepOnDisk());
   }
 
@@ -416,10 +398,10 @@ export class PartitionLog {
   // ---- closing ----
 
   /** Closes the files. With `isClean` it first syncs the log and writes the indexes and the producer snapshot. */
-  close(isClean = true, skipsUnused = false): void {
+  close(isClean = true): void {
     if (this.#core.isClosed) return;
     this.#core.guarded('closing', () => {
-      if (isClean && !(skipsUnused && this.#core.isUnused)) this.#core.writeState(this.recoveryPoint);
+      if (isClean) this.#core.writeState(this.recoveryPoint);
       for (const segment of this.#core.segments.all) segment.giveUp();
     });
     this.#core.isClosed = true;
@@ -435,6 +417,7 @@ export class PartitionLog {
     const directory = markedPath(environment, dirname(former), this, kind);
     this.#core.guarded(`renaming the directory to ${directory}`, () => {
       this.close(kind !== 'delete');
+      if (!this.#core.hasFolder) return;
       renames.rename(this.topicPartition, former, directory, () => {
         this.#core.moveTo(directory);
         if (kind === 'delete') removeLater(environment, directory, config.fileDeleteDelayMs);
@@ -444,6 +427,7 @@ export class PartitionLog {
   }
 
   copyTo(folder: string): LogCopy {
+    this.#core.makeFolder();
     return this.#core.guarded(`creating ${folder}`, () => new LogCopy(this.#core, folder));
   }
 }

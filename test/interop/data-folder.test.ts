@@ -183,6 +183,25 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     }
   }
 
+  test('Apache Kafka takes over partitions that have no folder yet', async () => {
+    const directory = folder();
+    const dataDir = join(directory, 'data');
+    const write = async (bootstrap: string, partition: number) => {
+      const args = ['-b', bootstrap, '-P', '-t', 'wide', '-p', String(partition)];
+      expect((await run('kcat', args, { input: 'kept\n' })).code).toBe(0);
+    };
+    const ours = await startOttla(dataDir, '--topic', 'wide:1003');
+    await write(ours.bootstrap, 1001);
+    expect((await ours.stop()).code).toBe(0);
+    expect([1000, 1001, 1002].filter((partition) => existsSync(join(dataDir, `wide-${partition}`)))).toEqual([1001]);
+
+    const { bootstrap, process } = await startApacheKafka(directory);
+    await write(bootstrap, 1002);
+    const { stdout } = await run('kcat', ['-b', bootstrap, '-C', '-t', 'wide', '-e', '-q', '-f', '%p %o %s\n']);
+    expect(stdout.trim().split('\n').sort()).toEqual(['1001 0 kept', '1002 0 kept']);
+    expect(`${process.stdout}${process.stderr}`).not.toMatch(/ERROR.*wide-/);
+  }, 300_000);
+
   test('Apache Kafka serves every record, offset, topic id and config of a folder that ottla wrote', async () => {
     const directory = folder();
     const dataDir = join(directory, 'data');

@@ -2,12 +2,13 @@
  * Goal: a partition gets only a folder that is its own and that the disk can have. A folder is renamed only when its files are
  * closed, and another program that holds a file only delays that.
  */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import type { FileSystem } from '../../src/base/system/files/file-system.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/configs/topic-configs.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
+import type { LogManagerOptions } from '../../src/log/log-manager-options.ts';
 import { PartitionLog } from '../../src/log/partition-log.ts';
 import { FilePool } from '../../src/log/segments/file-pool.ts';
 import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
@@ -44,7 +45,8 @@ function machine() {
   const logger = { ...silentLogger, warn: (line: string) => warnings.push(line) };
   const fileSystem: FileSystem = disk;
   const environment = { fileSystem, clock, random, logger, filePool: new FilePool(disk) };
-  const start = () => LogManager.open({ directories: ['/a', '/b'], configOf: () => DEFAULT_LOG_CONFIG, environment });
+  const start = (more: Partial<LogManagerOptions> = {}) =>
+    LogManager.open({ directories: ['/a', '/b'], configOf: () => DEFAULT_LOG_CONFIG, environment, ...more });
   const folders = (directory = '/a'): string[] =>
     disk
       .list(directory)
@@ -172,4 +174,80 @@ test('a stop ends a waiting rename, and does not count as clean', () => {
   manager.close(7);
   clock.advance(1000);
   expect([folders(), disk.exists('/a/.kafka_cleanshutdown'), openFiles.size]).toEqual([['t-0'], false, 0]);
+});
+
+describe('in a data dir with many logs', () => {
+  function crowded() {
+    const made = machine();
+    const manager = made.start({ maxEagerLogs: 1 });
+    const eager = manager.getOrCreate('t', 0, TOPIC_ID, '/a');
+    const log = manager.getOrCreate('t', 1, TOPIC_ID, '/a');
+    for (const each of [eager, log]) each.assignEpochStart(3, 0);
+    return { ...made, manager, eager, log };
+  }
+
+  test('an unused log has no folder, and answers like one that has', () => {
+    const { manager, eager, log, folders } = crowded();
+    const answers = (of: PartitionLog) => [
+      [of.topicId, of.sizeBytes, of.newestTimestamp, of.damage, of.activeProducers(), of.placeOf(0)],
+      [of.read(0, 100, 0, true), of.abortedTransactions(0, 0), of.endOffsetForEpoch(3), of.stableEndFrom(0)],
+      [-6, -5, -4, -3, -2, -1, 0, 1].map((timestamp) => of.offsetForTimestamp(timestamp)),
+      [of.advanceLogStartOffset(0), of.applyRetention(), of.roll(), of.flush(), of.flushInBackground()],
+    ];
+    expect(answers(log)).toEqual(answers(eager));
+    manager.close(7);
+    expect(folders()).toEqual(['t-0']);
+  });
+
+  test.each<[string, (log: PartitionLog) => unknown]>([
+    ['an append', (log) => log.appendAsLeader(batchOf(['a']), 3)],
+    ['a truncation', (log) => log.truncateTo(0)],
+    ['a new start', (log) => log.truncateFullyAndStartAt(5)],
+    ['a sync of the epochs', (log) => log.keepEpochsOnDisk()],
+    ['a copy', (log) => log.copyTo(`/b/copy${log.partition}`).step(1000)],
+  ])('%s leaves the same files as in any other log', (_, write) => {
+    const { manager, eager, log, disk } = crowded();
+    for (const each of [eager, log]) write(each);
+    manager.close(7);
+    const files = (folder: string) => disk.list(folder).map((name) => [name, disk.fileSizeBytes(`${folder}/${name}`)]);
+    expect(files('/a/t-1')).toEqual(files('/a/t-0'));
+  });
+
+  test.each(['/a/t-1', '/a/t-1/00000000000000000000.log', '/a/t-1/partition.metadata'])(
+    'a first record that finds no room for %s can come again, and outlasts a kill',
+    (refused) => {
+      const { manager, log, disk, start } = crowded();
+      const [open, makeDirectory] = [disk.open.bind(disk), disk.makeDirectory.bind(disk)];
+      const check = (path: string): string => {
+        if (path === refused) throw refusal('ENOSPC');
+        return path;
+      };
+      disk.open = (path, mode) => open(check(path), mode);
+      disk.makeDirectory = (path) => makeDirectory(check(path));
+      expect(() => log.appendAsLeader(batchOf(['a']), 3)).toThrowError('ENOSPC');
+      Object.assign(disk, { open, makeDirectory });
+      log.appendAsLeader(batchOf(['a']), 3);
+      manager.abandon();
+      expect(contentsOf(start({ maxEagerLogs: 1 }).getOrCreate('t', 1, TOPIC_ID))).toEqual(['0:a']);
+    },
+  );
+
+  test('a folder that appears later is neither used nor deleted', () => {
+    const { manager, log, disk, clock } = crowded();
+    disk.makeDirectory('/a/t-1');
+    disk.writeFileAtomically('/a/t-1/00000000000000000000.log', 'theirs');
+    expect(() => log.appendAsLeader(batchOf(['a']), 3)).toThrowError('another folder has taken its name');
+    manager.delete('t', 1);
+    clock.advance(3_600_000);
+    expect(disk.readFile('/a/t-1/00000000000000000000.log').toString()).toBe('theirs');
+  });
+
+  test('a log whose folder was lost starts at its former start', () => {
+    const { manager, log, disk, start } = crowded();
+    log.appendAsLeader(batchOf(['a', 'b']), 3);
+    log.advanceLogStartOffset(log.updateHighWatermark(2));
+    manager.close(7);
+    disk.rename('/a/t-1', '/lost');
+    expect(start({ maxEagerLogs: 1 }).getOrCreate('t', 1, TOPIC_ID, '/a').logEndOffset).toBe(2);
+  });
 });

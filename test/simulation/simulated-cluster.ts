@@ -62,6 +62,8 @@ export interface ClusterObserver {
 export class SimulatedCluster {
   readonly clock = new SimulatedClock();
   readonly random: Random;
+  /** True when each log gets its folder with its first record, as in a large data dir. */
+  readonly #defersFolders: boolean;
   readonly internet: SimulatedInternet;
   readonly nodes: readonly SimulatedNode[];
   /** Exceptions that nobody caught, and errors that must not happen. */
@@ -75,6 +77,7 @@ export class SimulatedCluster {
   constructor(options: ClusterOptions) {
     this.#options = options;
     this.random = seededRandom(options.seed);
+    this.#defersFolders = options.seed % 3 === 1;
     this.internet = new SimulatedInternet(this.clock, this.#fork());
     this.clusterId = randomUuid(this.random);
     this.nodes = Array.from({ length: options.nodeCount }, (_, i) => this.#newNode(i + 1));
@@ -279,6 +282,7 @@ export class SimulatedCluster {
         clock,
         random: this.#fork(),
         fileSystem: node.disk,
+        ...(this.#defersFolders && { maxEagerLogs: 0 }),
         logger: this.#logger(node, clock),
         connector: this.internet.connectorOf(process),
         listen: this.internet.listenOf(process),

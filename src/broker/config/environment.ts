@@ -19,6 +19,8 @@ export interface BrokerEnvironment {
   readonly listen: ListenFunction;
   /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */
   readonly maxFetchWaitMs: number;
+  /** With this many logs in a data dir, a further one gets its folder with its first record. */
+  readonly maxEagerLogs: number;
   /** The places where this node is friendlier than Apache Kafka. */
   readonly kindnesses: Kindnesses;
   /** The current addresses of the controllers, if they have moved since the metadata log was written. */
@@ -38,6 +40,7 @@ export const systemEnvironment: BrokerEnvironment = {
   connector: tcpConnector,
   listen: tcpListen,
   maxFetchWaitMs: Number.POSITIVE_INFINITY,
+  maxEagerLogs: 1000,
   kindnesses: kindnessesOf(),
   addressOfHost(name, done) {
     void import('node:dns').then(({ lookup }) =>

@@ -29,6 +29,7 @@ export function openLogs(
     isFirstForMetadataOnly: !node.logDirs.includes(node.metadataLogDir),
     isCordoned: (path) => config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(entry) === path),
     offlineDirectories,
+    maxEagerLogs: context.maxEagerLogs,
     onDirectoryFailed,
     configOf: sharedLogConfigs(image, config),
     environment: {

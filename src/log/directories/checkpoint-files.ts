@@ -12,21 +12,23 @@ export const CLEANER_OFFSET_CHECKPOINT = 'cleaner-offset-checkpoint';
 export type OffsetsByPartition = Map<string, number>;
 
 /**
- * Reads a text checkpoint of offsets. A missing file has no entries. In a broken file, as in Kafka, offsets that cannot be
- * read count as 0, and the error is logged.
+ * Reads a text checkpoint of offsets. Offsets of 0 are left out, and a missing file has no entries. In a broken file,
+ * as in Kafka, offsets that cannot be read count as 0, and the error is logged.
  */
 export function readOffsetCheckpoint(fileSystem: FileSystem, path: string, logger: Logger): OffsetsByPartition {
   const offsets: OffsetsByPartition = new Map();
   if (!fileSystem.exists(path)) return offsets;
   const text = fileSystem.readFile(path).toString();
   const rows = parseLines(text, 3);
+  let zeroCount = 0;
   for (const [topic, partition, offset] of rows ?? []) {
     const value = Number(offset);
-    if (Number.isSafeInteger(value) && value >= 0) offsets.set(`${topic}-${partition}`, value);
+    if (value === 0) zeroCount++;
+    else if (Number.isSafeInteger(value) && value > 0) offsets.set(`${topic}-${partition}`, value);
   }
   // Kafka creates the cleaner's file without any content, so only the other files are broken when they are empty.
   const isTorn = text === '' && !path.endsWith(CLEANER_OFFSET_CHECKPOINT);
-  if (isTorn || offsets.size !== rows?.length) {
+  if (isTorn || offsets.size + zeroCount !== rows?.length) {
     logger.error(`Error while reading checkpoint file ${path}: it is malformed`);
   }
   return offsets;

@@ -123,6 +123,11 @@ export class DataDirectory {
     return undefined;
   }
 
+  /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
+  hadRecords(name: string): boolean {
+    return Object.values(this.found).some((offsets: OffsetsByPartition) => offsets.has(name));
+  }
+
   /** Logs an error if the log `name` was here at the last clean stop: its folder was removed, or the disk lost it. */
   tellIfLost(name: string): void {
     const endOffset = this.found.highWatermarks.get(name) ?? 0;

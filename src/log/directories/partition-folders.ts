@@ -28,7 +28,7 @@ export function folderProblem(limits: FolderLimits, topic: string, partition: nu
 export function newFolderProblem(limits: FolderLimits, topic: string, partition: number): string | undefined {
   const problem = folderProblem(limits, topic, partition);
   if (problem !== undefined) return problem;
-  const other = limits.otherSpellingOf(`${topic}-${partition}`);
+  const other = limits.ignoresCase ? limits.otherSpellingOf(`${topic}-${partition}`) : undefined;
   if (other === undefined) return undefined;
   return `the disk of ${limits.path} ignores letter case, and the folder ${other} belongs to another topic; delete one of the two topics, or use a disk that tells letter case apart`;
 }

@@ -45,16 +45,8 @@ export class PartitionMetadata {
     this.#isSynced = isSynced;
   }
 
-  /** Makes the file for a log that has never had a record. The content of an old file does not matter. */
-  static create(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined): PartitionMetadata {
-    if (topicId !== undefined) {
-      const handle = fileSystem.open(`${directory}/${PARTITION_METADATA}`, 'write');
-      try {
-        handle.write([Buffer.from(contentOf(topicId))], 0);
-      } finally {
-        handle.close();
-      }
-    }
+  /** Describes a log that has never had a record, without touching the disk. */
+  static unwritten(fileSystem: FileSystem, directory: string, topicId: Uuid | undefined): PartitionMetadata {
     return new PartitionMetadata(fileSystem, directory, topicId, false);
   }
 
@@ -69,6 +61,18 @@ export class PartitionMetadata {
   static checkOwner(fileSystem: FileSystem, directory: string, topicId: Uuid): void {
     const found = PartitionMetadata.read(fileSystem, directory, true);
     if (found.isOf(topicId) === false) throw found.#wrongTopic(topicId);
+  }
+
+  /** Makes the file for a log that has never had a record. The content of an old file does not matter. */
+  write(): this {
+    if (this.#topicId === undefined) return this;
+    const handle = this.#fileSystem.open(`${this.#directory}/${PARTITION_METADATA}`, 'write');
+    try {
+      handle.write([Buffer.from(contentOf(this.#topicId))], 0);
+    } finally {
+      handle.close();
+    }
+    return this;
   }
 
   moveTo(directory: string): void {

@@ -34,16 +34,16 @@ export class ProducerStates {
   readonly #expirationMs: () => number;
   #directory: string;
   #producers = new Map<number, ProducerStateEntry>();
-  // Open transactions by first offset.
-  #ongoing = new Map<number, OpenTransaction>();
+  // Open transactions by first offset. Most logs never need this map and the next ones, and an empty map takes 200 bytes.
+  #ongoing: Map<number, OpenTransaction> | undefined;
   #isSorted = true;
   #previousFirstOffset = -1;
   // Ended transactions whose markers are not below the high watermark yet.
-  #unreplicated = new Map<number, OpenTransaction>();
+  #unreplicated: Map<number, OpenTransaction> | undefined;
   // A snapshot has no ended transactions, so #unreplicated lacks those whose markers are before this offset.
   #markersKnownFrom = 0;
   #verifications: Map<number, VerificationState> | undefined;
-  readonly #unwritten = new Map<number, UnwrittenBatch>();
+  #unwritten: Map<number, UnwrittenBatch> | undefined;
   /** The offsets of the snapshot files in ascending order. */
   #snapshots: number[];
   /** The state covers the records before this offset. */
@@ -69,13 +69,14 @@ export class ProducerStates {
   }
 
   get isEmpty(): boolean {
-    return this.#producers.size === 0 && this.#unreplicated.size === 0;
+    return this.#producers.size === 0 && (this.#unreplicated?.size ?? 0) === 0;
   }
 
   /** True when one of the producers has used transactions. */
   get hasTransactions(): boolean {
     return (
-      this.#ongoing.size > 0 || [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
+      (this.#ongoing?.size ?? 0) > 0 ||
+      [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
     );
   }
 
@@ -91,7 +92,7 @@ export class ProducerStates {
 
   prepare(producerId: number, context: ProducerAppendContext): ProducerAppend {
     const current = this.#producers.get(producerId) ?? new ProducerStateEntry(producerId);
-    return new ProducerAppend(context, current, this.#verifications?.get(producerId), this.#unwritten.get(producerId));
+    return new ProducerAppend(context, current, this.#verifications?.get(producerId), this.#unwritten?.get(producerId));
   }
 
   /**
@@ -101,6 +102,7 @@ export class ProducerStates {
   notWritten({ updated }: ProducerAppend): void {
     const { producerId, producerEpoch, batches } = updated;
     const [first] = batches;
+    this.#unwritten ??= new Map();
     if (first === undefined || this.#producers.has(producerId) || this.#unwritten.has(producerId)) return;
     const [oldest] = this.#unwritten.keys();
     if (oldest !== undefined && this.#unwritten.size >= MAX_UNWRITTEN) this.#unwritten.delete(oldest);
@@ -110,10 +112,11 @@ export class ProducerStates {
   apply(append: ProducerAppend): void {
     const { updated } = append;
     const current = this.#producers.get(updated.producerId);
-    this.#unwritten.delete(updated.producerId);
+    this.#unwritten?.delete(updated.producerId);
     if (current === undefined) this.#producers.set(updated.producerId, updated);
     else current.apply(updated);
     for (const firstOffset of append.startedTransactions) {
+      this.#ongoing ??= new Map();
       this.#ongoing.set(firstOffset, { producerId: updated.producerId, firstOffset, lastOffset: undefined });
       // One append of a follower can have many transactions, and they are applied producer by producer.
       this.#isSorted &&= firstOffset > this.#previousFirstOffset;
@@ -122,6 +125,7 @@ export class ProducerStates {
   }
 
   #sortedOngoing(): Iterable<OpenTransaction> {
+    if (this.#ongoing === undefined) return [].values();
     if (!this.#isSorted) this.#ongoing = new Map([...this.#ongoing].sort(([a], [b]) => a - b));
     this.#isSorted = true;
     return this.#ongoing.values();
@@ -136,10 +140,11 @@ export class ProducerStates {
   }
 
   complete(completed: CompletedTransaction): void {
-    const open = this.#ongoing.get(completed.firstOffset);
+    const open = this.#ongoing?.get(completed.firstOffset);
     if (open === undefined) return;
-    this.#ongoing.delete(completed.firstOffset);
+    this.#ongoing?.delete(completed.firstOffset);
     open.lastOffset = completed.lastOffset;
+    this.#unreplicated ??= new Map();
     this.#unreplicated.set(open.firstOffset, open);
   }
 
@@ -150,7 +155,7 @@ export class ProducerStates {
       first = firstOffset;
       break;
     }
-    for (const firstOffset of this.#unreplicated.keys()) {
+    for (const firstOffset of this.#unreplicated?.keys() ?? []) {
       if (first === undefined || firstOffset < first) first = firstOffset;
     }
     return first;
@@ -163,7 +168,7 @@ export class ProducerStates {
 
   /** Removes the transactions whose markers are replicated now; true when there were any. */
   onHighWatermark(highWatermark: number): boolean {
-    if (this.#unreplicated.size === 0) return false;
+    if (this.#unreplicated === undefined || this.#unreplicated.size === 0) return false;
     const before = this.#unreplicated.size;
     for (const [firstOffset, open] of this.#unreplicated) {
       if (open.lastOffset !== undefined && open.lastOffset < highWatermark) this.#unreplicated.delete(firstOffset);
@@ -342,8 +347,8 @@ export class ProducerStates {
 
   #forget(): void {
     this.#producers = new Map();
-    this.#ongoing = new Map();
-    this.#unreplicated = new Map();
+    this.#ongoing = undefined;
+    this.#unreplicated = undefined;
     this.#markersKnownFrom = 0;
   }
 
@@ -374,7 +379,10 @@ export class ProducerStates {
       return firstOffset === undefined ? [] : [{ producerId: entry.producerId, firstOffset, lastOffset: undefined }];
     });
     open.sort((a, b) => a.firstOffset - b.firstOffset);
-    for (const transaction of open) this.#ongoing.set(transaction.firstOffset, transaction);
+    for (const transaction of open) {
+      this.#ongoing ??= new Map();
+      this.#ongoing.set(transaction.firstOffset, transaction);
+    }
   }
 
   truncateFullyAndStartAt(offset: number): void {

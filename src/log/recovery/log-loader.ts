@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import type { LogConfig } from '../../configs/topic-configs.ts';
 import * as batch from '../../records/record-batch.ts';
 import { LeaderEpochCache } from '../leader-epoch-cache.ts';
 import type { LogEnvironment, OpenLogOptions } from '../partition-log-types.ts';
@@ -21,6 +20,7 @@ import {
   TRANSACTION_INDEX_SUFFIX,
 } from '../segments/log-files.ts';
 import { LogSegment } from '../segments/log-segment.ts';
+import { createSegment, emptySegment, randomJitterMs } from '../segments/new-segment.ts';
 import type { SegmentScanner } from '../segments/segment-scanner.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
@@ -39,12 +39,6 @@ export interface LoadedLog {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly recoveryPoint: number;
-}
-
-/** The random part of `segment.ms`. Without it, logs that were created together would also roll together. */
-function randomJitterMs(environment: LogEnvironment, config: LogConfig): number {
-  const bound = Math.min(config.segmentJitterMs, config.segmentMs);
-  return bound <= 0 ? 0 : Math.floor(environment.random.float() * bound);
 }
 
 /** Cleans up a partition's directory, recovers it if needed and loads it, like Kafka's LogLoader. */
@@ -99,6 +93,13 @@ export class LogLoader {
         ? logEndOffset
         : Math.min(this.#options.recoveryPoint ?? 0, logEndOffset),
     };
+  }
+
+  /** Returns an empty log without touching the disk. */
+  withoutFiles(): LoadedLog {
+    const segments = [emptySegment(this.#environment, this.#options.directory, 0, this.#options.config)];
+    const producers = this.#newProducers([]);
+    return { segments, epochs: this.#epochs, producers, logStartOffset: 0, logEndOffset: 0, recoveryPoint: 0 };
   }
 
   #newProducers(snapshotOffsets: readonly number[]): ProducerStates {
@@ -401,27 +402,4 @@ export class LogLoader {
 function isUntouched({ sizeBytes, offsetIndex, timeIndex, transactionIndex }: LogSegment): boolean {
   const hasEntries = offsetIndex.entries.count > 0 || timeIndex.entries.count > 0 || transactionIndex.isFound;
   return sizeBytes === 0 && !hasEntries;
-}
-
-/** Creates a new, empty segment and its file. */
-export function createSegment(
-  environment: LogEnvironment,
-  directory: string,
-  baseOffset: number,
-  config: LogConfig,
-): LogSegment {
-  const files = { logBytes: 0, offsetIndexBytes: undefined, timeIndexBytes: undefined, hasTransactionIndex: false };
-  const jitterMs = randomJitterMs(environment, config);
-  const segment = new LogSegment(
-    environment.filePool,
-    directory,
-    baseOffset,
-    files,
-    environment.clock.nowMs(),
-    jitterMs,
-  );
-  const handle = segment.file.handle();
-  // An old file may still exist, if a truncation has not removed it yet.
-  if (handle.sizeBytes() > 0) handle.truncate(0);
-  return segment;
 }

@@ -113,10 +113,6 @@ class EntryFile {
     this.#writtenCount = this.#count;
   }
 
-  get isUnused(): boolean {
-    return this.#count === 0 && !this.#isPreallocated;
-  }
-
   get isPreallocated(): boolean {
     return this.#isPreallocated;
   }

@@ -2,7 +2,6 @@ import type { LogConfig } from '../../configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/retired-directory.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import type { LogDamage } from '../recovery/log-damage.ts';
-import { createSegment } from '../recovery/log-loader.ts';
 import {
   CLEANED_SUFFIX,
   OFFSET_INDEX_SUFFIX,
@@ -12,6 +11,7 @@ import {
   TRANSACTION_INDEX_SUFFIX,
 } from './log-files.ts';
 import type { LogSegment } from './log-segment.ts';
+import { createSegment } from './new-segment.ts';
 import type { DamagedStretch } from './segment-health.ts';
 
 /** The segments of a log, sorted by base offset; the last one is active. Manages files, not the meaning of offsets. */

@@ -63,7 +63,7 @@ export class MetadataLog {
     // The whole log is scanned below. The epochs in its records are right; this file may be older than a crash.
     fileSystem.remove(epochsPath);
     // There is only one metadata topic, so a damaged partition.metadata file loses nothing.
-    PartitionMetadata.create(fileSystem, directory, METADATA_TOPIC_ID);
+    PartitionMetadata.unwritten(fileSystem, directory, METADATA_TOPIC_ID).write();
     // Records that were on disk may have been acknowledged. If they cannot be read, nothing is truncated until it is clear
     // that another node has them.
     this.#log = this.#open(recoveryPoint);

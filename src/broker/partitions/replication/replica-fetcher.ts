@@ -77,15 +77,6 @@ export class ReplicaFetcher {
     return this.#followed.size === 0;
   }
 
-  has(partition: Partition): boolean {
-    return this.#followed.has(partition);
-  }
-
-  /** True when a permanent error of the partition's log has stopped the fetching, until the leader epoch changes. */
-  isSuspended(partition: Partition): boolean {
-    return this.#followed.get(partition)?.isSuspended ?? false;
-  }
-
   /** Starts to fetch the partition in its current leader epoch. Throws KAFKA_STORAGE_ERROR. */
   add(partition: Partition): void {
     beginFollowing(partition.log);

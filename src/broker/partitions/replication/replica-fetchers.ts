@@ -82,11 +82,6 @@ export class ReplicaFetchers {
     this.#assignments.get(partition)?.fetcher.moved(partition);
   }
 
-  /** True when the partition has a fetcher, even if fetching has stopped because its log failed. */
-  isFollowed(partition: Partition): boolean {
-    return this.#assignments.has(partition);
-  }
-
   /** Applies a new value of `num.replica.fetchers`. */
   resize(): void {
     const count = this.#options.fetcherCount();

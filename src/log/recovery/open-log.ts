@@ -1,0 +1,31 @@
+import { PartitionMetadata } from '../directories/partition-metadata.ts';
+import { guarded, LogCore } from '../log-core.ts';
+import type { OpenLogOptions } from '../partition-log-types.ts';
+import { LogLoader } from './log-loader.ts';
+
+/** Opens or creates the files of a log, and recovers them after an unclean stop. Throws KAFKA_STORAGE_ERROR. */
+export function openLogCore(options: OpenLogOptions): LogCore {
+  const { fileSystem } = options.environment;
+  const { directory, topicId } = options;
+  return guarded(`opening the log in ${directory}`, () => {
+    const isNew = !fileSystem.exists(directory);
+    if (isNew && options.defersFolder === true) {
+      const metadata = PartitionMetadata.unwritten(fileSystem, directory, topicId);
+      return new LogCore(options, new LogLoader(options).withoutFiles(), 'deferred', metadata);
+    }
+    if (isNew) fileSystem.makeDirectory(directory);
+    // Loading changes files, so it must not begin in the folder of another topic.
+    else if (topicId !== undefined) PartitionMetadata.checkOwner(fileSystem, directory, topicId);
+    const loaded = new LogLoader(options).load(isNew);
+    const isUnused = loaded.logEndOffset === 0 && loaded.epochs.latestEpoch === undefined;
+    const metadata =
+      isNew || (isUnused && topicId !== undefined)
+        ? PartitionMetadata.unwritten(fileSystem, directory, topicId).write()
+        : PartitionMetadata.read(fileSystem, directory, isUnused);
+    if (topicId !== undefined) metadata.assign(topicId);
+    const core = new LogCore(options, loaded, isNew ? 'new' : 'found', metadata);
+    // A recovery by Apache Kafka cuts a segment at the first bad bytes. New records go to a new segment, so they are not lost.
+    if (core.segments.active.health.stretches.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
+    return core;
+  });
+}
