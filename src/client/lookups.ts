@@ -71,14 +71,19 @@ function lookUpLeaders(client: KafkaClient) {
       { timeoutMs },
     );
     client.takeMetadata(response);
-    const topics = new Map(response.topics.map((topic) => [topic.name, topic]));
+    const topics = new Map(
+      response.topics.map(({ name, errorCode, partitions }) => {
+        const leaders = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]));
+        return [name, { errorCode, leaders }];
+      }),
+    );
     const places: Places = new Map();
     for (const [id, key] of keys) {
       const topic = topics.get(key.topic);
       const error = errorOf(topic?.errorCode ?? 0);
       if (error !== undefined && !IGNORED_UNTIL_TIMEOUT.has(error.errorName)) places.set(id, error);
-      const partition = topic?.partitions.find(({ partitionIndex }) => partitionIndex === key.partition);
-      if (partition !== undefined && partition.leaderId >= 0) places.set(id, partition.leaderId);
+      const leaderId = topic?.leaders.get(key.partition) ?? -1;
+      if (leaderId >= 0) places.set(id, leaderId);
     }
     return places;
   };

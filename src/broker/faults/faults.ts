@@ -1,11 +1,11 @@
 import { soon, type Timer } from '../../base/clock.ts';
 import { CONTROL_CLIENT_ID, isOwnClientId } from '../../base/own-clients.ts';
-import { Reader } from '../../protocol/reader.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
+import { requestReader } from '../requests/request-reader.ts';
 import { type ClientRequest, clientRequestOf, fitsSender, isFromNode } from './client-request.ts';
 import { failsParts, HitRequest } from './hit-request.ts';
 import { type Journal, ownJournal, SharedJournal } from './journal.ts';
@@ -171,7 +171,8 @@ export class Faults {
     if (isClient) this.#record(request, hits);
     if (hits !== NO_RULES && hits.some(({ disturbs }) => disturbs)) {
       new HitRequest({ handler, services, context, sink, frame, request, wantsAnswer }, hits).run();
-    } else if (handler.isPassedOn) serveRequest(handler, services, new Reader(frame, position), context, sink);
+    } else if (handler.isPassedOn)
+      serveRequest(handler, services, requestReader(services, frame, position), context, sink);
     else decoded.handle(services, sink);
   };
 

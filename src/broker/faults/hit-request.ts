@@ -13,6 +13,7 @@ import type { ResponseSink } from '../listeners/connection-info.ts';
 import { serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
+import { requestReader } from '../requests/request-reader.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { type ClientRequest, requestLevelOf, rootPartOf } from './client-request.ts';
 import { errorCodeOfRule, PartialErrors } from './partial-errors.ts';
@@ -125,7 +126,7 @@ export class HitRequest {
 
   /** A reader at the body of a request. */
   #reader(frame = this.#options.frame): Reader {
-    const reader = new Reader(frame);
+    const reader = requestReader(this.#options.services, frame);
     if (this.#options.handler.isFlexible(readRequestHeader(reader).apiVersion)) skipTags(reader);
     return reader;
   }

@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { encodeResponse, type RequestHeader, readRequestHeader, skipTags } from '../../protocol/header.ts';
 import { apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
-import { Reader } from '../../protocol/reader.ts';
+import type { Reader } from '../../protocol/reader.ts';
 import { includesVersion } from '../../protocol/versions.ts';
 import { ALL_PERMISSIONS } from '../../security/acls/authorizer.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
@@ -13,6 +13,7 @@ import type { RegisteredHandler } from './handler.ts';
 import { Access } from './needs.ts';
 import { reportDenial, unsupportedText } from './refused-clients.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
+import { requestReader } from './request-reader.ts';
 import type { AdvertisedApi, BrokerServices } from './services.ts';
 import { meterOf } from './throttling.ts';
 
@@ -85,7 +86,7 @@ export class Dispatcher {
    * exception: its response contains the supported versions (KIP-511).
    */
   readonly handleFrame = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void => {
-    const reader = new Reader(frame);
+    const reader = requestReader(this.#services, frame);
     const header = readRequestHeader(reader);
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
@@ -128,7 +129,7 @@ export class Dispatcher {
    * cannot be forwarded.
    */
   readonly handleForwarded: BrokerServices['dispatch']['handleForwarded'] = (frame, client, envelope, sink) => {
-    const reader = new Reader(frame);
+    const reader = requestReader(this.#services, frame);
     const header = readRequestHeader(reader);
     const handler = this.#table.lookup(header.apiKey, 'controller');
     if (handler?.forwarded !== true) {

@@ -56,3 +56,15 @@ test('a large topic is deleted completely, and a new one with its name starts em
   await until('only the new folder is left', () => folders().join() === 't-0', 60_000);
   expect(await produce(connection, [0], 'new')).toEqual([[0, 0]]);
 }, 120_000);
+
+test('a request may have 100,000 elements beside one for each topic and partition', async () => {
+  const connection = await connect(await start());
+  await create(connection, 20);
+  const listOffsets = (count: number) => {
+    const partitions = range(count).map((partitionIndex) => ({ partitionIndex, timestamp: -1 }));
+    const request = { replicaId: -1, topics: [{ name: 't', partitions }] };
+    return Promise.race([connection.closed, connection.send(listOffsetsRequest, listOffsetsResponse, 7, request)]);
+  };
+  expect((await listOffsets(100_020))?.topics[0]?.partitions.length).toBe(100_020);
+  expect(await listOffsets(100_021).catch(() => undefined)).toBeUndefined();
+}, 120_000);

@@ -42,6 +42,8 @@ type PartitionAnswer = NonNullable<
 >;
 
 const RETRY_MS = 50;
+/** A controller refuses a request with too many elements, or one that needs more than 10,000 records, each time that it comes. */
+const MAX_PER_REQUEST = 2000;
 
 /**
  * Sends ISR changes to the active controller: one per partition, and one request at a time. Changes that arrive meanwhile share
@@ -73,7 +75,7 @@ export class AlterPartitionSender {
     if (this.#isInFlight || this.#isClosed || this.#items.size === 0) return;
     this.#isInFlight = true;
     const { nodeId, brokerEpoch, channel, clock, logger } = this.#options;
-    const sent = [...this.#items.values()];
+    const sent = [...this.#items.values()].slice(0, MAX_PER_REQUEST);
     const byTopic = new Map<Uuid, Item[]>();
     for (const item of sent) {
       getOrInsert(byTopic, item.topicId, () => []).push(item);

@@ -219,6 +219,16 @@ describe('requests to the controller', () => {
     return { clock, requests, answers, refusals, outcomes, submit };
   }
 
+  test('the ISR changes of very many partitions go in requests that a controller accepts', () => {
+    const { clock, requests, answers, outcomes, submit } = alterPartitions();
+    const codes = new Array<number>(30_000).fill(0);
+    for (const partition of codes.keys()) submit(partition);
+    clock.runFor(0);
+    for (const answer of answers) answer(codes);
+    expect(Object.keys(outcomes).length).toBe(codes.length);
+    for (const { topics } of requests) expect(topics[0]?.partitions.length).toBeLessThan(10_000);
+  });
+
   test('ISR changes of the same moment share one request, and only one request is sent at a time', () => {
     const { clock, requests, answers, outcomes, submit } = alterPartitions();
     submit(0);
