@@ -104,22 +104,26 @@ interface Setting {
 
 async function measure(runs: number, setting: Setting): Promise<Row[]> {
   const { members, repeats, label, overrides, pauseMs } = setting;
-  const rows: Row[] = [];
-  for (const [protocol, rebalance] of Object.entries(PROTOCOLS)) {
-    const both = await onWarmBrokers(runs, overrides, async (broker, admin, round) => {
-      if (round === 0) await createTopic(admin, TOPIC, members * PARTITIONS_PER_MEMBER);
-      await waitForGroupCoordinator(admin, protocol);
-      return withConnections(broker, members, (connections) =>
-        timed(broker, async () => {
+  const both = await onWarmBrokers(runs, overrides, async (broker, admin, round) => {
+    if (round === 0) await createTopic(admin, TOPIC, members * PARTITIONS_PER_MEMBER);
+    return withConnections(broker, members, async (connections) => {
+      const times = new Map<string, { wallMs: number; cpuMs: number }>();
+      for (const [protocol, rebalance] of Object.entries(PROTOCOLS)) {
+        await waitForGroupCoordinator(admin, protocol);
+        const repeat = async (): Promise<void> => {
           for (const _ of range(repeats)) await rebalance(connections, protocol, pauseMs);
-        }),
-      );
+        };
+        times.set(protocol, await timed(broker, repeat));
+      }
+      return times;
     });
+  });
+  return Object.keys(PROTOCOLS).flatMap((protocol) => {
     const name = `rebalance of a ${protocol} group${label}`;
-    rows.push(
-      { name, unit: 'ms', ...both((m) => m.wallMs / repeats), ...(pauseMs > 0 ? {} : { goal: LOWER }) },
-      { name: `broker CPU for the ${name}`, unit: 'ms', ...both((m) => m.cpuMs / repeats), goal: HALF },
-    );
-  }
-  return rows;
+    const medians = (time: 'wallMs' | 'cpuMs') => both((m) => (m.get(protocol)?.[time] ?? Number.NaN) / repeats);
+    return [
+      { name, unit: 'ms', ...medians('wallMs'), ...(pauseMs > 0 ? {} : { goal: LOWER }) },
+      { name: `broker CPU for the ${name}`, unit: 'ms', ...medians('cpuMs'), goal: HALF },
+    ];
+  });
 }

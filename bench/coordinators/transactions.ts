@@ -12,6 +12,7 @@ import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import * as batch from '../../src/records/record-batch.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
+import { warmPageCache } from '../broker-load.ts';
 import { cpuSeconds, percentile, type Row, type System } from '../support.ts';
 import { startThreeBrokers } from '../three-brokers.ts';
 import {
@@ -76,16 +77,17 @@ async function writeTransactions(
   { count, intervalMs } = { count: TRANSACTIONS / PRODUCERS, intervalMs: 0 },
 ): Promise<number[]> {
   const commitsMs: number[] = [];
-  // A buffer that has to grow makes garbage, and the pauses of this process count as time of the commits.
-  const builder = new BatchBuilder(RECORDS_PER_TRANSACTION * BatchBuilder.upperBound(0, VALUE.length));
+  // The pauses of this process count as time of the commits. So all transactions use one buffer, which makes no garbage.
+  const builder = new BatchBuilder();
+  for (const _ of range(RECORDS_PER_TRANSACTION)) builder.append(Date.now(), null, VALUE);
+  const records = builder.finish({ isTransactional: true });
   const transactionalId = `producer-${index}`;
   let { producerId, producerEpoch } = await initProducer(connection, transactionalId);
   const firstMs = performance.now() + (index * intervalMs) / PRODUCERS;
   for (const i of range(count)) {
     if (intervalMs > 0) await sleep(Math.max(0, firstMs + i * intervalMs - performance.now()));
-    const nowMs = Date.now();
-    for (let record = 0; record < RECORDS_PER_TRANSACTION; record++) builder.append(nowMs, null, VALUE);
-    const records = builder.finish({ producerId, producerEpoch, baseSequence: 0, isTransactional: true });
+    batch.setProducer(records, 0, producerId, producerEpoch, 0);
+    batch.writeCrc(records, 0);
     const produce = {
       transactionalId,
       acks: -1,
@@ -125,6 +127,7 @@ export async function transactions(runs: number): Promise<Row[]> {
     return withConnections(broker, PRODUCERS, async (connections) => {
       const writeAll = async (pace?: typeof PACED): Promise<number[]> =>
         (await Promise.all(connections.map((connection, i) => writeTransactions(connection, topic, i, pace)))).flat();
+      warmPageCache(broker.folder, TRANSACTIONS * RECORDS_PER_TRANSACTION * VALUE.length);
       let commitsMs: number[] = [];
       const write = await timed(broker, async () => {
         commitsMs = await writeAll();
