@@ -120,7 +120,8 @@ export interface ListenerOptions {
   readonly logger: Logger;
 }
 
-const MAX_IDLE_SWEEP_MS = 30_000;
+/** The shortest time between two searches for idle connections, unless their limit is short. */
+const SWEEP_PAUSE_MS = 30_000;
 /** Every HTTP server answers a Kafka request like this. Tools recognise it, and do not try again. */
 const BAD_REQUEST = Buffer.from('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
 
@@ -337,21 +338,26 @@ export class Listener {
     };
   }
 
-  #scheduleSweep(): void {
+  // No connection can reach the limit before the one that has been idle for the longest time.
+  #scheduleSweep(longestIdleMs = 0): void {
     const { maxIdleMs } = this.#options.quotas.limits;
     if (maxIdleMs < 0 || this.#isClosed) return;
-    const delayMs = Math.min(MAX_IDLE_SWEEP_MS, Math.max(10, maxIdleMs / 4));
-    this.#sweepTimer = this.#options.clock.schedule(delayMs, () => {
-      this.#closeIdle(maxIdleMs);
-      this.#scheduleSweep();
-    });
+    const pauseMs = Math.min(SWEEP_PAUSE_MS, Math.max(10, maxIdleMs / 4));
+    this.#sweepTimer = this.#options.clock.schedule(Math.max(pauseMs, Math.ceil(maxIdleMs - longestIdleMs) + 1), () =>
+      this.#scheduleSweep(this.#closeIdle(maxIdleMs)),
+    );
   }
 
-  #closeIdle(maxIdleMs: number): void {
+  /** Returns the longest idle time of the connections that stay. */
+  #closeIdle(maxIdleMs: number): number {
     const nowMs = this.#options.clock.monotonicMs();
+    let longestIdleMs = 0;
     for (const connection of this.#connections) {
-      if (connection.idleMs(nowMs) > maxIdleMs) connection.close();
+      const idleMs = connection.idleMs(nowMs);
+      if (idleMs > maxIdleMs) connection.close();
+      else longestIdleMs = Math.max(longestIdleMs, idleMs);
     }
+    return longestIdleMs;
   }
 
   /** Accepts no more connections; existing connections stay open. */
