@@ -33,5 +33,5 @@ export function buildCoordinatorBatch(
   const builder = new BatchBuilder(records.reduce((sum, record) => sum + maxRecordBytes(record), BATCH_OVERHEAD_BYTES));
   for (const { key, value } of records) builder.append(timestampMs, key, value, []);
   if (transaction === undefined) return builder.finish({ codec, baseSequence: 0 });
-  return builder.finish({ ...transaction, codec, baseSequence: 0, isTransactional: true });
+  return builder.finish({ codec, baseSequence: 0, isTransactional: true, ...transaction });
 }

@@ -10,7 +10,7 @@ interface Waiter {
 }
 
 interface PendingWrite {
-  readonly waiters: Set<Waiter>;
+  waiters: Set<Waiter> | undefined;
   /** Callbacks to run when the records are committed. */
   readonly onCommitted: (() => void)[];
   /** The outcome, if the log reported it before the call to `append` returned. */
@@ -36,6 +36,7 @@ export class RecordWriter {
   readonly #options: RecordWriterOptions;
   /** Writes that are not committed yet, in the order of their appends. */
   readonly #pending = new Set<PendingWrite>();
+  /** The newest write, until it is settled. */
   #last: PendingWrite | null = null;
   #isClosed = false;
 
@@ -58,7 +59,7 @@ export class RecordWriter {
       return;
     }
     const { partition, append, apply } = this.#options;
-    const write: PendingWrite = { waiters: new Set(), onCommitted: [], earlyOutcome: null, isApplied: false };
+    const write: PendingWrite = { waiters: undefined, onCommitted: [], earlyOutcome: null, isApplied: false };
     let baseOffset: number;
     try {
       baseOffset = append(partition, decision.records, (error) => this.#onOutcome(write, error), decision.transaction);
@@ -66,7 +67,7 @@ export class RecordWriter {
       finish(this.#appendError(error));
       return;
     }
-    this.#pending.add(write);
+    if (write.earlyOutcome === null) this.#pending.add(write);
     this.#last = write;
     if (decision.applyRecords ?? true) {
       const producerId = decision.transaction?.producerId ?? -1;
@@ -87,7 +88,7 @@ export class RecordWriter {
   /** Calls `done` when all writes up to now are committed (immediately when none is pending), or with REQUEST_TIMED_OUT. */
   afterPending(done: Done): void {
     const last = this.#last;
-    if (last === null || !this.#pending.has(last)) done(undefined);
+    if (last === null) done(undefined);
     else this.#wait(last, done);
   }
 
@@ -96,6 +97,7 @@ export class RecordWriter {
     this.#isClosed = true;
     const pending = [...this.#pending];
     this.#pending.clear();
+    this.#last = null;
     for (const write of pending) this.#answer(write, new KafkaError('NOT_COORDINATOR'));
   }
 
@@ -115,12 +117,14 @@ export class RecordWriter {
   }
 
   #settle(write: PendingWrite, error: KafkaError | undefined): void {
-    if (!this.#pending.delete(write)) return;
+    if (write.earlyOutcome === null && !this.#pending.delete(write)) return;
+    if (this.#last === write) this.#last = null;
     if (error === undefined) for (const onCommitted of write.onCommitted) onCommitted();
     this.#answer(write, error);
   }
 
   #answer(write: PendingWrite, error: KafkaError | undefined): void {
+    if (write.waiters === undefined) return;
     for (const { timer, done } of write.waiters) {
       timer.cancel();
       done(error);
@@ -131,10 +135,11 @@ export class RecordWriter {
   #wait(write: PendingWrite, done: Done): void {
     const { clock, commitTimeoutMs, run } = this.#options;
     const timer = clock.schedule(commitTimeoutMs, () => {
-      write.waiters.delete(waiter);
+      write.waiters?.delete(waiter);
       run(() => done(new KafkaError('REQUEST_TIMED_OUT')));
     });
     const waiter: Waiter = { done, timer };
+    write.waiters ??= new Set();
     write.waiters.add(waiter);
   }
 }

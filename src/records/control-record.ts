@@ -35,7 +35,8 @@ export function buildControlBatch(
 ): Buffer {
   const builder = new BatchBuilder();
   for (const record of records) builder.append(timestamp, controlKey(record.type), record.value);
-  return builder.finish({ ...options, isControl: true });
+  // The spread comes last: Node.js 20 makes a new hidden class for each copy that then gets a further field.
+  return builder.finish({ isControl: true, ...options });
 }
 
 /** The marker that ends a transaction in a partition. */
