@@ -56,7 +56,7 @@ function decideNextEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGrou
   else {
     records.push(newGroupEpochRecord(groupId, epoch, group.metadataHash));
     // Heartbeats of the classic protocol compute no target, and the group may have no other members.
-    updateTarget(ctx, { group, groupEpoch: epoch, members: group.members, replacement: null }, '', records);
+    updateTarget(ctx, { group, groupEpoch: epoch, sender: undefined, former: [], replacement: null }, '', records);
   }
   return {
     records,

@@ -5,6 +5,7 @@ import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/type
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { Group } from '../group.ts';
 import { partitionOrder } from '../modern/hash-order.ts';
+import { MemberCounts } from '../modern/member-counts.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
@@ -18,7 +19,6 @@ import type {
 import type { ShardContext } from '../shard-context.ts';
 import {
   type ConsumerGroupMember,
-  hasSameSubscription,
   isReconciledTo,
   LEAVE_GROUP_MEMBER_EPOCH,
   newConsumerGroupMember,
@@ -38,6 +38,8 @@ export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable
 
 const NO_PARTITIONS: TopicPartitions = new Map();
 
+const countsBy = (keysOf: (member: ConsumerGroupMember) => readonly string[]) => new MemberCounts(keysOf);
+
 /** A consumer group (KIP-848). Only {@link replay} changes its stored state. Timers are not stored. */
 export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements Group {
   readonly type = 'consumer';
@@ -56,6 +58,15 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   comparedTopicChanges = -1;
   /** True when the log contains a partition metadata record, which brokers before 4.1 wrote. */
   hasPartitionMetadataRecord = false;
+  readonly byAssignor = countsBy(({ serverAssignor }) => (serverAssignor === null ? [] : [serverAssignor]));
+  readonly byRegex = countsBy(({ subscribedTopicRegex }) =>
+    subscribedTopicRegex === '' ? [] : [subscribedTopicRegex],
+  );
+  readonly #byTopicName = countsBy((member) => member.subscribedTopicNames);
+  readonly #byClassicProtocol = countsBy(({ classicMemberMetadata: classic }) =>
+    classic === null ? [] : sortedNames(classic.supportedProtocols.map(({ name }) => name)),
+  );
+  #classicMemberCount = 0;
   #subscribedTopics: ReadonlySet<string> | undefined;
   /** The epoch of the member that owns a partition, by topic id and partition. */
   readonly #partitionEpochs = new Map<Uuid, Map<number, number>>();
@@ -86,21 +97,18 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
     return new Set([...member.subscribedTopicNames, ...matching]);
   }
 
-  /** All topics of some members. Most members have the same subscription as the one before them. */
-  topicsOfAll(members: Iterable<ConsumerGroupMember>): ReadonlySet<string> {
-    const topics = new Set<string>();
-    let previous: ConsumerGroupMember | undefined;
-    for (const member of members) {
-      if (previous !== undefined && hasSameSubscription(member, previous)) continue;
-      for (const topic of this.topicsOf(member)) topics.add(topic);
-      previous = member;
+  /** All topics that the members would subscribe to after a change. */
+  topicsAfter(leaving: readonly ConsumerGroupMember[], joining?: ConsumerGroupMember): ReadonlySet<string> {
+    const topics = new Set(this.#byTopicName.countsAfter(leaving, joining).keys());
+    for (const regex of this.byRegex.countsAfter(leaving, joining).keys()) {
+      for (const topic of this.regularExpressions.get(regex)?.topics ?? []) topics.add(topic);
     }
     return topics;
   }
 
   /** All topics that at least one member subscribes to. */
   get subscribedTopics(): ReadonlySet<string> {
-    this.#subscribedTopics ??= this.topicsOfAll(this.members.values());
+    this.#subscribedTopics ??= this.topicsAfter([]);
     return this.#subscribedTopics;
   }
 
@@ -132,24 +140,17 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   }
 
   countMembersWithRegex(regex: string): number {
-    let count = 0;
-    for (const member of this.members.values()) if (member.subscribedTopicRegex === regex) count++;
-    return count;
+    return this.byRegex.counts.get(regex) ?? 0;
   }
 
   get classicMemberCount(): number {
-    let count = 0;
-    for (const member of this.members.values()) if (member.classicMemberMetadata !== null) count++;
-    return count;
+    return this.#classicMemberCount;
   }
 
   /** True when all members that use the classic protocol support one of these assignors. */
   supportsClassicProtocols(protocolType: string, names: readonly string[]): boolean {
     if (protocolType !== CONSUMER_PROTOCOL_TYPE) return false;
-    const classic = [...this.members.values()].flatMap(({ classicMemberMetadata }) => classicMemberMetadata ?? []);
-    return names.some((name) =>
-      classic.every(({ supportedProtocols }) => supportedProtocols.some((protocol) => protocol.name === name)),
-    );
+    return names.some((name) => (this.#byClassicProtocol.counts.get(name) ?? 0) === this.#classicMemberCount);
   }
 
   /** True when the member waits for partitions that other members have not given up. */
@@ -195,8 +196,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
         this.hasPartitionMetadataRecord = !record.isTombstone;
         break;
       case ConsumerRecordType.MemberMetadata:
-        if (record.value === null) this.#remove(record.memberId);
-        else this.#update({ ...this.#memberOrNew(record.memberId), ...metadataOf(record.value) });
+        this.#replayMetadata(record.memberId, record.value);
         break;
       case ConsumerRecordType.TargetAssignmentMetadata:
         this.replayAssignmentEpoch(record.value);
@@ -213,6 +213,18 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
         else this.regularExpressions.set(record.regularExpression, record.value);
         break;
     }
+  }
+
+  #replayMetadata(memberId: string, value: ConsumerGroupMemberMetadataValue | null): void {
+    const before = this.members.get(memberId);
+    if (value === null) this.#remove(memberId);
+    else this.#update({ ...this.#memberOrNew(memberId), ...metadataOf(value) });
+    const after = this.members.get(memberId);
+    for (const counts of [this.byAssignor, this.byRegex, this.#byTopicName, this.#byClassicProtocol]) {
+      counts.replace(before, after);
+    }
+    if (before?.classicMemberMetadata) this.#classicMemberCount--;
+    if (after?.classicMemberMetadata) this.#classicMemberCount++;
   }
 
   #replayCurrentAssignment(memberId: string, value: ConsumerGroupCurrentMemberAssignmentValue | null): void {

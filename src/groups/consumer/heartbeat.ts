@@ -89,7 +89,7 @@ function decideLeave(ctx: ShardContext, request: ConsumerGroupHeartbeatRequest):
   const group = ctx.groups.get(groupId);
   if (group === undefined) throw new KafkaError('GROUP_ID_NOT_FOUND', `Group ${groupId} not found.`);
   if (!(group instanceof ConsumerGroup)) throw notConsumerGroup(groupId);
-  return { ...leave(ctx, group, request), response: { memberId, memberEpoch } };
+  return { response: { memberId, memberEpoch }, ...leave(ctx, group, request) };
 }
 
 function decide(

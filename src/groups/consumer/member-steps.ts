@@ -48,7 +48,7 @@ export function announce(ctx: ShardContext, group: ConsumerGroup, step: Step, re
   if (!hasSameMetadata(member, wanted)) records.push(newMemberMetadataRecord(groupId, wanted));
   const haveNamesChanged = !hasSameTopics(member, wanted);
   const regex = updateRegularExpressions(ctx, group, member, wanted, records);
-  const members = membersAfter(group, step);
+  const change = { group, sender: wanted, former: formerMembers(group, step) };
   if (!group.members.has(wanted.memberId)) {
     ctx.events.add(groupId, 'joined', replacedId === null ? 'joins' : `takes the place of ${replacedId}`, wanted);
   }
@@ -57,39 +57,38 @@ export function announce(ctx: ShardContext, group: ConsumerGroup, step: Step, re
   const mustBump =
     haveNamesChanged ||
     (regex.isUpdated && (regex.isResolved || isClassic)) ||
-    (!isClassic && members !== group.members && assignorOf(ctx, group.members) !== assignorOf(ctx, members));
-  const groupEpoch = nextEpoch(ctx, group, members, mustBump, records);
+    (!isClassic && changesAssignor(ctx, change));
+  const groupEpoch = nextEpoch(ctx, change, mustBump, records);
   const replacement = replacedId === null ? null : { oldId: replacedId, newId: wanted.memberId };
   return {
-    draft: { group, groupEpoch, members, replacement },
+    draft: { groupEpoch, replacement, ...change },
     hasSubscriptionChanged: haveNamesChanged || regex.isUpdated,
     toResolve: regex.toResolve,
   };
 }
 
-// Copies the member list only when the request changes the member.
-function membersAfter(
-  group: ConsumerGroup,
-  { member, wanted, replacedId }: Step,
-): ReadonlyMap<string, ConsumerGroupMember> {
-  if (group.members.get(wanted.memberId) === member && hasSameMetadata(member, wanted)) return group.members;
-  const members = new Map(group.members);
-  if (replacedId !== null) members.delete(replacedId);
-  return members.set(wanted.memberId, wanted);
+type Change = Pick<GroupDraft, 'group' | 'sender' | 'former'>;
+
+function formerMembers(group: ConsumerGroup, { wanted: { memberId }, replacedId }: Step): ConsumerGroupMember[] {
+  const ids = replacedId === null || replacedId === memberId ? [memberId] : [memberId, replacedId];
+  return ids.map((id) => group.members.get(id)).filter((member) => member !== undefined);
+}
+
+function changesAssignor(ctx: ShardContext, { group: { byAssignor }, sender, former }: Change): boolean {
+  if (former.length === 1 && former[0]?.serverAssignor === sender?.serverAssignor) return false;
+  return assignorOf(ctx, byAssignor.counts) !== assignorOf(ctx, byAssignor.countsAfter(former, sender));
 }
 
 // Compares the topics only after a topic has changed, because the hash of many topics takes time.
 function nextEpoch(
   ctx: ShardContext,
-  group: ConsumerGroup,
-  members: ReadonlyMap<string, ConsumerGroupMember>,
+  { group, sender, former }: Change,
   mustBump: boolean,
   records: CoordinatorRecord[],
 ): number {
   const { topicChanges } = ctx.metadata;
   if (!mustBump && group.comparedTopicChanges === topicChanges) return group.groupEpoch;
-  const topics = members === group.members ? group.subscribedTopics : group.topicsOfAll(members.values());
-  const hash = ctx.topicHashes.groupHash(topics);
+  const hash = ctx.topicHashes.groupHash(group.topicsAfter(former, sender));
   let { groupEpoch } = group;
   if (mustBump || hash !== group.metadataHash) {
     groupEpoch++;

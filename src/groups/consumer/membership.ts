@@ -54,8 +54,7 @@ export function removeMembers(
     if (regex === '' || group.countMembersWithRegex(regex) !== count) continue;
     records.push(newRegularExpressionTombstone(groupId, regex));
   }
-  const others = [...group.members.values()].filter((member) => !leaving.includes(member));
-  const hash = ctx.topicHashes.groupHash(group.topicsOfAll(others));
+  const hash = ctx.topicHashes.groupHash(group.topicsAfter(leaving));
   const groupEpoch = group.groupEpoch + 1;
   records.push(newGroupEpochRecord(groupId, groupEpoch, hash));
   return group.decideRemoval(ctx, leaving, groupEpoch, records);

@@ -22,7 +22,10 @@ import { newTargetAssignmentEpochRecord, newTargetAssignmentRecord } from './con
 export interface GroupDraft {
   readonly group: ConsumerGroup;
   readonly groupEpoch: number;
-  readonly members: ReadonlyMap<string, ConsumerGroupMember>;
+  /** The member that sent the request, with its new fields. A forced rebalance has none. */
+  readonly sender: ConsumerGroupMember | undefined;
+  /** The stored members whose place the sender takes: its own former state, and a static member that it replaces. */
+  readonly former: readonly ConsumerGroupMember[];
   /** The old and the new member id of a static member that is being replaced. */
   readonly replacement: { readonly oldId: string; readonly newId: string } | null;
 }
@@ -39,11 +42,7 @@ export function currentTarget({ group, replacement }: GroupDraft, memberId: stri
 }
 
 /** The assignor that most members request, or the broker's first one when no member requests one. */
-export function assignorOf({ config }: ShardContext, members: ReadonlyMap<string, ConsumerGroupMember>): string {
-  const votes = new Map<string, number>();
-  for (const { serverAssignor } of members.values()) {
-    if (serverAssignor !== null) votes.set(serverAssignor, (votes.get(serverAssignor) ?? 0) + 1);
-  }
+export function assignorOf({ config }: ShardContext, votes: ReadonlyMap<string, number>): string {
   const inOrder = inHashMapOrder([...votes.keys()], (name) => name);
   const [preferred] = inOrder.sort((a, b) => (votes.get(b) ?? 0) - (votes.get(a) ?? 0));
   return preferred ?? config.consumerAssignors[0] ?? '';
@@ -59,10 +58,13 @@ export function updateTarget(
   memberId: string,
   records: CoordinatorRecord[],
 ): Target {
-  const { group, groupEpoch, members, replacement } = draft;
+  const { group, groupEpoch, sender, former, replacement } = draft;
   const nowMs = ctx.clock.nowMs();
   if (group.assignmentEpoch >= groupEpoch || assignmentDelayMs(ctx, group) > 0) return currentTarget(draft, memberId);
-  const assignor = assignorOf(ctx, members);
+  const assignor = assignorOf(ctx, group.byAssignor.countsAfter(former, sender));
+  const members = new Map(group.members);
+  if (replacement !== null) members.delete(replacement.oldId);
+  if (sender !== undefined) members.set(sender.memberId, sender);
   const ordered = inHashMapOrder([...members.values()], (member) => member.memberId);
   const targets = ASSIGNORS.get(assignor)?.(groupSpec(ctx, draft, ordered));
   for (const { memberId: id } of ordered) {
@@ -79,7 +81,7 @@ export function updateTarget(
 
 function groupSpec(ctx: ShardContext, draft: GroupDraft, members: readonly ConsumerGroupMember[]): GroupSpec {
   const { metadata } = ctx;
-  const { group } = draft;
+  const { group, sender, former } = draft;
   const partitionCount = (topicId: Uuid): number => metadata.partitionCount(metadata.topicName(topicId) ?? '');
   const assigned = new Map<Uuid, Uint8Array>();
   for (const target of group.targetAssignments.values()) {
@@ -88,7 +90,9 @@ function groupSpec(ctx: ShardContext, draft: GroupDraft, members: readonly Consu
       for (const partition of partitions) flags[partition] = 1;
     }
   }
-  const commonTopicIds = isHomogeneous(members) ? existingTopicIds(group.topicsOfAll(members), metadata) : undefined;
+  const commonTopicIds = isHomogeneous(members)
+    ? existingTopicIds(group.topicsAfter(former, sender), metadata)
+    : undefined;
   return {
     members: members.map(
       (member): MemberSpec => ({

@@ -69,7 +69,7 @@ export function toTopicPartitions(
 export function namedPartitions(partitions: KeyedPartitions, metadata: GroupMetadataView) {
   return toTopicPartitions(partitions).flatMap((topic) => {
     const topicName = metadata.topicName(topic.topicId);
-    return topicName === undefined ? [] : [{ ...topic, topicName }];
+    return topicName === undefined ? [] : [{ topicName, ...topic }];
   });
 }
 

@@ -24,7 +24,7 @@ import { assignmentDelayMs, settingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { findShareGroup, ShareGroup, shareGroup } from './share-group.ts';
-import { type ShareGroupMember, subscribedTopics } from './share-member.ts';
+import type { ShareGroupMember } from './share-member.ts';
 import {
   newCurrentAssignmentRecord,
   newGroupEpochRecord,
@@ -80,7 +80,7 @@ function validateHeartbeat(request: ShareGroupHeartbeatRequest): void {
 
 function decideLeave(ctx: ShardContext, { groupId, memberId }: ShareGroupHeartbeatRequest): HeartbeatDecision {
   const group = shareGroup(ctx, groupId);
-  return { ...group.leave(ctx, group.member(memberId)), response: { memberId, memberEpoch: LEAVE_EPOCH } };
+  return { response: { memberId, memberEpoch: LEAVE_EPOCH }, ...group.leave(ctx, group.member(memberId)) };
 }
 
 function decide(
@@ -163,11 +163,7 @@ function updateGroup(
   if (!hasNewTopics && group.settledTopicChanges === ctx.metadata.topicChanges) {
     return { groupEpoch, assignmentEpoch, target, starts: [], uninitializedSinceMs: undefined };
   }
-  const members = [...group.members.values()].map((member) =>
-    member.memberId === updated.memberId ? updated : member,
-  );
-  if (!group.members.has(updated.memberId)) members.push(updated);
-  const topics = subscribedTopics(members);
+  const topics = [...group.byTopic.countsAfter([group.members.get(updated.memberId)], updated).keys()];
   const topicIds = existingTopicIds(topics, ctx.metadata);
   const hash = ctx.topicHashes.groupHash(topics);
   const assignable = onlyTopics(group.statePartitions.initialized, (topicId) => topicIds.has(topicId));
@@ -189,6 +185,7 @@ function updateGroup(
   // Nobody reads new partitions yet, so they do not wait for the assignment interval.
   const isUrgent = group.hasNewPartitions && ctx.config.hurriesShareAssignments;
   if (!isUrgent && assignmentDelayMs(ctx, group) > 0) return update;
+  const members = [...new Map(group.members).set(updated.memberId, updated).values()];
   const newTargets = assign(ctx, group, members, assignable, records);
   records.push(newTargetAssignmentEpochRecord(groupId, groupEpoch, ctx.clock.nowMs()));
   const text = `has a new target assignment for epoch ${groupEpoch} (${SIMPLE_ASSIGNOR})`;

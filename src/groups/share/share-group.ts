@@ -2,11 +2,12 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { Group } from '../group.ts';
+import { MemberCounts } from '../modern/member-counts.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { NO_PARTITIONS, partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
-import { newShareGroupMember, type ShareGroupMember, subscribedTopics } from './share-member.ts';
+import { newShareGroupMember, type ShareGroupMember } from './share-member.ts';
 import {
   commonRecords,
   groupTombstones,
@@ -33,6 +34,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   metadataHash = NO_METADATA_HASH;
   statePartitions = NO_STATE_PARTITIONS;
   readonly targetAssignments = new Map<string, TopicPartitions>();
+  readonly byTopic = new MemberCounts((member: ShareGroupMember) => member.subscribedTopicNames);
 
   // The following fields are not stored.
   /** The initialisations that are under way, by topic id and partition. */
@@ -53,7 +55,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    return [...this.members.values()].some((member) => member.subscribedTopicNames.includes(topic));
+    return this.byTopic.counts.has(topic);
   }
 
   /** A share group has no committed offsets. */
@@ -74,8 +76,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   }
 
   protected removeMember(ctx: ShardContext, leaving: ShareGroupMember): CoordinatorWrite {
-    const others = [...this.members.values()].filter((member) => member !== leaving);
-    const hash = ctx.topicHashes.groupHash(subscribedTopics(others));
+    const hash = ctx.topicHashes.groupHash(this.byTopic.countsAfter([leaving]).keys());
     const epoch = this.groupEpoch + 1;
     return this.decideRemoval(ctx, [leaving], epoch, [newGroupEpochRecord(this.groupId, epoch, hash)]);
   }
@@ -95,8 +96,10 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
         break;
       case ShareRecordType.MemberMetadata: {
         const { memberId, value } = record;
+        const before = this.members.get(memberId);
         if (value === null) this.deleteMember(memberId);
         else this.#update(memberId, { ...value, subscribedTopicNames: sortedNames(value.subscribedTopicNames) });
+        this.byTopic.replace(before, this.members.get(memberId));
         break;
       }
       case ShareRecordType.TargetAssignmentMetadata:

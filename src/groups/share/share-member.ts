@@ -25,9 +25,3 @@ export function newShareGroupMember(memberId: string): ShareGroupMember {
     assignedPartitions: NO_PARTITIONS,
   };
 }
-
-export function subscribedTopics(members: readonly ShareGroupMember[]): Set<string> {
-  const topics = new Set<string>();
-  for (const member of members) for (const topic of member.subscribedTopicNames) topics.add(topic);
-  return topics;
-}

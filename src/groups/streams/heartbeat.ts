@@ -64,7 +64,7 @@ export function decideHeartbeat(
 ): HeartbeatDecision {
   const { groupId, memberId, memberEpoch } = request;
   if (memberEpoch < 0) {
-    return { ...leave(ctx, requireStreamsGroup(ctx, groupId), request), response: { memberId, memberEpoch } };
+    return { response: { memberId, memberEpoch }, ...leave(ctx, requireStreamsGroup(ctx, groupId), request) };
   }
   const step = decideStep(ctx, request, context);
   const response = responseOf(ctx, step, context.apiVersion);

@@ -58,10 +58,10 @@ export function updateTarget(ctx: ShardContext, draft: GroupDraft, groupEpoch: n
   const { group, settings } = draft;
   const present = { epoch: group.assignmentEpoch, tasks: group.targets.get(sender.formerId) ?? NO_TASKS };
   if (group.initialDelayTimer.isSet || (group.isEmpty && settings.initialRebalanceDelayMs > 0)) {
-    return { ...present, delayedBy: 'initial rebalance delay' };
+    return { delayedBy: 'initial rebalance delay', ...present };
   }
   if (group.assignmentEpoch >= groupEpoch) return present;
-  if (assignmentDelayMs(ctx, group) > 0) return { ...present, delayedBy: 'assignment interval' };
+  if (assignmentDelayMs(ctx, group) > 0) return { delayedBy: 'assignment interval', ...present };
   return { epoch: groupEpoch, tasks: assign(ctx, draft, groupEpoch, sender) };
 }
 

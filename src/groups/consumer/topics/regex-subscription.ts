@@ -53,30 +53,23 @@ export function updateRegularExpressions(
     if (isNew) compileTopicRegex(after);
     else isResolved = after === '' || group.regularExpressions.has(after);
   }
-  return { isUpdated, isResolved, toResolve: regexesToResolve(ctx, group, before, after, isNew) };
+  return { isUpdated, isResolved, toResolve: regexesToResolve(ctx, group, member, updatedMember, isNew) };
 }
 
 function regexesToResolve(
   ctx: ShardContext,
   group: ConsumerGroup,
-  before: string,
-  after: string,
+  before: ConsumerGroupMember,
+  after: ConsumerGroupMember,
   isNew: boolean,
 ): readonly string[] | undefined {
-  const counts = new Map<string, number>();
-  const count = (regex: string, change: number): void => {
-    if (regex !== '') counts.set(regex, (counts.get(regex) ?? 0) + change);
-  };
-  for (const { subscribedTopicRegex } of group.members.values()) count(subscribedTopicRegex, 1);
-  if (!isNew && counts.size === 0) return undefined;
+  if (!isNew && group.byRegex.counts.size === 0) return undefined;
   if (group.regexTimer.isSet) return undefined;
   const nowMs = ctx.clock.nowMs();
   const last: ResolvedRegularExpression | undefined = group.regularExpressions.values().next().value;
   const lastMs = last?.timestampMs ?? Number.NEGATIVE_INFINITY;
   if (!ctx.config.hurriesPatterns && nowMs <= lastMs + MIN_REFRESH_INTERVAL_MS) return undefined;
-  count(before, -1);
-  count(after, 1);
-  const used = [...counts].flatMap(([regex, members]) => (members > 0 ? [regex] : []));
+  const used = [...group.byRegex.countsAfter([before], after).keys()];
   const isDue =
     isNew ||
     used.length !== group.regularExpressions.size ||
