@@ -1,10 +1,12 @@
 /** Measures ottla with 100,000 partitions, once. Apache Kafka is not measured: it keeps a file open for each partition. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../src/protocol/messages/02-list-offsets.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
+import { batchOf } from '../../test/support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { range, succeeded } from '../coordinators/harness.ts';
@@ -13,6 +15,8 @@ import { IDLE_MS, idleCost } from './idle-cpu.ts';
 
 const PARTITIONS = 100_000;
 const TOPICS = range(100).map((i) => `huge-${i}`);
+const PER_TOPIC = PARTITIONS / TOPICS.length;
+const WITH_RECORDS = 10_000;
 const SETTLE_MS = 10_000;
 const MAX_WAIT_MS = 1000;
 const MAX_RESTART_MS = 15_000;
@@ -47,16 +51,15 @@ async function longestWait(broker: Broker, what: string, work: (admin: KafkaConn
 }
 
 async function createAll(admin: KafkaConnection): Promise<void> {
-  const numPartitions = PARTITIONS / TOPICS.length;
   for (const name of TOPICS) {
-    const topics = [{ name, numPartitions, replicationFactor: 1 }];
+    const topics = [{ name, numPartitions: PER_TOPIC, replicationFactor: 1 }];
     succeeded(
       (await admin.send(createTopicsRequest, createTopicsResponse, 7, { topics, timeoutMs: 60_000 })).topics[0],
     );
     // The logs are created in the order of their numbers.
     const last = {
       replicaId: -1,
-      topics: [{ name, partitions: [{ partitionIndex: numPartitions - 1, timestamp: -1 }] }],
+      topics: [{ name, partitions: [{ partitionIndex: PER_TOPIC - 1, timestamp: -1 }] }],
     };
     const isLed = async (): Promise<boolean> =>
       (await admin.send(listOffsetsRequest, listOffsetsResponse, 7, last)).topics[0]?.partitions[0]?.errorCode === 0;
@@ -70,30 +73,50 @@ async function describeAll(admin: KafkaConnection): Promise<void> {
   if (count !== PARTITIONS) throw new Error(`the broker has ${count} partitions`);
 }
 
+async function listAllOffsets(admin: KafkaConnection): Promise<void> {
+  const partitions = range(PER_TOPIC).map((partitionIndex) => ({ partitionIndex, timestamp: -1 }));
+  const request = { replicaId: -1, topics: TOPICS.map((name) => ({ name, partitions })) };
+  const { topics } = await admin.send(listOffsetsRequest, listOffsetsResponse, 7, request);
+  for (const topic of topics) topic.partitions.forEach(succeeded);
+}
+
+async function writeFirstRecords(admin: KafkaConnection): Promise<void> {
+  for (const name of TOPICS.slice(-WITH_RECORDS / PER_TOPIC)) {
+    const partitionData = range(PER_TOPIC).map((index) => ({ index, records: batchOf(['first']) }));
+    const request = { acks: -1, timeoutMs: 120_000, topicData: [{ name, partitionData }] };
+    const { responses } = await admin.send(produceRequest, produceResponse, 9, request);
+    for (const topic of responses) topic.partitionResponses.forEach(succeeded);
+  }
+}
+
 async function deleteAll(admin: KafkaConnection): Promise<void> {
   const request = { topicNames: TOPICS, timeoutMs: 120_000 };
   (await admin.send(deleteTopicsRequest, deleteTopicsResponse, 5, request)).responses.forEach(succeeded);
-  // The folders are renamed and removed after the response.
-  await sleep(3 * SETTLE_MS);
+  // The folders are renamed after the response.
+  await sleep(SETTLE_MS);
 }
 
 export async function hugeBroker(): Promise<Row[]> {
   let broker = await startBroker('ottla');
   const { folder } = broker;
+  const restart = async (what: string, signal: NodeJS.Signals): Promise<Row> => {
+    const started = performance.now();
+    await broker.stop({ signal, keepFolder: true });
+    broker = await startBroker('ottla', { folder });
+    return limited(what, 'ms', performance.now() - started, MAX_RESTART_MS);
+  };
   try {
     const rows = [await longestWait(broker, 'their creation', createAll)];
     await sleep(SETTLE_MS);
     const { cpuSeconds } = await idleCost([broker.pid]);
     rows.push(limited('idle CPU', '% of a core', (cpuSeconds * 100_000) / IDLE_MS, 1));
     rows.push(await longestWait(broker, 'a Metadata of all topics', describeAll));
+    rows.push(await longestWait(broker, 'a ListOffsets of all partitions', listAllOffsets));
     rows.push(limited('resident memory', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
-    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      const started = performance.now();
-      await broker.stop({ signal, keepFolder: true });
-      broker = await startBroker('ottla', { folder });
-      const what = signal === 'SIGTERM' ? 'clean stop and start' : 'kill -9 and start';
-      rows.push(limited(what, 'ms', performance.now() - started, MAX_RESTART_MS));
-    }
+    rows.push(await restart('clean stop and start', 'SIGTERM'), await restart('kill -9 and start', 'SIGKILL'));
+    rows.push(await longestWait(broker, `the first records of ${WITH_RECORDS}`, writeFirstRecords));
+    rows.push(await restart('clean stop that syncs those records, and start', 'SIGTERM'));
+    rows.push(await restart('next clean stop and start', 'SIGTERM'));
     rows.push(limited('resident memory after a start', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
     rows.push(await longestWait(broker, 'their deletion', deleteAll));
     return rows;
