@@ -1,11 +1,14 @@
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { watchFile } from '../../../base/system/files/file-watch.ts';
 
 const POLL_MS = 100;
+/** Polls of a watched file only find what the watch has missed. Frequent ones would be much of an idle node's work. */
+const WATCHED_POLL_MS = 2000;
 
 /**
  * Follows the file with which `ottla cluster` cuts a node off from others: `{"cutOffFrom":[2,3]}`. After the cut the node copies the
- * file to `<file>.applied` to inform the launcher. The file is polled, because signals and sockets do not work on every system.
+ * file to `<file>.applied` to inform the launcher. It is a file, because signals and sockets do not work on every system.
  */
 export function watchFaultFile(
   path: string,
@@ -14,8 +17,7 @@ export function watchFaultFile(
 ): { stop(): void } {
   let applied = '';
   let timer: Timer;
-  const poll = (): void => {
-    timer = clock.schedule(POLL_MS, poll);
+  const read = (): void => {
     if (!nodeFileSystem.exists(path)) return;
     const text = nodeFileSystem.readFile(path).toString();
     if (text === applied) return;
@@ -23,8 +25,18 @@ export function watchFaultFile(
     apply(cutOffFrom(text));
     nodeFileSystem.writeFileAtomically(`${path}.applied`, text);
   };
+  const watcher = watchFile(path, read);
+  const poll = (): void => {
+    timer = clock.schedule(watcher === undefined ? POLL_MS : WATCHED_POLL_MS, poll);
+    read();
+  };
   poll();
-  return { stop: () => timer.cancel() };
+  return {
+    stop: () => {
+      timer.cancel();
+      watcher?.close();
+    },
+  };
 }
 
 // The launcher replaces the file atomically, so it is always complete. Any other content means that there is no cut.

@@ -9,6 +9,7 @@ import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts
 import { watchFaultFile } from '../../../../src/tools/ottla/serve/fault-file.ts';
 import { initialControllers } from '../../../../src/tools/ottla/serve/initial-controllers.ts';
 import { nodeOptions } from '../../../../src/tools/ottla/serve/node-options.ts';
+import { ManualClock } from '../../../support/clock.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -76,6 +77,13 @@ describe('the fault file', () => {
     await until('the change is applied', () => applied.length === 2);
     expect(applied[1]).toEqual([]);
     expect(nodeFileSystem.readFile(`${path}.applied`).toString()).toBe('{"cutOffFrom":[]}');
+  });
+
+  test.runIf(process.platform === 'linux')('is applied without a timer', async () => {
+    file = watchFaultFile(path, new ManualClock(), (nodeIds) => applied.push(nodeIds));
+    write('{"cutOffFrom":[2]}');
+    await until('the change is applied', () => applied.length > 0);
+    expect(applied).toEqual([[2]]);
   });
 
   test.each(['no JSON', '{"cutOffFrom":"all"}', '[]'])('cuts no connection when it holds %j', (text) => {
