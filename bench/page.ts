@@ -16,10 +16,14 @@ import { type Broker, median, type Row, startBroker } from './support.ts';
 
 const RECORD_BYTES = 1000;
 const RECORDS = 300_000;
+const SMALL_WRITES = 40_000;
 const LOOKUP_CONNECTIONS = 8;
 const LOOKUP_MS = 3000;
 /** The first screen is complete when it shows a record with this text. */
 const MARK = 'a-live-record';
+
+/** Another built clone of ottla. With it, `first-screen` and `flow` compare this clone with that one. */
+const OTHER_CLONE = process.env['BENCH_AGAINST'];
 
 type Stop = () => unknown;
 
@@ -87,6 +91,35 @@ async function firstScreen(browser: Browser, runs: number): Promise<Row[]> {
   return [
     { name: 'request to the first screen with live records', unit: 'ms', ottla: median(pages), note: 'goal: 300' },
     { name: 'the same for a page with one word', unit: 'ms', ottla: median(words) },
+  ];
+}
+
+/** Measures this clone and the other one in pairs, in changing order. The first pair only fills the caches of compiled code. */
+async function againstOtherClone(
+  otherClone: string,
+  runs: number,
+  { name, unit }: Pick<Row, 'name' | 'unit'>,
+  measure: (broker: Broker) => Promise<number>,
+): Promise<Row[]> {
+  const own: number[] = [];
+  const other: number[] = [];
+  const sides = [
+    { clone: repository, values: own },
+    { clone: otherClone, values: other },
+  ];
+  for (let i = 0; i <= runs; i++) {
+    for (const { clone, values } of sides.reverse()) {
+      const broker = await startBroker('ottla', { clone });
+      const value = await measure(broker).finally(() => broker.stop());
+      if (i > 0) values.push(value);
+    }
+  }
+  const ratios = own.map((value, i) => value / (other[i] ?? Number.NaN));
+  const note = `lower in ${ratios.filter((ratio) => ratio < 1).length} of ${runs} pairs`;
+  return [
+    { name, unit, ottla: median(own) },
+    { name: 'the same in the other clone', unit, ottla: median(other) },
+    { name: 'this clone to the other, median of the pairs', unit: 'ratio', ottla: median(ratios), note },
   ];
 }
 
@@ -268,7 +301,29 @@ async function memoryOfPage(browser: Browser, runs: number): Promise<Row[]> {
 
 export async function firstScreenAlone(runs: number): Promise<Row[]> {
   const browser = await startBrowser();
-  return firstScreen(browser, runs).finally(() => browser.close());
+  const row = { name: 'request to the first screen with live records', unit: 'ms' };
+  const measure = async (broker: Broker): Promise<number> => {
+    const stopWriting = await writeLiveRecords(broker);
+    return timeToShow(browser, urlOf(broker)).finally(stopWriting);
+  };
+  const rows =
+    OTHER_CLONE === undefined ? firstScreen(browser, runs) : againstOtherClone(OTHER_CLONE, runs, row, measure);
+  return rows.finally(() => browser.close());
+}
+
+/** The processor time for a Produce request of one record. The notes for the page are made per request, so they weigh most here. */
+async function costOfSmallWrite(broker: Broker): Promise<number> {
+  await createTopic(broker, 'load');
+  const connection = await connectTo(broker.bootstrap);
+  const write = async (requestCount: number): Promise<void> => {
+    for (let i = 0; i < requestCount; i += 100)
+      await Promise.all(Array.from({ length: 100 }, () => produceBatch(connection, 'load', 0, ['a'])));
+  };
+  await write(SMALL_WRITES / 2);
+  const before = broker.cpuSeconds();
+  await write(SMALL_WRITES);
+  connection.close();
+  return ((broker.cpuSeconds() - before) * 1e6) / SMALL_WRITES;
 }
 
 export async function pageAndFriends(runs: number): Promise<Row[]> {
@@ -285,6 +340,9 @@ export async function pageAndFriends(runs: number): Promise<Row[]> {
 }
 
 export async function flow(runs: number): Promise<Row[]> {
+  const unwatched = { name: 'unwatched broker: processor time for a small Produce', unit: 'µs' };
+  if (OTHER_CLONE !== undefined)
+    return [noteOfWriter(), ...(await againstOtherClone(OTHER_CLONE, runs, unwatched, costOfSmallWrite))];
   const browser = await startBrowser();
   const rows = [await firstFlow(browser, runs).finally(() => browser.close()), noteOfWriter()];
   for (const watcher of FLOW_WATCHERS) rows.push(...(await watched(runs, watcher)));

@@ -80,7 +80,14 @@ async function answersMetadata(bootstrap: string): Promise<boolean> {
 /** Starts a broker on a folder (by default a new one), and waits until its Metadata response contains a broker. */
 export async function startBroker(
   system: System,
-  options: { folder?: string; overrides?: string[]; moreListeners?: string[]; options?: readonly string[] } = {},
+  options: {
+    folder?: string;
+    overrides?: string[];
+    moreListeners?: string[];
+    options?: readonly string[];
+    /** Another built clone of ottla to run. */
+    clone?: string;
+  } = {},
 ): Promise<Broker> {
   const folder = options.folder ?? temporaryFolder();
   const port = await freePort();
@@ -97,7 +104,7 @@ export async function startBroker(
   const child =
     system === 'ottla'
       ? new BackgroundProcess(process.execPath, [
-          ...[join(repository, 'bin/ottla'), 'serve', ...address, ...(options.options ?? [])],
+          ...[join(options.clone ?? repository, 'bin/ottla'), 'serve', ...address, ...(options.options ?? [])],
           ...['--data-dir', join(folder, 'data'), ...overrides.flatMap((override) => ['--override', override])],
         ])
       : new BackgroundProcess(apacheKafka, [
