@@ -2,8 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
-import { crashingMembers } from '../../src/doctor/rules/progress.ts';
+import type { Facts } from '../../src/doctor/facts.ts';
+import { crashingMembers, slowGroups } from '../../src/doctor/rules/progress.ts';
 import type { TopicDefinition } from '../../src/index.ts';
+import type { GroupFacts } from '../../src/inspect/groups.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import {
   consumerGroupHeartbeatRequest,
@@ -202,6 +204,20 @@ test('an application that crashed until it was mended', async () => {
   expect(findings(100_000)).toEqual([]);
 });
 
+test.each([
+  [24, []],
+  [40, ['lag-grows']],
+])('the lag between two commits is no falling behind: %i at 5 records a second', (lag, rules) => {
+  const group = { groupId: 'g', members: [{}], partitions: [{ lag }] } as unknown as GroupFacts;
+  const progressOf: Facts['progressOf'] = () => ({
+    stalledMs: 4000,
+    elapsedMs: 6000,
+    committedRecords: 25,
+    newRecords: 30,
+  });
+  expect([...slowGroups(group, { progressOf } as Facts)].map(({ rule }) => rule)).toEqual(rules);
+});
+
 test('a group that falls behind', async () => {
   const { broker, doctor, skip } = await scene(ORDERS);
   const [first, second] = [barrier(1), barrier(4)];
@@ -211,6 +227,7 @@ test('a group that falls behind', async () => {
   });
   try {
     await first.reached;
+    await broker.produce('orders', ['x', 'y', 'z']);
     await doctor.examineGroup('invoices');
     await broker.produce('orders', ['d', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l']);
     first.open();

@@ -113,6 +113,8 @@ export function* slowGroups(group: GroupFacts, { progressOf, terminal }: Facts):
     return;
   }
   if (elapsedMs < MIN_PAUSE_MS || committedRecords <= 0 || newRecords <= committedRecords) return;
+  // A group that keeps up still has the records since its last commit as its lag.
+  if (lag <= (newRecords * minPauseMs(group)) / elapsedMs) return;
   const perSecond = (records: number) => `${rateText((records * 1000) / elapsedMs)} a second`;
   yield {
     ...finding,
