@@ -7,6 +7,7 @@ import { cluster } from './cluster/cluster.ts';
 import type { PageContext, PagePart } from './context.ts';
 import { curves } from './curves/curves.ts';
 import { doctor } from './doctor.ts';
+import { withFaults } from './faults.ts';
 import { flow } from './flow/flow.ts';
 import { groups } from './groups/groups.ts';
 import { hello } from './hello.ts';
@@ -20,6 +21,11 @@ export function pageData(context: PageContext): Mount {
   return {
     owns: ({ path }) => isPrivatePath(path),
     access: pageAccess(context.terminal, context.bootstrapServers),
-    handler: new Router(PARTS.flatMap((part) => part(context))),
+    handler: new Router(
+      withFaults(
+        context,
+        PARTS.flatMap((part) => part(context)),
+      ),
+    ),
   };
 }

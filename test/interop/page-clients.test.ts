@@ -74,7 +74,10 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
       const connection = await connectTo(broker.bootstrapServers);
       await expect(produceBatch(connection, 'orders', 0, ['tea'])).rejects.toThrow('failed with 19');
-      await page.getByRole('link', { name: 'Topics' }).click();
+      // This screen has no stream of its own.
+      await page.goto(`${broker.url}/doctor`);
+      await page.getByRole('link', { name: '1 active fault' }).waitFor();
+      await page.goto(`${broker.url}/topics`);
       await page.getByRole('link', { name: '1 active fault' }).click();
       await page.getByRole('row', { name: /active 1 Remove/ }).waitFor();
       await row.getByRole('button').click();

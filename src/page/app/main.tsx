@@ -6,10 +6,11 @@ import type { Diagnosis, Hello } from '../api.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
 import { Dialog } from './parts/basics.tsx';
 import { useDialog } from './parts/hooks.ts';
-import { followLinks, go, parts } from './route.ts';
+import { followLinks, go, parts, query } from './route.ts';
 import { FaultMark } from './screens/faults.tsx';
+import { askEarlyForRecords } from './screens/records/state.ts';
 import { SCREENS, screenPath } from './screens.ts';
-import { otherPages, request } from './server.ts';
+import { closeEarly, otherPages, request } from './server.ts';
 
 const BADGE_MS = 15_000;
 const SLOW_MS = 1000;
@@ -104,6 +105,7 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 async function start(): Promise<void> {
+  if (screenPath(parts.value) === 'records') askEarlyForRecords(query.value.get('q') ?? '');
   // `ottla ui` needs some seconds to notice that its Kafka does not answer.
   const slow = setTimeout(() => render(<p class="empty faint">Waiting for the broker</p>, document.body), SLOW_MS);
   for (;;) {
@@ -118,8 +120,10 @@ async function start(): Promise<void> {
     } catch (error) {
       clearTimeout(slow);
       render(<p class="lost">{messageOf(error)}</p>, document.body);
-      await new Promise((resolve) => setTimeout(resolve, 2000));
+    } finally {
+      closeEarly();
     }
+    await new Promise((resolve) => setTimeout(resolve, 2000));
   }
 }
 

@@ -1,9 +1,16 @@
 import { type ReadonlySignal, signal, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { messageOf } from '../../base/errors.ts';
-import type { Failure, Hello } from '../api.ts';
+import type { Failure, FaultState, Hello } from '../api.ts';
 
 const RETRY_MS = 2000;
+/** The events that any stream can have. */
+const COMMON_EVENTS = ['error', 'lost', 'back', 'faults'];
+
+/** The faults of the broker or cluster; undefined at first. Every live address tells them. */
+export const faults = signal<readonly FaultState[] | undefined>(undefined);
+/** The live addresses that the page listens to. */
+export const livePaths = signal<readonly string[]>([]);
 
 /** The pages of the other brokers of the cluster. They help when the broker of this page is gone. */
 export const otherPages = signal<Hello['otherPages']>([]);
@@ -37,6 +44,34 @@ function errorText(text: string): string | undefined {
 /** `connecting` only before the first event. `lost`: the broker is gone, and the page tries to reach it again. */
 export type Connection = 'connecting' | 'open' | 'lost';
 
+/** A stream that was opened before its screen is drawn, with the events that have come since. */
+let early:
+  | { readonly path: string; readonly source: EventSource; readonly events: Event[]; readonly keeping: AbortController }
+  | undefined;
+
+/** Opens the stream of the first screen, so that the server works while the browser draws. `useLive` takes it over. */
+export function openEarly(path: string, names: readonly string[]): void {
+  if (document.hidden) return;
+  early = { path, source: new EventSource(path), events: [], keeping: new AbortController() };
+  const { source, events, keeping } = early;
+  for (const name of [...COMMON_EVENTS, ...names])
+    source.addEventListener(name, (event) => events.push(event), { signal: keeping.signal });
+}
+
+/** Closes that stream if no screen has taken it over. */
+export function closeEarly(): void {
+  early?.source.close();
+  early = undefined;
+}
+
+function openStream(path: string): { readonly source: EventSource; readonly events: readonly Event[] } {
+  const opened = early;
+  if (opened?.path !== path) return { source: new EventSource(path), events: [] };
+  early = undefined;
+  opened.keeping.abort();
+  return opened;
+}
+
 /** The events of a stream, by name. */
 type Handlers<E> = { readonly [K in keyof E]?: (data: E[K]) => void };
 
@@ -54,25 +89,26 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
   useLayoutEffect(() => {
     if (path === null) return undefined;
     let source: EventSource | undefined;
-    const open = (): void => {
-      source = new EventSource(path);
-      const lose = (): void => {
+    const receive = (event: Event): void => {
+      // The server of `ottla ui` is there when its Kafka is not, and sends `lost`.
+      if (!(event instanceof MessageEvent) || event.type === 'lost') {
         connection.value = 'lost';
-      };
-      // The server of `ottla ui` is there when its Kafka is not.
-      source.addEventListener('lost', lose);
-      source.onerror = () => {
-        lose();
+        clearTimeout(retry);
         // Browsers do not try again after an error status.
         if (source?.readyState === EventSource.CLOSED) retry = window.setTimeout(open, RETRY_MS);
-      };
-      for (const name of ['back', ...names.split(' ')]) {
-        source.addEventListener(name, (event: MessageEvent<string>) => {
-          connection.value = 'open';
-          const handle = latest.current[name as keyof E] as ((data: unknown) => void) | undefined;
-          handle?.(JSON.parse(event.data));
-        });
+        return;
       }
+      const data = JSON.parse(event.data);
+      const handle = latest.current[event.type as keyof E];
+      if (event.type === 'faults') faults.value = data;
+      if (event.type === 'back' || handle !== undefined) connection.value = 'open';
+      handle?.(data);
+    };
+    const open = (): void => {
+      const opened = openStream(path);
+      source = opened.source;
+      for (const name of [...COMMON_EVENTS, ...names.split(' ')]) source.addEventListener(name, receive);
+      opened.events.forEach(receive);
     };
     let retry = 0;
     const close = (): void => {
@@ -86,7 +122,9 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
     };
     document.addEventListener('visibilitychange', follow);
     follow();
+    livePaths.value = [...livePaths.value, path];
     return () => {
+      livePaths.value = livePaths.value.filter((other) => other !== path);
       document.removeEventListener('visibilitychange', follow);
       close();
     };

@@ -24,7 +24,7 @@ export interface ListProps<T> {
   readonly onEnd?: () => void;
 }
 
-/** The height of a row, the same as --row in app.css. */
+/** The height of a row until --row of app.css is read. */
 const ROW_PX = 34;
 /** Rows above and below the visible ones, so that fast scrolling shows no gaps. */
 const MARGIN_ROWS = 12;
@@ -48,7 +48,8 @@ export function List<T>({
 }: ListProps<T>): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const first = useSignal(0);
-  const visible = useSignal(60);
+  const visible = useSignal(Math.ceil(screen.height / ROW_PX));
+  const rowPx = useSignal(ROW_PX);
   const selected = useSignal<string | undefined>(undefined);
 
   useLayoutEffect(() => {
@@ -58,13 +59,14 @@ export function List<T>({
   const measure = (): void => {
     const element = box.current;
     if (element === null) return;
-    first.value = Math.max(0, Math.floor(element.scrollTop / ROW_PX) - MARGIN_ROWS);
-    visible.value = Math.ceil(element.clientHeight / ROW_PX) + 2 * MARGIN_ROWS;
-    onReading?.(element.scrollTop > ROW_PX);
-    if (element.scrollTop + element.clientHeight > element.scrollHeight - 10 * ROW_PX) onEnd?.();
+    rowPx.value = Number.parseInt(getComputedStyle(element).getPropertyValue('--row'), 10) || ROW_PX;
+    first.value = Math.max(0, Math.floor(element.scrollTop / rowPx.value) - MARGIN_ROWS);
+    visible.value = Math.ceil((element.scrollTop + element.clientHeight) / rowPx.value) + MARGIN_ROWS - first.value;
+    onReading?.(element.scrollTop > rowPx.value);
+    if (element.scrollTop + element.clientHeight > element.scrollHeight - 10 * rowPx.value) onEnd?.();
   };
   useLayoutEffect(() => {
-    measure();
+    // The observer also tells the first size. Measuring here would lay out the page before it has asked for its data.
     const observer = new ResizeObserver(measure);
     if (box.current !== null) observer.observe(box.current);
     return () => observer.disconnect();
@@ -77,10 +79,10 @@ export function List<T>({
     const element = box.current;
     if (item === undefined || element === null) return;
     selected.value = keyOf(item);
-    const top = next * ROW_PX;
+    const top = next * rowPx.value;
     if (top < element.scrollTop) element.scrollTop = top;
-    else if (top + ROW_PX > element.scrollTop + element.clientHeight) {
-      element.scrollTop = top + ROW_PX - element.clientHeight;
+    else if (top + rowPx.value > element.scrollTop + element.clientHeight) {
+      element.scrollTop = top + rowPx.value - element.clientHeight;
     }
     measure();
     requestAnimationFrame(() => element.querySelector<HTMLElement>('[aria-current]')?.focus({ preventScroll: true }));
@@ -99,8 +101,8 @@ export function List<T>({
         {items.length === 0 ? (
           empty
         ) : (
-          <div style={{ height: `${items.length * ROW_PX}px` }}>
-            <ul aria-label={label} style={{ transform: `translateY(${from * ROW_PX}px)` }}>
+          <div style={{ height: `${items.length * rowPx.value}px` }}>
+            <ul aria-label={label} style={{ transform: `translateY(${from * rowPx.value}px)` }}>
               {shown.map((item) => {
                 const key = keyOf(item);
                 const isSelected = key === selected.value;

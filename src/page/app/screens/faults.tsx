@@ -1,18 +1,18 @@
-import { signal, useSignal } from '@preact/signals';
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { messageOf } from '../../../base/errors.ts';
 import { count, counted } from '../../../base/text/counts.ts';
 import type { FaultState } from '../../api.ts';
 import { useKeys } from '../keys.ts';
-import { Failed, Loading } from '../parts/basics.tsx';
+import { Failed, Loading, Lost } from '../parts/basics.tsx';
 import { FormDialog } from '../parts/form-dialog.tsx';
 import { useAction, useDialog } from '../parts/hooks.ts';
 import { TablePanel } from '../parts/table.tsx';
-import { request } from '../server.ts';
+import { faults, livePaths, request, useLatest, useLive } from '../server.ts';
 
 const PATH = '/ottla/v1/faults';
-const LOOK_MS = 2000;
+const LIVE_PATH = '/_/faults/live';
+const MARK_PATH = `${LIVE_PATH}?mark`;
 /** Suggestions; the fields take all of Kafka's names. */
 const APIS = [
   ...['Produce', 'Fetch', 'Metadata', 'ListOffsets', 'OffsetCommit', 'OffsetFetch', 'FindCoordinator', 'JoinGroup'],
@@ -32,31 +32,22 @@ const ACTIONS = {
 const TEXT_FIELDS = ['api', 'topic', 'group', 'clientId', 'user', 'error', 'when'];
 const NUMBER_FIELDS = ['partition', 'node', 'skip', 'times', 'chance', 'seed', 'delayMs'];
 
-/** The faults of the broker or cluster; undefined before the first answer. */
-const faults = signal<readonly FaultState[] | undefined>(undefined);
-const loadProblem = signal<string | undefined>(undefined);
-
+/** Shows a person's own change without waiting for the next event. */
 async function load(): Promise<void> {
-  try {
-    faults.value = (await request<{ faults: FaultState[] }>('GET', PATH)).faults;
-    loadProblem.value = undefined;
-  } catch (error) {
-    loadProblem.value = messageOf(error);
-  }
+  faults.value = (await request<{ faults: FaultState[] }>('GET', PATH)).faults;
 }
 
-/** The mark in the bar of every screen while a fault is active. It keeps the list up to date. */
+/**
+ * The mark in the bar of every screen while a fault is active. It opens a stream only on screens that have none, because a browser
+ * has just six connections for all its windows.
+ */
 export function FaultMark(): JSX.Element | null {
+  const hasOtherStream = livePaths.value.some((path) => path !== MARK_PATH);
+  const needsStream = useSignal(false);
   useEffect(() => {
-    const look = (): void => void (document.hidden || load());
-    // The first screen comes before the mark.
-    const first = setTimeout(look, 300);
-    const timer = setInterval(look, LOOK_MS);
-    return () => {
-      clearTimeout(first);
-      clearInterval(timer);
-    };
-  }, []);
+    needsStream.value = livePaths.value.every((path) => path === MARK_PATH);
+  }, [hasOtherStream]);
+  useLive(needsStream.value ? MARK_PATH : null, {});
   const activeCount = faults.value?.filter(({ isActive }) => isActive).length ?? 0;
   if (activeCount === 0) return null;
   return (
@@ -71,7 +62,7 @@ export function Faults(): JSX.Element {
   const dialog = useDialog<'new'>();
   const { run, problem } = useAction();
   useKeys([{ keys: 'n', does: 'a new fault', run: dialog.opener('new') }]);
-  useEffect(() => void load(), []);
+  const { connection } = useLatest(LIVE_PATH, 'faults');
   const remove = (path: string) => () => run(() => request('DELETE', path).finally(load));
   const row = ({ id, description, hits, isActive }: FaultState): JSX.Element => (
     <tr key={id} class={isActive ? undefined : 'faint'}>
@@ -87,10 +78,10 @@ export function Faults(): JSX.Element {
     </tr>
   );
   const all = faults.value;
-  const failure = problem || loadProblem.value;
   return (
     <>
-      {failure && <Failed problem={failure} />}
+      <Lost connection={connection} />
+      {problem && <Failed problem={problem} />}
       <div class="tools">
         <button type="button" onClick={dialog.opener('new')}>
           New fault
@@ -101,7 +92,7 @@ export function Faults(): JSX.Element {
           </button>
         )}
       </div>
-      {all === undefined && !failure && <Loading />}
+      {all === undefined && connection !== 'lost' && <Loading />}
       {all?.length === 0 && (
         <div class="empty">
           <h1>There are no faults</h1>

@@ -11,7 +11,7 @@ import type {
   TransactionalRecord,
   TransactionState,
 } from '../../../api.ts';
-import { type Connection, request, useAnswer, useLive } from '../../server.ts';
+import { type Connection, openEarly, request, useAnswer, useLive } from '../../server.ts';
 
 /** The number of records in a live list. Older ones are still found by a search. */
 const MAX_LIVE = 2000;
@@ -214,6 +214,13 @@ export class RecordList {
   }
 }
 
+const livePath = (query: string): string => `/_/records/live?q=${encodeURIComponent(query)}`;
+
+/** Asks for the records of the first screen before that is drawn. */
+export function askEarlyForRecords(query: string): void {
+  openEarly(livePath(query), Object.keys(new RecordList().handlers));
+}
+
 /** Keeps a list up to date with the records that match a query. While a person reads, new records wait. */
 export function useRecords(
   query: string,
@@ -222,7 +229,7 @@ export function useRecords(
   const list = useMemo(() => new RecordList(), []);
   list.query = query;
   list.isReading = isReading;
-  const connection = useLive<LiveEvents>(`/_/records/live?q=${encodeURIComponent(query)}`, list.handlers);
+  const connection = useLive<LiveEvents>(livePath(query), list.handlers);
   useAnswer('/_/records/transactions', { load: () => list.refreshTransactions(), everyMs: TRANSACTIONS_MS });
   useEffect(() => () => list.stopSearch(), [query]);
   useEffect(() => {
