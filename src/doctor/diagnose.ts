@@ -3,6 +3,7 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
+import type { GroupFacts } from '../inspect/groups.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
 import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
 import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';
@@ -170,8 +171,11 @@ export class Doctor {
     return collectHidden(this.#client, cluster, missing);
   }
 
-  /** The findings about one group, the most likely reason first; a note says when all is well. Empty when there is no such group. */
-  async examineGroup(groupId: string): Promise<readonly Finding[]> {
+  /**
+   * The findings about one group, the most likely reason first; a note says when all is well. Empty when there is no such group.
+   * @param shown the members and offsets that the caller shows beside the findings, which then name the same numbers
+   */
+  async examineGroup(groupId: string, shown?: GroupFacts): Promise<readonly Finding[]> {
     const client = this.#client;
     let topics = this.#options.inside?.topics();
     const known = topics;
@@ -186,7 +190,9 @@ export class Doctor {
     const isDoubtful =
       found.state === 'NotReady' || subscribed.some((name) => topics?.has(name) !== true || isEmpty(found, name));
     if (topics === undefined || (known === undefined && isDoubtful)) topics = await readAllTopics(client, options);
-    const group = { ...found, newestRecordMs: await newestRecordMs(client, found) };
+    // The doctor knows more about the start of a share group than its offsets tell.
+    const same = found.share?.startsAtEarliest ? undefined : shown;
+    const group = { ...found, ...same, newestRecordMs: await newestRecordMs(client, found) };
     const cluster = { ...UNKNOWN_CLUSTER, topics };
     const findings = findingsOf(group, await this.#facts(cluster, [group]));
     return sorted(known === undefined ? await withoutHiddenTopics(client, findings, cluster) : findings);

@@ -3,9 +3,11 @@
  * Answers are JSON. Addresses that end with `/live` answer with server-sent events; each interface names its event. All of them also
  * send `lost` when the Kafka that the page shows does not answer; any later event means that it is back, `back` means only that.
  */
-import type { ExplainedDeliveries } from '../doctor/types.ts';
+
+import type { ExplainedDeliveries, Finding } from '../doctor/types.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
+import type { TopicPositions } from './topics/api.ts';
 
 export type { FaultState } from '../control/faults/types.ts';
 export type { Diagnosis, ExplainedDeliveries, Finding } from '../doctor/types.ts';
@@ -99,6 +101,12 @@ export interface GroupDetail extends GroupSummary {
   readonly epoch: number | null;
   readonly members: readonly GroupMember[];
   readonly partitions: readonly GroupPartition[];
+  /** The bars of its first `topics`. They are from the same moment as the rest, so that no two panels disagree. */
+  readonly logs: readonly (TopicPositions & { readonly topic: string })[];
+  /** The present value of its curve, which counts the markers of transactions, too; null when `lag` is. */
+  readonly offsetLag: number | null;
+  /** The doctor's problems and warnings about it. */
+  readonly findings: readonly Finding[];
   /** True when this broker coordinates the group, and so knows its events. */
   readonly hasTimeline: boolean;
   /** The command that describes the group in a terminal. */

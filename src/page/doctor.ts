@@ -24,7 +24,7 @@ const LOSSES_MS = 600_000;
 
 /** The screen Doctor, and the findings about one group. */
 export const doctor: PagePart = (context) => {
-  const diagnoses = new Diagnoses(context);
+  const diagnoses = Diagnoses.of(context);
   return [
     {
       method: 'GET',
@@ -69,6 +69,8 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
   };
 }
 
+const shared = new WeakMap<PageContext, Diagnoses>();
+
 /** Keeps the last diagnosis for a while, because every open page asks for it. */
 export class Diagnoses {
   readonly #context: PageContext;
@@ -76,6 +78,13 @@ export class Diagnoses {
   #diagnosis: Promise<Diagnosis> | undefined;
   /** The monotonic time at which the diagnosis is too old. */
   #staleMs = Number.POSITIVE_INFINITY;
+
+  /** The screens share one doctor, who remembers how the groups advance. */
+  static of(context: PageContext): Diagnoses {
+    const diagnoses = shared.get(context) ?? new Diagnoses(context);
+    shared.set(context, diagnoses);
+    return diagnoses;
+  }
 
   constructor(context: PageContext) {
     this.#context = context;

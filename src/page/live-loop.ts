@@ -7,6 +7,8 @@ import type { PageContext } from './context.ts';
 const UPDATE_MS = 1000;
 /** The part of the time that updates may take. In large clusters they come less often. */
 const MAX_LOAD = 0.1;
+/** An update that takes seconds has mostly waited for a broker. The screen must not stand still for ten times as long. */
+const MAX_PAUSE_MS = 4000;
 
 /** Repeats an update while browsers look. */
 export class LiveLoop {
@@ -59,7 +61,7 @@ export class LiveLoop {
     if (this.streams.size === 0) return;
     // A failed update has only waited.
     const workedMs = this.#isFailing ? 0 : clock.monotonicMs() - startMs;
-    const delayMs = this.#hasNewcomer ? 0 : Math.max(UPDATE_MS, workedMs / MAX_LOAD);
+    const delayMs = this.#hasNewcomer ? 0 : Math.max(UPDATE_MS, Math.min(MAX_PAUSE_MS, workedMs / MAX_LOAD));
     this.#timer = clock.schedule(delayMs, () => void this.#run(), true);
   }
 

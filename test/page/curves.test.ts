@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';
 import type { Curves } from '../../src/page/curves/api.ts';
+import { withEarlier } from '../../src/page/curves/with-earlier.ts';
 import type { TopicPositions } from '../../src/page/topics/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { ManualClock } from '../support/clock.ts';
@@ -86,3 +87,11 @@ test('ottla ui marks a change of the members', async () => {
   looks.advance(STEP_MS);
   await expect.poll(marks, PATIENCE).toMatchObject([{ kind: 'rebalance' }]);
 }, 120_000);
+
+test('an open screen keeps the values and marks of a broker that has died, until they leave the curve', () => {
+  const marks = [1, 2].map((timeMs) => ({ timeMs, kind: 'rebalance' as const, text: 'joined' }));
+  const earlier = { timesMs: [1, 2, 3], values: { bytesIn: [10, 20, 30] }, marks, notes: [] };
+  const later = { timesMs: [2, 3, 4], values: { bytesIn: [null, 31, null] }, marks: [], notes: [] };
+  expect(withEarlier(later, earlier)).toEqual({ ...later, values: { bytesIn: [20, 31, null] }, marks: marks.slice(1) });
+  expect(withEarlier(earlier, earlier)).toEqual(earlier);
+});

@@ -1,6 +1,7 @@
 /** Goal: the page shows groups as they live: members, lag, events with reasons; it moves offsets, but not under active members. */
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { count } from '../../src/base/text/counts.ts';
 import type { Broker } from '../../src/index.ts';
 import { withLag } from '../../src/inspect/lag.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
@@ -9,6 +10,7 @@ import { Rates } from '../../src/page/rates.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
 import { brokers } from '../broker/harness.ts';
+import { produceBatch } from '../support/raw-client.ts';
 import { EventReader } from './event-reader.ts';
 
 const { start, connect } = brokers();
@@ -79,6 +81,28 @@ test('a group appears by itself; its page has members, offsets, times, and what 
   expect(later.isFirst).toBe(false);
   expect(later.events[0]).toMatchObject({ kind: 'left', memberId: member?.memberId });
   await eventWith<GroupDetail>(page, 'group', ({ state }) => state === 'Empty');
+});
+
+test('while records arrive, the summary, the bars, the curve and the findings of a group have one lag', async () => {
+  const broker = await start({ page: true, topics: [ORDERS] });
+  await broker.seed({ groups: [{ id: 'invoices', offsets: { orders: 1 } }] });
+  const connection = await connect(broker);
+  const timer = setInterval(() => void produceBatch(connection, 'orders', 0, ['a']).catch(() => {}), 1);
+  onTestFinished(() => clearInterval(timer));
+  const page = await open(broker, '/invoices/live');
+  await eventWith<GroupDetail>(page, 'group', ({ lag, offsetLag, partitions, logs, findings }) => {
+    expect([offsetLag, partitions[0]?.lag, logs[0]?.groups[0]?.positions[0]?.lag]).toEqual([lag, lag, lag]);
+    // On a busy machine the doctor can be late.
+    return findings.some(({ sentence }) => sentence.includes(` ${count(lag ?? 0)} records wait`));
+  });
+});
+
+test('the stream of a screen tells the faults, too', async () => {
+  const broker = await start({ page: true });
+  const list = await open(broker, '/live');
+  expect(await list.next('faults')).toEqual([]);
+  await broker.fault({ api: 'Produce', delayMs: 1 });
+  expect(await list.next('faults')).toMatchObject([{ api: 'Produce', isActive: true }]);
 });
 
 test('a new offset is shown with its next record before it is set, and refused while members are active', async () => {

@@ -26,8 +26,8 @@ export class Latest<T> {
   }
 
   /** Asks again and waits a moment. Gives the answer before when the new one is late, and undefined when there is none. */
-  async get(): Promise<T | undefined> {
-    await this.#ask(PATIENCE_MS);
+  async get(patienceMs = PATIENCE_MS): Promise<T | undefined> {
+    await this.#ask(patienceMs);
     return this.#value;
   }
 

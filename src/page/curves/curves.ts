@@ -84,7 +84,7 @@ function lostRebalances(broker: BrokerView, parts: readonly Part[], steps: Steps
   );
   return ids.length === 0
     ? []
-    : [`Rebalances that broker ${ids.join(' or ')} coordinated before it stopped have no mark.`];
+    : [`Rebalances that broker ${ids.join(' or ')} coordinated before it stopped may have no mark.`];
 }
 
 /** True when a broker has led a partition of the topic during a step. */
@@ -131,7 +131,7 @@ async function topicCurves(
     notes: [
       ...[...missing].map(
         (id) =>
-          `Counts of broker ${id} are missing: it does not answer, or has started later. For that time, only records in are known, from the offsets of other replicas.`,
+          `Counts of broker ${id} are missing: it does not answer, or has started later. That leaves gaps, unless this screen was open. Records in come from the offsets of other replicas.`,
       ),
       ...(groupIds.length > 0 ? lostRebalances(broker, parts, steps) : []),
     ],

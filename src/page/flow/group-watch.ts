@@ -1,14 +1,12 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { partitionName } from '../../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { withLags } from '../../inspect/lag.ts';
-import type { LogOffsets } from '../../inspect/topics.ts';
 import type { TopicSummary } from '../api.ts';
 import type { KnownMember } from '../clients/applications.ts';
 import type { PageContext } from '../context.ts';
 import { readGroups, topicsOf } from '../groups/group-summary.ts';
 import { Rates } from '../rates.ts';
-import { readTopicStates, summaryOf } from '../topics/topic-state.ts';
+import { logsOf, readTopicStates, summaryOf } from '../topics/topic-state.ts';
 
 const AVERAGE_MS = 5000;
 /** The speed of a group is the average of its commits of this time. */
@@ -95,13 +93,7 @@ export class GroupWatch {
     const nowMs = this.#context.clock.monotonicMs();
     const topics = states.map((state) => summaryOf(state, [], this.#rates, nowMs));
     this.#rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
-    const logs = new Map<string, LogOffsets>();
-    for (const { name, partitions } of states) {
-      for (const { partition, startOffset, endOffset } of partitions) {
-        logs.set(partitionName(name, partition), { startOffset, endOffset });
-      }
-    }
-    const facts = await withLags(client, found, logs);
+    const facts = await withLags(client, found, logsOf(states));
     const progress = new Map<string, Progress>();
     const groups = facts.map((group) => this.#watch(group, progress, nowMs));
     this.#progress = progress;

@@ -5,23 +5,57 @@ import { comparePartitions } from '../../client/types.ts';
 import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
 import { commandLine } from '../../doctor/words.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
-import { type Logs, withLags } from '../../inspect/lag.ts';
+import { type Logs, totalLag, withLag, withLags } from '../../inspect/lag.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
+import { Latest } from '../clients/latest.ts';
 import type { PageContext } from '../context.ts';
+import { Diagnoses } from '../doctor.ts';
 import { otherPages } from '../hello.ts';
 import type { Rates } from '../rates.ts';
-import { partitionsOf, readGroups, summaryOf } from './group-summary.ts';
+import { positionsOf } from '../topics/positions.ts';
+import { logsOf, readTopicStates } from '../topics/topic-state.ts';
+import { partitionsOf, readGroups, summaryOf, topicsOf } from './group-summary.ts';
+
+const MAX_DRAWN_TOPICS = 3;
+/** The doctor also asks brokers that may not answer. The screen waits this long for it. */
+const FINDINGS_PATIENCE_MS = 500;
+
+type FindingsOf = (facts: GroupFacts) => Promise<GroupDetail['findings']>;
+
+/** Asks the doctor about a group as the screen shows it. A late answer counts only while state and members are the same. */
+export function groupDoctor(context: PageContext, groupId: string): FindingsOf {
+  let present: GroupFacts | undefined;
+  const latest = new Latest(context.clock, async () => {
+    const examined = present;
+    const doctor = await Diagnoses.of(context).doctor();
+    return { examined, findings: await doctor.examineGroup(groupId, examined) };
+  });
+  return async (facts) => {
+    present = facts;
+    const { examined, findings = [] } = (await latest.get(FINDINGS_PATIENCE_MS)) ?? {};
+    const isSame = examined?.state === facts.state && examined.members.length === facts.members.length;
+    // The summary says all that notes say. Above a busy group they would come and go.
+    return isSame ? findings.filter(({ severity }) => severity !== 'note') : [];
+  };
+}
 
 /** The state of one group; null when it does not exist. */
 export async function readGroup(
   context: PageContext,
   groupId: string,
-  logs: Logs,
   rates: Rates,
+  findingsOf: FindingsOf,
 ): Promise<GroupDetail | null> {
   const { broker, clock } = context;
   const client = await context.admin();
-  const [facts] = await withLags(client, await readGroups(client, groupId), logs);
+  const found = await readGroups(client, groupId);
+  // The ends are read after the commits, so that no commit lies after its end.
+  const states = await readTopicStates(
+    context,
+    found.flatMap((group) => [...topicsOf(group)]),
+  );
+  const logs = logsOf(states);
+  const [facts] = await withLags(client, found, logs);
   if (facts === undefined) return null;
   const coordinator = facts.coordinator?.id ?? -1;
   const summary = summaryOf(facts, logs, rates, clock.monotonicMs());
@@ -42,6 +76,9 @@ export async function readGroup(
       }),
     ),
     partitions: partitionDetails(context, facts, logs),
+    logs: summary.topics.slice(0, MAX_DRAWN_TOPICS).map((topic) => ({ topic, ...positionsOf(topic, states, [facts]) })),
+    offsetLag: summary.lag === null ? null : totalLag(withLag(facts, logs)),
+    findings: await findingsOf(facts),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
     notReadyReason: notReadyReason(broker, facts),
     deliveries: await readDeliveries(context, facts),

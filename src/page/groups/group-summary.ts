@@ -49,6 +49,7 @@ export function summaryOf(group: GroupFacts, logs: Logs, rates: Rates, nowMs: nu
   const { groupId, groupType, protocolType, state } = group;
   const partitions = partitionsOf(group, logs);
   const committedSum = partitions.reduce((sum, { committed }) => sum + (committed ?? 0), 0);
+  const hasLag = partitions.some(({ lag }) => lag !== undefined);
   const memberCount = group.coordinator === undefined ? null : group.members.length;
   return {
     groupId,
@@ -57,8 +58,8 @@ export function summaryOf(group: GroupFacts, logs: Logs, rates: Rates, nowMs: nu
     state,
     memberCount,
     topics: [...topicsOf(group)].sort(),
-    lag: partitions.some(({ lag }) => lag !== undefined) ? totalLag(group) : null,
-    isLagPartial: isLagPartial(partitions),
+    lag: hasLag ? totalLag(group) : null,
+    isLagPartial: isLagPartial(partitions) || (hasLag && partitions.some(({ log }) => log === undefined)),
     // Offsets of a group without members change only when somebody sets them.
     recordsPerSecond: memberCount === 0 ? 0 : rates.of(groupId, committedSum, nowMs),
   };

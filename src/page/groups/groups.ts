@@ -8,7 +8,7 @@ import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import { Rates } from '../rates.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { Decoding } from '../records/schema-decoding.ts';
-import { readGroup } from './group-detail.ts';
+import { groupDoctor, readGroup } from './group-detail.ts';
 import { readGroups, summaryOf } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
 
@@ -26,7 +26,7 @@ export const groups: PagePart = (context) => {
     {
       method: 'GET',
       path: '/_/groups/:group/live',
-      handle: (request) => ({ events: (stream) => followGroup(context, logs, idOf(request), stream) }),
+      handle: (request) => ({ events: (stream) => followGroup(context, idOf(request), stream) }),
     },
     {
       method: 'GET',
@@ -86,8 +86,9 @@ function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
   });
 }
 
-function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, stream: EventStream): void {
+function followGroup(context: PageContext, groupId: string, stream: EventStream): void {
   const rates = new Rates(AVERAGE_MS);
+  const findingsOf = groupDoctor(context, groupId);
   /** The number of the last event that the browser has got; undefined before the first message. */
   let lastNumber: number | undefined;
   liveEvent(context, 'group', async () => {
@@ -97,6 +98,6 @@ function followGroup(context: PageContext, logs: ClusterLogs, groupId: string, s
       const news: TimelineEvent = { isFirst: lastNumber === undefined, events };
       if (stream.send('timeline', news)) lastNumber = events.at(-1)?.number ?? -1;
     }
-    return readGroup(context, groupId, await presentOffsets(logs), rates);
+    return readGroup(context, groupId, rates, findingsOf);
   }).add(stream);
 }

@@ -1,11 +1,10 @@
-import { partitionName } from '../../client/index.ts';
 import { succeeded } from '../../client/results.ts';
 import { memberName } from '../../doctor/member-name.ts';
-import { describeGroups, withOffsets } from '../../inspect/groups.ts';
+import { describeGroups, type GroupFacts, withOffsets } from '../../inspect/groups.ts';
 import { withLags } from '../../inspect/lag.ts';
 import type { PageContext } from '../context.ts';
 import type { TopicPositions } from './api.ts';
-import { readTopicStates } from './topic-state.ts';
+import { logsOf, readTopicStates, type TopicState } from './topic-state.ts';
 
 const MAX_GROUPS = 6;
 /** A coordinator that does not answer must not stop the picture. */
@@ -20,16 +19,22 @@ export async function readPositions(
   const client = await context.admin();
   const described = succeeded(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
   const found = await withOffsets(client, [...described.values()], OPTIONS);
-  const [state] = await readTopicStates(context, topic);
-  const partitions = state?.partitions ?? [];
-  const logs = new Map(
-    partitions.flatMap((log) => (log.leader < 0 ? [] : [[partitionName(topic, log.partition), log] as const])),
-  );
-  const groups = (await withLags(client, found, logs)).toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  const states = await readTopicStates(context, [topic]);
+  const groups = (await withLags(client, found, logsOf(states))).toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  return positionsOf(topic, states, groups);
+}
+
+/** @param groups have their lags */
+export function positionsOf(
+  topic: string,
+  states: readonly TopicState[],
+  groups: readonly GroupFacts[],
+): TopicPositions {
+  const partitions = states.find(({ name }) => name === topic)?.partitions ?? [];
   return {
-    partitions: partitions.map(({ partition, leader, startOffset, endOffset }) => ({
+    partitions: partitions.map(({ partition, leader, hasOffsets, startOffset, endOffset }) => ({
       partition,
-      hasLeader: leader >= 0,
+      hasLeader: leader >= 0 && hasOffsets,
       startOffset,
       endOffset,
     })),

@@ -29,7 +29,7 @@ async function describeTopic(
   rates: Rates,
   name: string,
 ): Promise<TopicDetail | null> {
-  const [facts] = await readTopicStates(context, name);
+  const [facts] = await readTopicStates(context, [name]);
   if (facts === undefined) return null;
   const client = await context.admin();
   const hasConfigs = (await context.allowed()).onTopic('DESCRIBE_CONFIGS', name);

@@ -1,6 +1,7 @@
 import { Slices } from '../../base/slices.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { succeeded } from '../../client/results.ts';
+import type { Logs } from '../../inspect/lag.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes, readTopics, type TopicFacts } from '../../inspect/topics.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
@@ -8,7 +9,10 @@ import type { Rates } from '../rates.ts';
 import { isInternalTopic } from '../records/logs.ts';
 
 /** The state of a partition, which its leader completes. */
-type PartitionState = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] };
+type PartitionState = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] } & {
+  /** False when no replica has told the offsets. They are then 0. */
+  hasOffsets: boolean;
+};
 
 /** The state of a topic, without its configs and groups. */
 export interface TopicState {
@@ -19,19 +23,28 @@ export interface TopicState {
 }
 
 /**
- * Reads the state of all topics, or of one. The broker that serves the page knows the metadata and its own replicas; other
+ * Reads the state of all topics, or of some. The broker that serves the page knows the metadata and its own replicas; other
  * brokers are asked for the rest.
  */
-export async function readTopicStates(context: PageContext, name?: string): Promise<TopicState[]> {
+export async function readTopicStates(context: PageContext, names?: readonly string[]): Promise<TopicState[]> {
   const { broker, clock } = context;
   const topics: TopicState[] = [];
   const remote: (TopicPartition & { readonly state: PartitionState })[] = [];
   const slices = new Slices(clock);
-  for (const { name: topic, id, isInternal = isInternalTopic(topic), ...facts } of await findTopics(context, name)) {
+  for (const { name: topic, id, isInternal = isInternalTopic(topic), ...facts } of await findTopics(context, names)) {
     const partitions = facts.partitions.map(({ leader, replicas, isr }, partition) => {
       const log = broker?.replica(topic, partition)?.log;
       const { logStartOffset: startOffset = 0, highWatermark: endOffset = 0, sizeBytes = null } = log ?? {};
-      const state = { partition, leader, replicas, isr, startOffset, endOffset, sizeBytes };
+      const state = {
+        partition,
+        leader,
+        replicas,
+        isr,
+        startOffset,
+        endOffset,
+        sizeBytes,
+        hasOffsets: log !== undefined,
+      };
       if (log === undefined && leader >= 0) remote.push({ topic, partition, state });
       return state;
     });
@@ -47,16 +60,31 @@ export async function readTopicStates(context: PageContext, name?: string): Prom
   ]);
   for (const { topic, partition, state } of remote) {
     const key = partitionName(topic, partition);
-    Object.assign(state, logs.get(key), { sizeBytes: sizes.get(key)?.get(state.leader) ?? null });
+    Object.assign(state, logs.get(key), {
+      hasOffsets: logs.has(key),
+      sizeBytes: sizes.get(key)?.get(state.leader) ?? null,
+    });
   }
   return topics;
 }
 
-async function findTopics(context: PageContext, name: string | undefined): Promise<Iterable<TopicFacts>> {
+async function findTopics(context: PageContext, names: readonly string[] | undefined): Promise<Iterable<TopicFacts>> {
   const image = context.broker?.metadata;
-  if (image !== undefined) return name === undefined ? image.topics() : [image.topic(name) ?? []].flat();
+  if (image !== undefined)
+    return names === undefined ? image.topics() : names.flatMap((name) => image.topic(name) ?? []);
   const client = await context.admin();
-  return (await (name === undefined ? readAllTopics(client) : readTopics(client, [name]))).values();
+  return (await (names === undefined ? readAllTopics(client) : readTopics(client, names))).values();
+}
+
+/** The offsets of the partitions, as far as they are known. */
+export function logsOf(topics: readonly TopicState[]): Logs {
+  return new Map(
+    topics.flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ hasOffsets }) => hasOffsets)
+        .map((log) => [partitionName(name, log.partition), log] as const),
+    ),
+  );
 }
 
 export function summaryOf(topic: TopicState, groups: readonly string[], rates: Rates, nowMs: number): TopicSummary {

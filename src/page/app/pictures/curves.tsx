@@ -5,7 +5,8 @@ import uPlot from 'uplot';
 import { count } from '../../../base/text/counts.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { CurveName, Curves } from '../../curves/api.ts';
-import { useAnswer } from '../server.ts';
+import { withEarlier } from '../../curves/with-earlier.ts';
+import { request, useAnswer } from '../server.ts';
 import { time } from '../times.ts';
 import './curves.css';
 
@@ -55,8 +56,28 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
 };
 
 /** The curves at an address, with their marks. */
-export function CurvesPanel({ path }: { readonly path: string }): JSX.Element {
-  const { value: curves, problem } = useAnswer<Curves>(path, { everyMs: UPDATE_MS });
+export function CurvesPanel(props: {
+  readonly path: string;
+  /** The lag that the rest of the screen shows. The curve ends with it. */
+  readonly presentLag?: number | null;
+  /** The records among those offsets. */
+  readonly recordLag?: number | null;
+}): JSX.Element {
+  const { path, presentLag = null, recordLag = null } = props;
+  const hasOtherOffsets = useRef(false);
+  hasOtherOffsets.current ||= presentLag !== recordLag;
+  // `useAnswer` keeps one `load` for each path, and so this variable.
+  let seen: Curves | undefined;
+  const load = async (): Promise<Curves> => {
+    seen = withEarlier(await request<Curves>('GET', path), seen);
+    return seen;
+  };
+  const { value, problem } = useAnswer(path, { load, everyMs: UPDATE_MS });
+  const lag = value?.values.lag;
+  const curves =
+    value && lag?.at(-1) != null && presentLag !== null
+      ? { ...value, values: { lag: [...lag.slice(0, -1), presentLag] } }
+      : value;
   const marks = curves?.marks ?? [];
   return (
     <section class="panel curves" aria-label="The last 15 minutes">
@@ -72,6 +93,11 @@ export function CurvesPanel({ path }: { readonly path: string }): JSX.Element {
           {note}
         </p>
       ))}
+      {hasOtherOffsets.current && (
+        <p class="faint">
+          The curve also counts offsets without a record to read, such as the markers of transactions.
+        </p>
+      )}
       {marks.length > 0 && (
         <details>
           <summary>Rebalances (R) and failovers (F): {count(marks.length)}</summary>
@@ -226,6 +252,12 @@ function Readout(props: {
   );
 }
 
+/** The values between two gaps. No line reaches them, so they are drawn as dots. */
+function lonePoints({ data }: uPlot, seriesIndex: number): number[] {
+  const line = Array.from(data[seriesIndex] ?? []);
+  return line.flatMap((value, at) => (value != null && line[at - 1] == null && line[at + 1] == null ? at : []));
+}
+
 function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: () => Curves): uPlot.Options {
   // A canvas cannot use variables of styles, so the element has the colours in properties.
   const colour = (name: 'color' | 'outlineColor' | 'borderTopColor') => (): string => getComputedStyle(element)[name];
@@ -278,7 +310,7 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
         stroke: colour(at === 0 ? 'outlineColor' : 'color'),
         width: 2,
         dash: at === 0 ? [] : [6, 4],
-        points: { show: false },
+        points: { show: false, filter: lonePoints, size: 6 },
       })),
     ],
     hooks: { draw: [drawMarks] },

@@ -11,6 +11,8 @@ import './log-bars.css';
 type Log = TopicPositions['partitions'][number];
 type Group = TopicPositions['groups'][number];
 
+/** The client ids of Kafka Streams contain one. Its first digits tell the instances apart. */
+const UUID = /([0-9a-f]{4})[0-9a-f]{4}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const UPDATE_MS = 1000;
 /** With more than two groups, fewer bars are shown at first. */
 const FIRST_PARTITIONS = 24;
@@ -20,13 +22,15 @@ export function LogBars(props: {
   readonly topic: string;
   readonly groupIds: readonly string[];
   readonly title: string;
+  /** The data, when the screen has them already. */
+  readonly positions?: TopicPositions;
 }): JSX.Element {
   const { topic, groupIds, title } = props;
   const chosen = useSignal('');
   const only = groupIds.length === 1 ? (groupIds[0] ?? '') : chosen.value;
   const path = `/_${to('topics', topic)}/positions?group=${encodeURIComponent(only)}`;
-  const { partitions = [], groups = [] } =
-    useAnswer<TopicPositions>(path, { everyMs: UPDATE_MS, keepsLast: true }).value ?? {};
+  const asked = useAnswer<TopicPositions>(props.positions ? null : path, { everyMs: UPDATE_MS, keepsLast: true }).value;
+  const { partitions = [], groups = [] } = props.positions ?? asked ?? {};
   const isByLag = useSignal(false);
   const lagOf = ({ partition }: Log): number =>
     groups.reduce((sum, { positions }) => sum + (positions[partition]?.lag ?? 0), 0);
@@ -104,8 +108,8 @@ function Holder({ names, isBehind }: { readonly names: string; readonly isBehind
   if (names !== first.current) first.current = undefined;
   if (names === '') return <span class={isBehind ? 'problem' : 'faint'}>no member</span>;
   return (
-    <span key={names} class={first.current === undefined ? 'holder changed' : 'holder'}>
-      {names}
+    <span key={names} title={names} class={first.current === undefined ? 'holder changed' : 'holder'}>
+      {names.replaceAll(UUID, '$1…')}
     </span>
   );
 }

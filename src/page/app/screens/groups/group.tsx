@@ -3,7 +3,6 @@ import type { JSX } from 'preact';
 import { count, counted } from '../../../../base/text/counts.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
 import type {
-  Diagnosis,
   GroupDetail,
   GroupEvent,
   GroupMember,
@@ -18,17 +17,15 @@ import { useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { CurvesPanel, LogBars } from '../../pictures/pictures.ts';
 import { go, to } from '../../route.ts';
-import { request, useAnswer, useLive } from '../../server.ts';
+import { request, useLive } from '../../server.ts';
 import { ForceButtons } from './force-buttons.tsx';
 import { MoveDialog } from './move-dialog.tsx';
 import { SharePartitions } from './share-partitions.tsx';
 import { Timeline } from './timeline.tsx';
 
 const FIRST_PARTITIONS = 50;
-const MAX_DRAWN_TOPICS = 3;
 const MAX_MEMBERS = 100;
 const MAX_EVENTS = 2000;
-const FINDINGS_MS = 3000;
 
 const STATES: Readonly<Record<string, string>> = {
   Stable: 'active',
@@ -63,7 +60,6 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       },
     },
   );
-  const diagnosis = useAnswer<Diagnosis>(`/_/doctor${to('groups', groupId)}`, { everyMs: FINDINGS_MS }).value;
   const detail = group.value;
   if (detail === null && events.value.length === 0) {
     return (
@@ -74,8 +70,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
       />
     );
   }
-  // The summary says all that notes say. Above a busy group they would come and go.
-  const findings = (diagnosis?.findings ?? []).filter(({ severity }) => severity !== 'note');
+  const findings = detail?.findings ?? [];
   const isElsewhere = detail != null && hello.isInside && !detail.hasTimeline && detail.coordinator >= 0;
   return (
     <>
@@ -95,13 +90,15 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
           {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} />}
         </section>
       )}
-      {detail != null && <CurvesPanel path={`/_/curves${to('groups', groupId)}`} />}
-      {detail?.topics.slice(0, MAX_DRAWN_TOPICS).map((topic) => (
-        <LogBars key={topic} topic={topic} groupIds={[groupId]} title={`The log of ${topic}`} />
+      {detail != null && (
+        <CurvesPanel path={`/_/curves${to('groups', groupId)}`} presentLag={detail.offsetLag} recordLag={detail.lag} />
+      )}
+      {detail?.logs.map(({ topic, ...positions }) => (
+        <LogBars key={topic} topic={topic} groupIds={[groupId]} positions={positions} title={`The log of ${topic}`} />
       ))}
-      {detail != null && detail.topics.length > MAX_DRAWN_TOPICS && (
+      {detail != null && detail.topics.length > detail.logs.length && (
         <p class="panel">
-          The logs of its other topics: <Links screen="topics" names={detail.topics.slice(MAX_DRAWN_TOPICS)} />
+          The logs of its other topics: <Links screen="topics" names={detail.topics.slice(detail.logs.length)} />
         </p>
       )}
       {detail != null &&
