@@ -1,10 +1,12 @@
 /** Goal: in a cluster with TLS, logins and ACLs every node serves the page and the registry, also on the registry's own port. */
 import { readFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { startCluster } from '../../src/index.ts';
-import type { Diagnosis, Hello } from '../../src/page/api.ts';
+import type { ClientsEvent, Diagnosis, Hello } from '../../src/page/api.ts';
+import { EventReader } from '../page/event-reader.ts';
 import { freePort, serve } from '../support/processes.ts';
-import { http } from '../support/secured-http.ts';
+import { http, open } from '../support/secured-http.ts';
 import { until } from '../support/wait.ts';
 
 const users = { admin: 'admin-secret', eve: 'eve-secret' };
@@ -29,6 +31,14 @@ test('each node changes schemas and topics, whichever node leads', { timeout: 18
       expect((await http(`https://${address}/subjects`, { user: 'eve', ca })).status).toBe(403);
     }
     const [first, second] = cluster.bootstrapServers.split(',');
+    const stream = await open(`https://${first}/_/clients/live`, { user: 'admin', ca });
+    const events = new EventReader(Readable.toWeb(stream).getReader());
+    await until('the first page lists the connections of both brokers', async () => {
+      const { clients } = await events.next<ClientsEvent>('clients');
+      return new Set(clients.map(({ nodeId }) => nodeId)).size === 2;
+    });
+    stream.destroy();
+    expect((await http(`https://${second}/_/connections`, { user: 'eve', ca })).status).toBe(403);
     expect((await http(`https://${second}/metrics`, { user: 'eve', ca })).status).toBe(403);
     const refusals = await until('the first page tells of the refusal on the second broker', async () => {
       const { findings }: Diagnosis = JSON.parse((await http(`https://${first}/_/doctor`, { user: 'admin', ca })).text);

@@ -5,8 +5,10 @@
  */
 
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { getOrInsert } from '../../src/base/get-or-insert.ts';
+import type { FlowEvent } from '../../src/page/flow/api.ts';
+import { EventReader } from '../page/event-reader.ts';
 import { TestCluster } from '../support/clusters.ts';
 import {
   BackgroundProcess,
@@ -97,6 +99,24 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     await cluster?.purge();
     removeFolder(folder);
   }, 60_000);
+
+  test('in the flow, all clients of an application are one box between its topics', {
+    timeout: 2 * WAIT_MS,
+  }, async () => {
+    await untilCounted(100);
+    const stream = await EventReader.open(`http://${cluster.bootstrap.split(',')[0]}/_/flow/live`);
+    onTestFinished(() => stream.close());
+    const look = async () => {
+      const { applications = [], edges = [] } = (await stream.next<FlowEvent | null>('flow')) ?? {};
+      return {
+        boxCount: applications.length,
+        edges: edges.map(({ application, kind, topic }) => `${application} ${kind}s ${topic}`),
+      };
+    };
+    const chains = PROTOCOLS.flatMap((name) => [`group:${name} reads lines`, `group:${name} writes ${name}`]);
+    // The third box writes the lines and reads the counts.
+    await expect.poll(look, { timeout: WAIT_MS }).toEqual({ boxCount: 3, edges: expect.arrayContaining(chains) });
+  });
 
   test('the counts are exact although brokers are killed', { timeout: ROUNDS * 300_000 }, async () => {
     await untilCounted(100);

@@ -11,7 +11,12 @@ export interface ApplicationSummary {
   /** The scripts or programs of its processes, as far as they are known. */
   readonly programs: readonly string[];
   /** Its connections among the `clients` of the event. */
-  readonly connections: readonly { readonly nodeId: number; readonly connectionId: string }[];
+  readonly connections: readonly {
+    readonly nodeId: number;
+    readonly connectionId: string;
+    /** The instance that has the connection, in words: its process, else its host. */
+    readonly instance: string;
+  }[];
 }
 
 /** GET /_/clients/CONNECTION-ID/requests?from=NUMBER. The broker decodes the requests for some seconds after each question. */
@@ -48,7 +53,7 @@ export interface SeenConnection {
   readonly host: string;
   readonly isClosed: boolean;
   /** `key` is the same on all brokers of a machine. null when the process is not known. */
-  readonly process: { readonly key: string; readonly program: string } | null;
+  readonly process: { readonly key: string; readonly program: string; readonly pid?: number } | null;
   /** The groups for which it works: as a member, or by committing their offsets. */
   readonly groups: readonly string[];
   /** The group for which it has committed without being a member. A tool that resets offsets does that, too. */

@@ -1,5 +1,6 @@
+import { isLoopback } from '../../http/addresses.ts';
 import type { ClientSummary, ClientsEvent } from '../api.ts';
-import type { ApplicationSummary } from './api.ts';
+import type { ApplicationSummary, SeenConnection } from './api.ts';
 import { programsOf } from './applications.ts';
 import { firstOf } from './client-summaries.ts';
 import type { Findings } from './survey.ts';
@@ -12,6 +13,11 @@ type Entry = Omit<ApplicationSummary, 'connections'> & { readonly clients: reado
 
 function compare(a: string, b: string): number {
   return a === b ? 0 : a < b ? -1 : 1;
+}
+
+function instanceOf({ process, host }: SeenConnection): string {
+  if (process?.pid !== undefined) return `${process.program}, process ${process.pid}`;
+  return isLoopback(host) ? 'on this machine' : `at ${host}`;
 }
 
 /** The applications with their open connections: those with errors first, then by name, ottla's own last. */
@@ -34,13 +40,20 @@ export function listClients({ applications, connections, silentBrokers }: Findin
   // One application with very many connections must not push the others out.
   const share = Math.max(10, Math.floor(MAX_CLIENTS / running.length));
   const total = running.reduce((sum, { clients }) => sum + clients.length, 0);
+  const instances = new Map(
+    connections.map((seen) => [`${seen.summary.nodeId} ${seen.summary.connectionId}`, instanceOf(seen)]),
+  );
   const listed: ClientSummary[] = [];
   const summaries = running.flatMap(({ clients, ...entry }): ApplicationSummary[] => {
     const shown = clients
       .toSorted((a, b) => b.errorCount - a.errorCount || a.nodeId - b.nodeId || compare(a.connectionId, b.connectionId))
       .slice(0, total <= MAX_CLIENTS ? total : Math.min(share, MAX_CLIENTS - listed.length));
     listed.push(...shown);
-    const own = shown.map(({ nodeId, connectionId }) => ({ nodeId, connectionId }));
+    const own = shown.map(({ nodeId, connectionId }) => ({
+      nodeId,
+      connectionId,
+      instance: instances.get(`${nodeId} ${connectionId}`) ?? '',
+    }));
     return own.length === 0 ? [] : [{ ...entry, connections: own }];
   });
   return { clients: listed, applications: summaries, more: total - listed.length, silentBrokers };

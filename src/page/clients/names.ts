@@ -6,7 +6,7 @@ const DEFAULT_ID =
 const JAVA_DEFAULT_ID = /^(?:producer-.+|consumer-.+|adminclient-\d+)$/s;
 const JAVA_LIKE = /^(?:apache-kafka-java|ottla)$/;
 const STREAMS_ID =
-  /^(.+?)(?:-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-(?:admin|global-consumer|.*StreamThread.*)|-(?:Global)?StreamThread\b.*)$/s;
+  /^(.+?)(?:-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-(?:admin|global-consumer|.*(?:StreamThread|StateUpdater).*)|-(?:(?:Global)?StreamThread|StateUpdater)\b.*)$/s;
 const CONNECT_ID = /^connector-(?:producer|consumer|adminclient|dlq-producer|dlq-adminclient)-(.+)-\d+$/s;
 const ROLE = /(?<=.)[-_.](?:producer|consumer|admin|reader|writer)(?:[-_.]?\d+)?$|^(?:producer|consumer)[-_.](?=\D)/i;
 

@@ -111,7 +111,7 @@ export class SeenConnections {
     const machine = await machineKey();
     for (const [{ memory }, { pid, command }] of await this.#findOwners(sockets)) {
       const program = programOf(command);
-      if (program !== undefined) memory.process = { key: `${machine} ${pid}`, program };
+      if (program !== undefined) memory.process = { key: `${machine} ${pid}`, program, pid };
     }
   }
 

@@ -84,10 +84,10 @@ function edgesOf(application: Application, groups: readonly WatchedGroup[]): Edg
   }
   for (const [topic, fetches] of alone) {
     const { recordsPerSecond, lag } = fetches;
-    // Streams reads a changelog only until it has restored its state.
-    if (!STATE_TOPIC.test(topic) || groups.length === 0 || recordsPerSecond > 0) {
+    // Streams reads a partition of a changelog only until it has restored its state, so it is never behind there.
+    if (!STATE_TOPIC.test(topic) || groups.length === 0)
       edges.push({ ...plain, kind: 'read', topic, recordsPerSecond, lag, stuck: fetchReason(fetches) });
-    }
+    else if (recordsPerSecond > 0) edges.push({ ...plain, kind: 'read', topic, recordsPerSecond });
   }
   return edges;
 }

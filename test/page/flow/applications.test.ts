@@ -5,6 +5,7 @@ import { findSocketOwners, ownersByLsof } from '../../../src/base/system/process
 import type { ClientSummary } from '../../../src/page/api.ts';
 import type { SeenConnection } from '../../../src/page/clients/api.ts';
 import { findApplications, type KnownMember } from '../../../src/page/clients/applications.ts';
+import { listClients } from '../../../src/page/clients/client-list.ts';
 import { programOf } from '../../../src/page/clients/names.ts';
 import { isMissing } from '../../support/processes.ts';
 
@@ -19,14 +20,24 @@ interface Facts {
   readonly isClosed?: boolean;
 }
 
+const NONE: readonly string[] = [];
+
 function seen(clientId: string, facts: Facts): SeenConnection {
   const { pid, host = '10.0.0.1', software = 'librdkafka', reads, writes, group, isClosed = false } = facts;
   const use = { recordsPerSecond: 0, idleMs: 0 };
   return {
-    summary: { clientId, software, user: null, connectedMs: 0 } as ClientSummary,
+    summary: {
+      clientId,
+      software,
+      user: null,
+      connectedMs: 0,
+      connectionId: `${host} ${pid}`,
+      groups: NONE,
+      reads: NONE,
+    } as ClientSummary,
     host,
     isClosed,
-    process: pid === undefined ? null : { key: String(pid), program: `app${pid}.py` },
+    process: pid === undefined ? null : { key: String(pid), program: `app${pid}.py`, pid },
     groups: group === undefined ? [] : [group],
     committedGroup: null,
     transactionalId: facts.transaction ?? null,
@@ -97,6 +108,14 @@ test.each<[string, SeenConnection[], string[]]>([
     [seen(`${THREAD}-consumer`, { software, reads: 'a' }), seen(`${THREAD}-producer`, { software, writes: 'b' })],
     ['a > count > b'],
   ],
+  ...[THREAD, 'count-StreamThread-1'].map((thread): [string, SeenConnection[], string[]] => [
+    `the reader of changelogs beside ${thread}`,
+    [
+      seen(`${thread}-producer`, { software, writes: 'log' }),
+      seen(`${thread.replace('StreamThread', 'StateUpdater')}-restore-consumer`, { software, reads: 'log' }),
+    ],
+    ['log > count > log'],
+  ]),
   [
     'the tasks of a connector',
     [0, 1].map((task) => seen(`connector-producer-pg-${task}`, { software, writes: 'a' })),
@@ -123,6 +142,17 @@ test.each<[string, SeenConnection[], string[]]>([
   ],
 ])('%s', (_, connections, expected) => {
   expect(boxes(connections)).toEqual(expected);
+});
+
+test('the instances of an application are told apart by their process, else by their host', () => {
+  const connections = [{ pid: 1 }, { pid: 2 }, { host: '10.0.0.9' }].map((place) =>
+    seen('rdkafka', { ...place, group: 'g' }),
+  );
+  const applications = findApplications(connections, [], new Map());
+  const list = listClients({ applications, connections, backlogs: undefined, error: undefined, silentBrokers: [] });
+  expect(list.applications.map((it) => it.connections.map(({ instance }) => instance))).toEqual([
+    ['app1.py, process 1', 'app2.py, process 2', 'at 10.0.0.9'],
+  ]);
 });
 
 test('a fetching connection without a name or a process finds its group by its partitions', () => {

@@ -26,7 +26,10 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
   const found = applications
     .map((application) => ({
       application,
-      own: application.connections.flatMap(({ nodeId, connectionId }) => byId.get(`${nodeId} ${connectionId}`) ?? []),
+      own: application.connections.flatMap(({ nodeId, connectionId, instance }) => {
+        const client = byId.get(`${nodeId} ${connectionId}`);
+        return client === undefined ? [] : { ...client, instance };
+      }),
     }))
     .filter(({ application }) => withAll || application.kind === 'client')
     .filter(({ application: { name, programs }, own }) =>
@@ -50,7 +53,7 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
         <div class="list-head">
           <span>Application</span>
           <span class="wide">Library</span>
-          <span>Topics</span>
+          <span class="wide">Topics</span>
           <span class="wide">Groups</span>
           <span class="number wide">Requests</span>
           <span class="number">Errors</span>
@@ -81,11 +84,12 @@ function namesIn(
 /** The row of an application. The address says which one is open. */
 function Application(props: {
   readonly application: ApplicationSummary;
-  readonly clients: readonly ClientSummary[];
+  readonly clients: readonly (ClientSummary & { readonly instance: string })[];
   readonly hello: Hello;
 }): JSX.Element {
   const { application, clients, hello } = props;
-  const { id, name, kind, programs } = application;
+  const { id, name, kind } = application;
+  const instances = [...new Set(clients.map(({ instance }) => instance))].sort();
   const isOpen = query.value.get('open') === id;
   const users = namesIn(clients, ({ user }) => user ?? '');
   const topics = namesIn(clients, ({ writes, reads }) => [...writes, ...reads]);
@@ -97,27 +101,27 @@ function Application(props: {
     <details open={isOpen} onToggle={toggle}>
       <summary class="list-row">
         <span>
-          {name} {users.length > 0 && <span class="faint">as {users.join(', ')} </span>}
-          <span class="faint">{counted(clients.length, 'connection')}</span>
+          {name} {users.length > 0 && <span class="faint">as {users.join(', ')}, </span>}
+          <span class="faint">
+            {kind === 'client' && instances.length > 1 && `${count(instances.length)} instances, `}
+            {counted(clients.length, 'connection')}
+          </span>
         </span>
         <Cells clients={clients} />
       </summary>
       {isOpen &&
-        clients.map((client) => {
-          const { nodeId, connectionId, address } = client;
-          const href = to('clients', connectionId) + (nodeId === hello.nodeId ? '' : `?node=${nodeId}`);
-          return (
-            <a key={href} class="list-row" href={href}>
-              <span title={`${clientName(client)} at ${address}`}>
-                <span class="faint">broker {nodeId}:</span> {clientName(client)}
-              </span>
-              <Cells clients={[client]} />
-            </a>
-          );
-        })}
+        instances.map((instance) => (
+          <div key={instance}>
+            {kind === 'client' && <h2 class="instance">{instance}</h2>}
+            {clients
+              .filter((client) => client.instance === instance)
+              .map((client) => (
+                <Connection key={`${client.nodeId} ${client.connectionId}`} client={client} hello={hello} />
+              ))}
+          </div>
+        ))}
       {isOpen && kind === 'client' && (
         <p class="application-links faint">
-          {programs.length > 0 && `Program: ${programs.join(', ')}. `}
           {topics.length > 0 && (
             <>
               Topics: <Links screen="topics" names={topics} />.{' '}
@@ -135,6 +139,18 @@ function Application(props: {
   );
 }
 
+function Connection({ client, hello }: { readonly client: ClientSummary; readonly hello: Hello }): JSX.Element {
+  const { nodeId, connectionId, address } = client;
+  return (
+    <a class="list-row" href={to('clients', connectionId) + (nodeId === hello.nodeId ? '' : `?node=${nodeId}`)}>
+      <span title={`${clientName(client)} at ${address}`}>
+        <span class="faint">broker {nodeId}:</span> {clientName(client)}
+      </span>
+      <Cells clients={[client]} />
+    </a>
+  );
+}
+
 /** The cells after the name, for one connection or for all of an application. */
 function Cells({ clients }: { readonly clients: readonly ClientSummary[] }): JSX.Element {
   const sum = (field: 'requestCount' | 'errorCount'): number => clients.reduce((all, client) => all + client[field], 0);
@@ -145,7 +161,9 @@ function Cells({ clients }: { readonly clients: readonly ClientSummary[] }): JSX
   return (
     <>
       <span class="faint wide">{namesIn(clients, libraryText).join(', ')}</span>
-      <span title={topics}>{topics}</span>
+      <span class="client-topics" title={topics}>
+        {topics}
+      </span>
       <span class="wide">{namesIn(clients, ({ groups }) => groups).join(', ')}</span>
       <span class="number wide">{count(sum('requestCount'))}</span>
       <span class="number problem" title={namesIn(clients, ({ lastError }) => lastError ?? '').join('\n')}>
