@@ -1,4 +1,7 @@
-/** Goal: with OTTLA_USE the calls for tests work with Apache Kafka, leave all that is not theirs, and remove what they made. */
+/**
+ * Goal: with OTTLA_USE the calls for tests work with Apache Kafka, leave all that is not theirs, and remove what they made. `ottla ui`
+ * draws its pictures from Apache Kafka's answers.
+ */
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -11,6 +14,7 @@ import { allSucceeded } from '../../src/client/results.ts';
 import { type StartBrokerOptions, startBroker, startCluster } from '../../src/index.ts';
 import { transactionalIds } from '../../src/inspect/transactions.ts';
 import { committed, folderWith, seedFile, valuesOf, withAdmin } from '../control/seeds/harness.ts';
+import { findChromium, openPage, startBrowser } from '../support/browser.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -108,6 +112,52 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
     await broker.close();
     await expectOnlyForeign();
   });
+
+  test.skipIf(findChromium() === undefined)(
+    'ottla ui shows the flow, the log, the curves and the replicas',
+    async () => {
+      const broker = await guest({ seed: seedFile(SEED) });
+      const ui = new BackgroundProcess(process.execPath, [
+        OTTLA,
+        'ui',
+        '--bootstrap-server',
+        kafka.bootstrapServers,
+        '--port',
+        '0',
+      ]);
+      onTestFinished(async () => void (await ui.stop('SIGKILL')));
+      const reader = new BackgroundProcess(process.execPath, [
+        ...[join(repository, 'bin/kafka-console-consumer'), '--bootstrap-server', kafka.bootstrapServers],
+        ...['--topic', 'users', '--group', 'audit', '--command-property', 'enable.auto.commit=false'],
+      ]);
+      onTestFinished(async () => void (await reader.stop('SIGKILL')));
+      const browser = await startBrowser();
+      onTestFinished(() => browser.close());
+      const [url] = await ui.untilPrinted(/http:\S+/);
+      const page = await openPage(browser, `${url}/flow`);
+      page.setDefaultTimeout(60_000);
+      await page.getByRole('link', { name: 'audit reads users: unknown' }).waitFor();
+      await reader.stop('SIGTERM');
+      await page.getByRole('link', { name: 'billing reads orders: stuck, lag 1; its group has no members' }).click();
+      await page.getByText('lag 1, at most 1').waitFor();
+      await broker.produce('orders', ['c']);
+      for (const text of ['billing no member 2 behind', 'lag 2, at most 2', '2 records wait for it'])
+        await page.getByText(text).waitFor();
+      await page.getByRole('link', { name: 'orders', exact: true }).click();
+      await page.getByRole('slider', { name: 'Records per second' }).waitFor();
+      await page.getByText('offsets 0 to 2').waitFor();
+      await page.getByRole('link', { name: 'Cluster' }).click();
+      await page
+        .getByRole('region', { name: 'Broker 1' })
+        .getByText(/orders\s*0 leader/)
+        .waitFor();
+      expect(page.errors).toEqual([]);
+      await fetch(`${url}/_/groups/audit`, { method: 'DELETE' });
+      await broker.close();
+      await expectOnlyForeign();
+    },
+    240_000,
+  );
 
   test('a name that belongs to somebody else is refused', async () => {
     const broker = await guest({ topics: ['mine'] });

@@ -27,6 +27,7 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
   const topics = new Map<string, Partition[]>();
   for (const entry of view.partitions)
     if (!entry.topic.startsWith('__')) getOrInsert(topics, entry.topic, () => []).push(entry);
+  const names = [...topics.keys()].sort();
   const shownCount = [...topics.values()].reduce((sum, { length }) => sum + Math.min(length, MAX_OF_TOPIC), 0);
   const isCut =
     view.partitions.length < view.partitionCount || [...topics.values()].some(({ length }) => length > MAX_OF_TOPIC);
@@ -46,7 +47,10 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
   };
   return (
     <section class="panel replicas" aria-label="Replicas">
-      <div class="brokers">
+      <div
+        class="brokers"
+        style={{ '--rows': names.length + 2, '--name-width': `${Math.max(0, ...names.map(({ length }) => length))}ch` }}
+      >
         {view.nodes
           .filter(({ isBroker }) => isBroker)
           .map(({ id, state, process, partitionsLed, partitionsFollowed, partitionsOutOfSync }) => {
@@ -61,7 +65,7 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
                   leads {count(partitionsLed)}, follows {count(partitionsFollowed)}
                   {partitionsOutOfSync > 0 && ` (${count(partitionsOutOfSync)} out of sync)`}
                 </p>
-                {[...topics.keys()].sort().map((topic) => {
+                {names.map((topic, at) => {
                   const all = topics.get(topic) ?? [];
                   const own = all
                     .slice(0, MAX_OF_TOPIC)
@@ -69,7 +73,7 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
                     .sort((a, b) => a.partition - b.partition);
                   return (
                     own.length > 0 && (
-                      <p key={topic} class="chips">
+                      <p key={topic} class="chips" style={{ gridRow: String(at + 3) }}>
                         <a href={to('topics', topic)}>{topic}</a>
                         {own.map((entry) => chip(entry, id))}
                         {all.length > MAX_OF_TOPIC && <span class="faint">and more</span>}
@@ -81,14 +85,18 @@ export function Replicas({ view }: { readonly view: ClusterView }): JSX.Element 
             );
           })}
       </div>
-      <p class="chips faint">
-        <span class="replica leader">leader</span>
-        <span class="replica leader moved">new leader</span>
-        <span class="replica follower">follower</span>
-        <span class="replica out-of-sync">out of sync</span>
-        {shownCount < view.partitionCount &&
-          `Counted, but not drawn: ${counted(view.partitionCount - shownCount, 'partition')}${isCut ? '' : ' of internal topics'}.`}
-      </p>
+      {view.partitionCount === 0 ? (
+        <p class="faint">The partitions of your topics appear here, on each broker that has a replica.</p>
+      ) : (
+        <p class="chips faint">
+          <span class="replica leader">leader</span>
+          <span class="replica leader moved">new leader</span>
+          <span class="replica follower">follower</span>
+          <span class="replica out-of-sync">out of sync</span>
+          {shownCount < view.partitionCount &&
+            `Counted, but not drawn: ${counted(view.partitionCount - shownCount, 'partition')}${isCut ? '' : ' of internal topics'}.`}
+        </p>
+      )}
     </section>
   );
 }

@@ -1,14 +1,17 @@
 /** Places the boxes and arrows of one part. Only names and connections count, so changing numbers move nothing. */
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Point } from '@dagrejs/dagre';
-import type { Part } from './drawing.ts';
-import { titleOf } from './words.ts';
+import type { Box, Part } from './drawing.ts';
+import { isFolded, titleOf } from './words.ts';
 
 /** The same as in flow.css. */
 const BOX_HEIGHT = 46;
 const MIN_BOX_WIDTH = 112;
 const MAX_BOX_WIDTH = 220;
-const LETTER_WIDTH = 8.2;
+const TITLE_FONT = '600 14px system-ui, sans-serif';
 const LABEL = { width: 70, height: 32, labelpos: 'c' } as const;
+/** The room for the lines before and after a label. A long chain gets the tight one before it turns downwards. */
+const GAP = 44;
+const TIGHT_GAP = 20;
 /** A picture that would have to shrink more runs from top to bottom, or scrolls. */
 const MIN_SCALE = 0.8;
 
@@ -47,15 +50,24 @@ function sideOf({ x = 0, y = 0, width }: NodeLabel, other: Point, direction: Dir
   return { x: x + (isBack ? Math.sign(other.x - x) * 24 : 0), y: y + (Math.sign(other.y - y) * BOX_HEIGHT) / 2 };
 }
 
-function place({ boxes, arrows }: Part, direction: Direction): Omit<Layout, 'scale'> {
+const pen = document.createElement('canvas').getContext('2d');
+
+function widthOf(box: Box): number {
+  if (pen === null) return MAX_BOX_WIDTH;
+  pen.font = TITLE_FONT;
+  // A folded box has a plus before its title, and a name below it.
+  const width = Math.ceil(pen.measureText(titleOf(box)).width) + (isFolded(box) ? 76 : 28);
+  return Math.min(MAX_BOX_WIDTH, Math.max(MIN_BOX_WIDTH, width));
+}
+
+function place({ boxes, arrows }: Part, direction: Direction, ranksep = GAP): Omit<Layout, 'scale'> {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>();
-  graph.setGraph({ rankdir: direction, nodesep: 14, edgesep: 8, ranksep: 44, marginx: 4, marginy: 4 });
+  graph.setGraph({ rankdir: direction, nodesep: 14, edgesep: 8, ranksep, marginx: 4, marginy: 4 });
   // Users' names are no safe keys for dagre, which keeps nodes in plain objects.
   const keys = new Map(boxes.map(({ id }, i) => [id, `n${i}`]));
   const keyOf = (id: string): string => keys.get(id) ?? '';
   for (const box of boxes) {
-    const width = Math.min(MAX_BOX_WIDTH, Math.max(MIN_BOX_WIDTH, Math.ceil(titleOf(box).length * LETTER_WIDTH) + 28));
-    graph.setNode(keyOf(box.id), { width, height: BOX_HEIGHT });
+    graph.setNode(keyOf(box.id), { width: widthOf(box), height: BOX_HEIGHT });
   }
   for (const { from, to } of arrows) graph.setEdge(keyOf(from), keyOf(to), { ...LABEL });
   layout(graph);
@@ -87,8 +99,17 @@ export function shapeOf({ boxes, arrows }: Part): string {
   return JSON.stringify([boxes.map((box) => [box.id, titleOf(box)]), arrows.map(({ id }) => id).sort()]);
 }
 
+/** Places a part from left to right. A tall one gets wider gaps if there is room, because steep lines run into each other. */
+function placeAcross(part: Part, roomWidth: number): Omit<Layout, 'scale'> {
+  const usual = place(part, 'LR');
+  if (usual.width * MIN_SCALE > roomWidth) return place(part, 'LR', TIGHT_GAP);
+  const columnCount = new Set([...usual.boxes.values()].map(({ x }) => x)).size;
+  const gap = Math.floor(Math.min(usual.height / 2 - 2 * BOX_HEIGHT, GAP + (roomWidth - usual.width) / columnCount));
+  return gap > GAP ? place(part, 'LR', gap) : usual;
+}
+
 export function layOut(part: Part, roomWidth: number): Layout {
-  const across = place(part, 'LR');
+  const across = placeAcross(part, roomWidth);
   const down = across.width * MIN_SCALE > roomWidth ? place(part, 'TB') : across;
   const best = down.width < across.width ? down : across;
   return { ...best, scale: Math.max(MIN_SCALE, Math.min(1, roomWidth / best.width)) };

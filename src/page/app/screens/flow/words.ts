@@ -21,7 +21,7 @@ export function titleOf(box: Box): string {
 }
 
 function topicNote({ offline, recordCount, recordsPerSecond }: FlowTopic, hasWriters: boolean): string {
-  if (offline > 0) return `${count(offline)} without leader`;
+  if (offline > 0) return 'no leader';
   if (!hasWriters && recordsPerSecond > 0) return `${short(recordsPerSecond)}/s arrive`;
   return counted(recordCount, 'record', short);
 }
@@ -30,7 +30,7 @@ function applicationNote({ name, groups, programs, instanceCount, isConnected }:
   if (instanceCount === 0) return groups.length > 0 ? 'no members' : 'has ended';
   if (!isConnected) return counted(instanceCount, 'member');
   const program = programs.find((other) => other !== name) ?? 'running';
-  return instanceCount > 1 ? `${count(instanceCount)} × ${program}` : program;
+  return instanceCount > 1 ? counted(instanceCount, 'instance') : program;
 }
 
 /** The second line of a box. */
@@ -64,11 +64,17 @@ export function edgesHref(edges: readonly FlowEdge[]): string {
 
 export const rateOf = (edges: readonly FlowEdge[]): number => sum(edges, ({ recordsPerSecond }) => recordsPerSecond);
 
+/** A group that is only known by its commits may well be reading between two of them, so it is not called idle. */
+function rateLines(edges: readonly FlowEdge[]): string[] {
+  if (rateOf(edges) > 0) return [`${short(rateOf(edges))}/s`];
+  if (edges.every(({ group, lag }) => group !== null && lag === null)) return ['unknown'];
+  return edges.some(({ lag }) => (lag ?? 0) > 0) ? [] : ['idle'];
+}
+
 /** The one or two lines on an arrow. */
 export function labelOf(edges: readonly FlowEdge[]): string[] {
-  const rate = rateOf(edges) > 0 ? `${short(rateOf(edges))}/s` : 'idle';
   const lag = edges.some((edge) => edge.lag !== null) ? [`lag ${short(sum(edges, (edge) => edge.lag ?? 0))}`] : [];
   const isStuck = edges.some(({ stuck }) => stuck !== null);
-  if (!edges.some(({ faults }) => faults.length > 0)) return [isStuck ? 'stuck' : rate, ...lag];
+  if (!edges.some(({ faults }) => faults.length > 0)) return [...(isStuck ? ['stuck'] : rateLines(edges)), ...lag];
   return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];
 }

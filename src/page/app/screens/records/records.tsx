@@ -156,7 +156,7 @@ function Head(): JSX.Element {
       <span>Topic:partition</span>
       <span class="number">Offset</span>
       <span class="record-key">Key</span>
-      <span>Value</span>
+      <span class="record-value">Value</span>
       <span class="number record-size">Size</span>
     </>
   );
@@ -173,7 +173,7 @@ function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew
       </span>
       <span class="number faint">{count(offset)}</span>
       <span class="record-key">{key}</span>
-      <span>
+      <span class="record-value">
         {transaction?.state === 'open' && <span class="badge transaction open">open transaction</span>}
         {transaction?.state === 'aborted' && <span class="badge transaction">aborted</span>}
         {value ?? <span class="faint">no value</span>}
