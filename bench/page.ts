@@ -60,18 +60,22 @@ const NOTE_FIRST_SCREEN = `
     const isShown = location.pathname === '/flow' ? document.querySelector('.flow-box') : document.body?.textContent.includes(text);
     if (!isShown) return;
     observer.disconnect();
-    requestAnimationFrame(() => { document.documentElement.dataset.shownMs = performance.now(); });
+    requestAnimationFrame(() => {
+      const { dataset } = document.documentElement;
+      dataset.shownMs = performance.now();
+      scheduler.postTask(() => { dataset.paintedMs = performance.now(); }, { priority: 'user-blocking' });
+    });
   }).observe(document, { childList: true, subtree: true, characterData: true });`;
 
 /** The time from the request of an address until the browser, with an empty cache, shows its first content. */
-async function timeToShow(browser: Browser, url: string): Promise<number> {
+async function timeToShow(browser: Browser, url: string, end: 'shown' | 'painted' = 'shown'): Promise<number> {
   const context = await browser.newContext();
   const page = await context.newPage();
   await page.addInitScript(NOTE_FIRST_SCREEN);
   // A person types the address into a tab that has been open for a while.
   await wait(500);
   await page.goto(url);
-  const shownMs = Number(await page.locator('html[data-shown-ms]').getAttribute('data-shown-ms'));
+  const shownMs = Number(await page.locator(`html[data-${end}-ms]`).getAttribute(`data-${end}-ms`));
   await context.close();
   return shownMs;
 }
@@ -301,10 +305,11 @@ async function memoryOfPage(browser: Browser, runs: number): Promise<Row[]> {
 
 export async function firstScreenAlone(runs: number): Promise<Row[]> {
   const browser = await startBrowser();
-  const row = { name: 'request to the first screen with live records', unit: 'ms' };
+  const row = { name: 'request to the painted first screen with live records', unit: 'ms' };
   const measure = async (broker: Broker): Promise<number> => {
     const stopWriting = await writeLiveRecords(broker);
-    return timeToShow(browser, urlOf(broker)).finally(stopWriting);
+    // One clone may lay out the page before the frame and the other within it, so the frame's own work counts here.
+    return timeToShow(browser, urlOf(broker), 'painted').finally(stopWriting);
   };
   const rows =
     OTHER_CLONE === undefined ? firstScreen(browser, runs) : againstOtherClone(OTHER_CLONE, runs, row, measure);
