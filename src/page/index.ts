@@ -1,4 +1,4 @@
-import { isPrivatePath } from '../http/answer.ts';
+import { isPrivatePath, type Route } from '../http/answer.ts';
 import type { Mount } from '../http/mount.ts';
 import { Router } from '../http/router.ts';
 import { pageAccess } from './access.ts';
@@ -7,10 +7,10 @@ import { cluster } from './cluster/cluster.ts';
 import type { PageContext, PagePart } from './context.ts';
 import { curves } from './curves/curves.ts';
 import { doctor } from './doctor.ts';
-import { withFaults } from './faults.ts';
 import { flow } from './flow/flow.ts';
 import { groups } from './groups/groups.ts';
 import { hello } from './hello.ts';
+import { liveEvent } from './live-loop.ts';
 import { records } from './records/index.ts';
 import { topics } from './topics/topics.ts';
 
@@ -28,4 +28,25 @@ export function pageData(context: PageContext): Mount {
       ),
     ),
   };
+}
+
+/** Adds the event `faults` to each live route, for the mark on every screen. One more route has only this event. */
+function withFaults(context: PageContext, routes: readonly Route[]): Route[] {
+  const { own } = context;
+  const loop = own && liveEvent(context, 'faults', () => own.steering.faults());
+  const alone: Route = { method: 'GET', path: '/_/faults/live', handle: () => ({ events: () => {} }) };
+  return [...routes, alone].map((route) => {
+    if (loop === undefined || !route.path.endsWith('/live')) return route;
+    const handle: Route['handle'] = async (request) => {
+      const answer = await route.handle(request);
+      if (!('events' in answer)) return answer;
+      return {
+        events: (stream) => {
+          loop.add(stream);
+          return answer.events(stream);
+        },
+      };
+    };
+    return { ...route, handle };
+  });
 }
