@@ -20,7 +20,8 @@ import {
   toolsStayOutside,
   virtualTools,
 } from './build/plugins.mjs';
-import { build, manifest, root, tools } from './build/project.mjs';
+import { build, manifest, oldestNode, root, tools } from './build/project.mjs';
+import { scriptText } from './build/script-text.mjs';
 import { shareLines } from './build/shared-lines.mjs';
 import { writeTypes } from './build/types.mjs';
 
@@ -41,10 +42,9 @@ const common = {
   legalComments: 'none',
   metafile: true,
   format: 'cjs',
-  define: { 'import.meta.url': 'importMeta.url' },
+  define: { 'import.meta.url': 'importMeta.url', 'import.meta.require': 'undefined' },
 };
 const importMeta = "const importMeta = { get url() { return require('node:url').pathToFileURL(__filename).href; } };";
-const oldestNode = Number.parseInt(manifest.engines.node.replace('>=', ''), 10);
 /**
  * Returns code that stops an older Node before it fails at some missing function.
  * @param {(text: string) => string} refuse gives the code that ends with a message
@@ -66,6 +66,7 @@ const SETUP_FILES = {
 };
 const programs = {
   ...common,
+  define: { ...common.define, 'import.meta.require': 'require' },
   outExtension: { '.js': '.cjs' },
   banner: { js: `${importMeta}const importModule = module.importModule ?? ((specifier) => import(specifier));` },
   write: false,
@@ -79,12 +80,7 @@ function writePrograms(outputFiles) {
   /** @type {Map<string, string>} */
   const bundles = new Map();
   for (const { path, text } of outputFiles) {
-    // load-bundle.ts reads the files as latin1, which is faster.
-    if (/[^\0-\x7f]/.test(text)) throw new Error(`${path} is not all ASCII`);
-    // import() does not work in scripts that load-bundle.ts compiles. The banner defines importModule for the case that
-    // Node loads the file.
-    const content = text.replaceAll(/\bimport\("([^"]+)"\)/g, 'importModule("$1")');
-    if (/\bimport\((?!specifier\))/.test(content)) throw new Error(`${path} has an import() that cannot be replaced`);
+    const content = scriptText(path, text);
     const name = basename(path, '.cjs');
     if (bundles.has(name)) throw new Error(`two bundles are named ${name}`);
     bundles.set(name, content);
@@ -130,7 +126,8 @@ const built = await Promise.all([
 ]);
 built.push(await buildPage());
 writePrograms(built.flatMap(({ outputFiles }) => outputFiles ?? []));
-for (const name of ['index', 'suite']) putBehindFront(name);
+putBehindFront('index', { keepsCode: true });
+putBehindFront('suite', { keepsCode: false });
 for (const [name, text] of Object.entries(SETUP_FILES)) writeFileSync(join(root, 'dist', name), `${text}\n`);
 writeFileSync(join(root, 'dist/package.json'), '{ "type": "commonjs" }\n');
 writeLicenses(built.flatMap(({ metafile }) => Object.keys(metafile.inputs)));

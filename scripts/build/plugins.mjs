@@ -42,7 +42,7 @@ const LOADED_LATE_SOURCE = `export const loadedLate = (load) => Object.create(ne
 }));`;
 
 /** Modules of Node that take 1 to 6 ms each to load, and that a plain start of most commands does not need. */
-const LATE_BUILT_INS = /^(?:node:)?(?:child_process|crypto|dns\/promises|os|tls|tty|v8|worker_threads)$/;
+const LATE_BUILT_INS = /^(?:node:)?(?:child_process|crypto|dns\/promises|module|os|tls|tty|v8|worker_threads)$/;
 
 /**
  * The features that a plain broker does without, by their folders. Their code is in the bundle, so that its classes are the same

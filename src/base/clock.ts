@@ -2,10 +2,13 @@ import timers from 'node:timers';
 
 // The original functions, kept when this module is loaded. A test in the same process may install fake timers later.
 const { now } = Date;
-const monotonic = performance.now.bind(performance);
+const { hrtime } = process;
 const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
 /** Calls a function right after the current work, before any timer or I/O. */
 export const soon: (run: () => void) => void = queueMicrotask.bind(globalThis);
+
+const millisecondsOf = (time: readonly [number, number]): number => time[0] * 1e3 + time[1] / 1e6;
+const startMs = millisecondsOf(hrtime()) - process.uptime() * 1e3;
 
 /** A timer that was scheduled with {@link Clock.schedule}. */
 export interface Timer {
@@ -85,7 +88,8 @@ class NextTurn implements Timer {
 /** The machine's own clock. */
 export const systemClock: Clock = {
   nowMs: now,
-  monotonicMs: monotonic,
+  // `performance.now` gives the same, but Node loads eleven modules for it.
+  monotonicMs: () => millisecondsOf(hrtime()) - startMs,
   schedule: (delayMs, run, isBackground = false) =>
     delayMs <= 0 ? new NextTurn(run, isBackground) : new SystemTimer(delayMs, run, isBackground),
 };

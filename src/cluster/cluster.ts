@@ -1,6 +1,7 @@
 import { realpathSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
+import { prepareLocks } from '../base/system/files/file-lock.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';
 import { SLOWER_TEXT } from '../base/system/native-packages.ts';
@@ -174,6 +175,8 @@ export class Cluster {
       const changes = fileUsers ?? this.#userChanges();
       const starts: NodeStart[] = [];
       for (const node of stopped) starts.push(await this.#startNode(node, changes));
+      // The end of a node is checked by its lock.
+      prepareLocks();
       const ids = this.#ids.filter((id) => !unavailable.has(id));
       await waitUntilReady(this, ids, starts, isCancelled);
       return await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));

@@ -12,6 +12,8 @@ import type { NodeStart } from './processes/node-process.ts';
 
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 15;
+/** The proof that a node still runs reads several files. */
+const END_CHECK_MS = 50;
 /** A look at the size of a log costs next to nothing. */
 const LOG_POLL_MS = 1;
 
@@ -40,7 +42,7 @@ export async function waitUntilReady(
     if (isCancelled()) throw new ClusterError('interrupted');
     if (isDone || nowMs >= nextCheckMs) {
       for (const id of ids) throwIfEnded(cluster, id);
-      nextCheckMs = nowMs + POLL_MS;
+      nextCheckMs = nowMs + END_CHECK_MS;
     }
     if (isDone) return;
     // An answer may take seconds. The loop goes on meanwhile, so that it notices a node that ends.

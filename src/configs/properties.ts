@@ -29,7 +29,7 @@ function endsWithOddBackslashes(line: string): boolean {
 
 function entryOf(text: string, line: number): Entry {
   let end = 0;
-  while (end < text.length && !BLANK.test(text[end] ?? '') && text[end] !== '=' && text[end] !== ':') {
+  while (end < text.length && !' \t\f=:'.includes(text.charAt(end))) {
     end += text[end] === '\\' ? 2 : 1;
   }
   let start = end;
@@ -81,6 +81,8 @@ export function parseProperties(text: string, file = 'The properties file'): Pro
 
 /** The entries that a person sees in a text. A setting that looks right and would have no effect is refused. */
 function visibleEntries(text: string, file: string): Entry[] {
+  // Plain ASCII hides nothing, and the patterns below take long to compile.
+  if (!/[^\n\r -~]/.test(text) && !text.includes('\\')) return entriesOf(text);
   const mark = text.indexOf('\ufeff');
   if (mark >= 0) {
     const line = text.slice(0, mark).split(/\r\n|\n|\r/).length;

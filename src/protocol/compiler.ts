@@ -54,6 +54,11 @@ class Compilation {
     return make(...Object.values(RUNTIME), this.#constants);
   }
 
+  // V8 compiles a function in parentheses at once. Without them it reads the text a second time at the first call.
+  #define(name: string, parametersAndBody: string): void {
+    this.#functions.push(`const ${name} = (function ${parametersAndBody});`);
+  }
+
   #name(prefix: string): string {
     return `${prefix}${this.#nameCount++}`;
   }
@@ -104,7 +109,7 @@ class Compilation {
     if (this.#flexible) lines.push(...this.#readTags(fields));
     members.push(`unknownTaggedFields: ${this.#flexible ? 'unknown' : 'undefined'}`);
     const name = this.#name('decode');
-    this.#functions.push(`function ${name}(r) {\n${lines.join('\n')}\nreturn { ${members.join(', ')} };\n}`);
+    this.#define(name, `(r) {\n${lines.join('\n')}\nreturn { ${members.join(', ')} };\n}`);
     return name;
   }
 
@@ -165,8 +170,9 @@ class Compilation {
     const element = field.element as Field;
     const length = this.#flexible ? 'compactArrayLength' : 'arrayLength';
     const name = this.#name('decodeArray');
-    this.#functions.push(
-      `function ${name}(r) {
+    this.#define(
+      name,
+      `(r) {
 const length = r.${length}(${this.#minBytes(element)});
 if (length < 0) ${nullable ? 'return null' : 'throw nullArray()'};
 const items = [];
@@ -226,7 +232,7 @@ return items;
     }
     if (this.#flexible) lines.push(...this.#writeTags(fields, path));
     const name = this.#name('encode');
-    this.#functions.push(`function ${name}(w, v) {\n${lines.join('\n')}\n}`);
+    this.#define(name, `(w, v) {\n${lines.join('\n')}\n}`);
     return name;
   }
 

@@ -1,5 +1,6 @@
 import {
   closeSync,
+  fstatSync,
   fsyncSync,
   openSync,
   readdirSync,
@@ -46,15 +47,39 @@ export function loadBundleFrom(
   require: NodeJS.Require,
   clock: Clock = systemClock,
 ): unknown {
-  const folder = dirname(file);
-  const filename = join(folder, `${name}.cjs`);
   const [, digest = '', index = '', blockSizes = ''] = readBytes(file, 0, HEAD_BYTES).toString('latin1').split(' ', 4);
+  const readText = (): string => {
+    const readRanges = rangeReader(file, blockSizes.split(',').map(Number), require('node:zlib'));
+    return readRanges(JSON.parse(readRanges(JSON.parse(index)[name])));
+  };
+  return loadScript({ name, digest, filename: join(dirname(file), `${name}.cjs`), readText }, require, clock);
+}
+
+/** Does the same for a bundle that is a file of its own, NAME.js. */
+export function loadFileFrom(folder: string, name: string, digest: string, require: NodeJS.Require): unknown {
+  const filename = join(folder, `${name}.js`);
+  return loadScript({ name, digest, filename, readText: () => readFileSync(filename, 'latin1') }, require);
+}
+
+interface ScriptSource {
+  readonly name: string;
+  /** Changes with the text. */
+  readonly digest: string;
+  readonly filename: string;
+  /** Returns the text, which is ASCII. It is called only when no compiled code is kept. */
+  readText(): string;
+}
+
+/** Runs CommonJS code and returns its exports. */
+function loadScript(
+  { name, digest, filename, readText }: ScriptSource,
+  require: NodeJS.Require,
+  clock: Clock = systemClock,
+): unknown {
   const cacheFile = cacheFileOf(name, digest);
   let script = cacheFile === undefined ? undefined : readCache(cacheFile, filename);
   if (script === undefined) {
-    const readRanges = rangeReader(file, blockSizes.split(',').map(Number), require('node:zlib'));
-    const ranges: number[] = JSON.parse(readRanges(JSON.parse(index)[name]));
-    const source = `(function (exports, require, module, __filename, __dirname) {${readRanges(ranges)}\n})`;
+    const source = `(function (exports, require, module, __filename, __dirname) {${readText()}\n})`;
     const compiled = new Script(source, { filename });
     if (cacheFile !== undefined) keepLater(cacheFile, source, compiled, clock);
     script = compiled;
@@ -62,7 +87,7 @@ export function loadBundleFrom(
   // import() fails or prints a warning in a script that is compiled this way, so the build replaces it with calls of
   // importModule.
   const module = { exports: {}, importModule: (specifier: string): Promise<unknown> => import(specifier) };
-  script.runInThisContext()(module.exports, require, module, filename, folder);
+  script.runInThisContext()(module.exports, require, module, filename, dirname(filename));
   return module.exports;
 }
 
@@ -117,14 +142,29 @@ function readCache(cacheFile: string, filename: string): Script | undefined {
   try {
     // The file is a program, so nobody else may have written it.
     if (!isPrivateFolder(dirname(cacheFile))) return undefined;
-    const cache = readFileSync(cacheFile);
-    const codeAt = SOURCE_AT + cache.readUInt32LE(0);
-    if (codeAt >= cache.length) return undefined;
-    const source = cache.toString('latin1', SOURCE_AT, codeAt);
-    const script = new Script(source, { filename, cachedData: cache.subarray(codeAt) });
+    const { source, cachedData } = readCacheFile(cacheFile);
+    const script = new Script(source, { filename, cachedData });
     return script.cachedDataRejected === false ? script : undefined;
   } catch {
     return undefined;
+  }
+}
+
+/** Reads the source and then the code into the same buffer, because each new megabyte of memory takes a millisecond. */
+function readCacheFile(cacheFile: string): { source: string; cachedData: Buffer } {
+  const descriptor = openSync(cacheFile, 'r');
+  try {
+    const { size } = fstatSync(descriptor);
+    const buffer = Buffer.allocUnsafeSlow(size);
+    const next = (length: number): Buffer => {
+      if (length <= 0 || readSync(descriptor, buffer, 0, length, null) < length)
+        throw new Error(`${cacheFile} is cut off`);
+      return buffer.subarray(0, length);
+    };
+    const source = next(next(SOURCE_AT).readUInt32LE(0)).toString('latin1');
+    return { source, cachedData: next(size - SOURCE_AT - source.length) };
+  } finally {
+    closeSync(descriptor);
   }
 }
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { receiveOrder, startEarlyProcess } from '../base/system/processes/early-process.ts';
 import { nodeEnvironment } from '../cluster/processes/node-environment.ts';
-import { loadBundleFrom } from './load-bundle.ts';
+import { loadBundleFrom, loadFileFrom } from './load-bundle.ts';
 
 /** The entry of dist/launch.cjs, which every launcher in bin/ loads. */
 
@@ -20,6 +20,11 @@ interface Command {
 /** Returns the exports of one of the package's bundles. The bundles load one another with this. */
 export function loadBundle(name: string): unknown {
   return loadBundleFrom(`${__dirname}/bundles.dat`, name, require);
+}
+
+/** Returns the exports of dist/NAME.js, and keeps its compiled code like that of a bundle. dist/index.js loads the API with this. */
+export function loadFile(name: string, digest: string): unknown {
+  return loadFileFrom(__dirname, name, digest, require);
 }
 
 /** Runs `ottla`, or the tool of a bundle, with the arguments of this process. */

@@ -4,7 +4,7 @@ import { runGuarded } from './shared/run-guarded.ts';
 import type { Tool, ToolIo } from './shared/tool.ts';
 
 /** Calls `act` with this process's streams. Resolves to the exit code when all output is written. */
-export async function withProcessIo(act: (io: ToolIo) => Promise<number>): Promise<number> {
+export async function withProcessIo(act: (io: ToolIo) => Promise<number>, endsAtOnce = false): Promise<number> {
   hideSecretsOfProcess();
   const io = processIo();
   // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
@@ -21,11 +21,12 @@ export async function withProcessIo(act: (io: ToolIo) => Promise<number>): Promi
     exitCode ||= 1;
   }
   await io.stderr.drained();
+  if (endsAtOnce) io.end?.(exitCode);
   endSoon(io, exitCode);
   return exitCode;
 }
 
 /** Runs a tool that is already loaded. The tools' own launchers in bin/ use it. */
 export function runLoadedTool(tool: Tool, argv: readonly string[]): Promise<number> {
-  return withProcessIo((io) => runGuarded(tool, argv, io));
+  return withProcessIo((io) => runGuarded(tool, argv, io), tool.endsAtOnce);
 }

@@ -1,5 +1,5 @@
 /** Goal: a start is fast, because schemas and packages that it does not need are neither built nor loaded. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -45,7 +45,7 @@ describe('modules', () => {
     const { Script } = vm;
     globalThis.noteModule = (name) => note('runs ' + name + '\\n');
     vm.Script = function (source, options) {
-      return new Script(source.replace(/("src\\/[^"]+")\\(\\)\\{/g, '$&noteModule($1);'), options);
+      return new Script(source.replace(/[*](src[^*]+)[*].load[(][)][{]/g, '$&noteModule("$1");'), options);
     };
     process.on('exit', () => note(process.moduleLoadList.join('\\n')));`;
 
@@ -79,6 +79,15 @@ test.each(['index.js', 'suite.js'])('an import finds all exports of %s in its fe
   expect(readFileSync(path, 'utf8').length).toBeLessThan(1000);
 });
 
+test('the library keeps its compiled code, and runs a broker from it', async () => {
+  const script = `require(${JSON.stringify(repository)}).startBroker().then((broker) => broker.close())`;
+  const env = { XDG_CACHE_HOME: folder, LOCALAPPDATA: folder, NODE_DISABLE_COMPILE_CACHE: undefined };
+  for (let i = 0; i < 2; i++) {
+    expect(await run(process.execPath, ['-e', script], { env })).toMatchObject({ code: 0, stderr: '' });
+    expect(readdirSync(folder, { recursive: true })).toContainEqual(expect.stringMatching(/index-code-.*\.cache$/));
+  }
+});
+
 describe('packages', () => {
   /** Lets a process write a list of its loaded packages when it ends; `loaded` reads the list. */
   function watchPackages(): { env: NodeJS.ProcessEnv; loaded: () => string[] } {
@@ -101,9 +110,8 @@ describe('packages', () => {
     const { env, loaded } = watchPackages();
     const broker = await serve([], { env, dataDir: join(folder, 'data') });
     expect((await broker.stop()).code).toBe(0);
-    const [first, ...others] = loaded();
-    expect(first).toMatch(/^@node-rs[\\/]crc32$/);
-    expect(others.filter((name) => !/^@node-rs[\\/]crc32-/.test(name))).toEqual(['fs-native-extensions']);
+    expect(loaded()[0]).toMatch(/^@node-rs[\\/]crc32/);
+    expect(loaded().filter((name) => !/^@node-rs[\\/]crc32/.test(name))).toEqual(['fs-native-extensions']);
   });
 
   test('kafka-topics --list loads no package when its output is piped', async () => {

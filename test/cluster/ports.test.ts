@@ -8,13 +8,11 @@ import { freePort, repository, run } from '../support/processes.ts';
 test('a client that waits for the cluster does not hold up the check', async () => {
   const port = await freePort();
   const sockets: Socket[] = [];
-  let connections = 0;
   try {
-    while (connections === 0) {
+    for (let i = 0; i < 20; i++) {
       // The other ports keep the first one open while the client connects.
       const claimed = claimPorts([port, ...Array<number>(20).fill(0)]);
-      await new Promise(setImmediate);
-      sockets.push(connect(port, 'localhost', () => connections++).on('error', () => {}));
+      sockets.push(connect(port, '127.0.0.1').on('error', () => {}));
       expect((await claimed)[0]).toBe(port);
     }
   } finally {
@@ -23,7 +21,7 @@ test('a client that waits for the cluster does not hold up the check', async () 
 });
 
 test('a command that waits for something that cannot come ends with 1', async () => {
-  const script = "require('node:net').Server.prototype.listen = function () { return this; };";
+  const script = "require('node:net').Server.prototype._listen2 = function () { return this; };";
   const args = [
     '-e',
     `${script} process.argv.splice(1, 0, process.env.BIN); require(process.env.BIN)`,

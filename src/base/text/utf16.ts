@@ -7,14 +7,15 @@ export type Utf16 = 'UTF-16LE' | 'UTF-16BE';
 /** So many characters at the start of a line are searched for another encoding. */
 export const LINE_SAMPLE_LENGTH = 4096;
 
-const NOT_TEXT = /(?![\t\r\n])[\p{Cc}\p{Cs}\p{Co}\p{Cn}]/u;
+// A pattern with Unicode classes takes long to make, so these are made at their first use.
+const notText = () => /(?![\t\r\n])[\p{Cc}\p{Cs}\p{Co}\p{Cn}]/u;
 /** Three letters of an alphabet, or kana. Random bytes mostly give Chinese and Korean characters. */
-const WORD = /(?:(?=[\p{L}\p{M}])[A-\u09ff\u0b00-\u1fff\u3040-\u30ff]){3}/u;
+const word = () => /(?:(?=[\p{L}\p{M}])[A-\u09ff\u0b00-\u1fff\u3040-\u30ff]){3}/u;
 /** The characters that a line end of one byte for each character becomes. */
 const MAY_BE_LINE_END = /[\u0a00-\u0aff\u0d00-\u0dff]/;
 const NARROW_CRLF = /^[\t -\xff]*\r\n/;
 /** A line of one character becomes a code of the Gurmukhi block, of which many are no character. */
-const SHORT_LINE = /^[\u0a20-\u0a7e]*(?=\p{Cn})[\u0a20-\u0a7e]/u;
+const shortLine = () => /^[\u0a20-\u0a7e]*(?=\p{Cn})[\u0a20-\u0a7e]/u;
 /** On bytes in little-endian order: two characters, then one with a line feed. Gurmukhi can follow `•` and `…` in this way. */
 const NARROW_LF = /^(?:[\t\r\n -\xff]{2})*?(?![\t\r\n"&] )[\t\r\n -\xff][ -\xff][\t\r\n -\xff]\n/;
 
@@ -27,12 +28,12 @@ export function utf16Text(bytes: Buffer, encoding: Utf16): string {
 /** True when the first bytes of an input are lines of text in this encoding, in any script. */
 export function hasUtf16Lines(sample: Buffer, encoding: Utf16): boolean {
   const text = utf16Text(sample, encoding).replace(/[\ud800-\udbff]$/, '');
-  return (text.includes('\r\n') || (text.includes('\n') && WORD.test(text))) && !NOT_TEXT.test(text);
+  return (text.includes('\r\n') || (text.includes('\n') && word().test(text))) && !notText().test(text);
 }
 
 function isNarrow(line: string, encoding: Utf16): boolean {
   if (!MAY_BE_LINE_END.test(line)) return false;
-  if (SHORT_LINE.test(line.slice(0, LINE_SAMPLE_LENGTH))) return true;
+  if (shortLine().test(line.slice(0, LINE_SAMPLE_LENGTH))) return true;
   const bytes = Buffer.from(line.slice(0, LINE_SAMPLE_LENGTH), 'utf16le');
   const length = NARROW_LF.exec(bytes.toString('latin1'))?.[0].length;
   if (encoding === 'UTF-16BE') bytes.swap16();

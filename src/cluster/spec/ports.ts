@@ -16,7 +16,7 @@ export async function claimPorts(wanted: readonly number[]): Promise<number[]> {
       const refuse = ({ code }: NodeJS.ErrnoException): never => {
         throw new PortError(port, code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${code})`);
       };
-      ports.push(await listenOn(server, 'localhost', port).catch(refuse));
+      ports.push(await listenOn(server, '127.0.0.1', port).catch(refuse));
       servers.push(server);
     }
     return ports;

@@ -10,7 +10,9 @@ export function withoutSecrets(argv: readonly string[]): string[] {
     const [, joined = '', value = word] = /^(--?[\w-]+=)(.*)$/s.exec(word) ?? [];
     const option = joined === '' ? (argv[i - 1] ?? '') : joined.slice(0, -1);
     if (option === '--user') return joined + value.replace(/:.*/s, ':*');
-    return HMAC_OPTION.test(option) ? `${joined}*` : word.replace(FROM_SECRET_ON, '$1*');
+    if (HMAC_OPTION.test(option)) return `${joined}*`;
+    // The pattern takes a millisecond to compile.
+    return word.includes('=') ? word.replace(FROM_SECRET_ON, '$1*') : word;
   });
 }
 

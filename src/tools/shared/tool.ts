@@ -76,6 +76,8 @@ export interface Tool {
   readonly name: string;
   /** True when the tool answers `--output json` with a document. Other tools print records or a report line by line. */
   readonly answersInJson?: true;
+  /** True when the process ends as soon as the output is written. Node's own end takes some milliseconds longer. */
+  readonly endsAtOnce?: true;
   /** Runs with the arguments after the tool's name; resolves to the exit code. May throw {@link ToolExit}. */
   run(argv: readonly string[], io: ToolIo): Promise<number>;
 }

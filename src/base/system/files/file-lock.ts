@@ -10,10 +10,10 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs';
-import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../errors.ts';
+import { ownRequire } from '../native-packages.ts';
 import { findProcess, identifySelf, type ProcessIdentity } from '../processes/process-identity.ts';
 
 /** A lock on a file. It ends with {@link FileLock.release} or when the process ends. */
@@ -65,9 +65,18 @@ function loadBinding(): LockBinding {
   if (Number(process.versions.napi) < 9) throw new Error(`Node ${process.versions.node} is too old for file locks`);
   // Deno lacks a function of libuv that the module calls. The process ends at that call, and nothing can catch it.
   if (process.versions.deno !== undefined) throw new Error('Deno cannot load the module for file locks');
-  const load = createRequire(import.meta.url);
+  const load = ownRequire();
   const folder = dirname(load.resolve('fs-native-extensions/package'));
   return load(join(folder, `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`)) as LockBinding;
+}
+
+/** Loads the code for locks ahead, in a process that has to wait anyway. */
+export function prepareLocks(): void {
+  try {
+    binding ??= loadBinding();
+  } catch {
+    // The first lock reports the reason.
+  }
 }
 
 /** Takes the lock that a JVM's FileChannel.tryLock respects: fcntl on Linux, flock on macOS, LockFileEx on Windows. */
@@ -86,8 +95,9 @@ export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): File
     const weakness = takeLock(path, descriptor, tryLock);
     if (isStillAt(path, descriptor)) {
       const text = Buffer.from(`${JSON.stringify({ ...ownIdentity(), isEnforced: weakness === undefined })}\n`);
-      ftruncateSync(descriptor, 0);
       writeSync(descriptor, text, 0, text.length, 0);
+      // ext4 would write a file to the disk when it is closed, if it had been cut to nothing.
+      ftruncateSync(descriptor, text.length);
       let isHeld = true;
       return {
         weakness,

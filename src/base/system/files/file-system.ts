@@ -16,7 +16,6 @@ import {
   readSync,
   renameSync,
   rmdirSync,
-  rmSync,
   statSync,
   unlinkSync,
   writeSync,
@@ -194,9 +193,17 @@ function openFile(path: string, mode: 'read' | 'write'): number {
   return openDescriptor(path, mode === 'read' ? 'r' : constants.O_RDWR | constants.O_CREAT, 0o644);
 }
 
+function removeFile(path: string): void {
+  try {
+    heldFiles.outwait(() => unlinkSync(path));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+}
+
 function replaceWhole(path: string, data: string | Uint8Array, fileMode: number, isSynced: boolean): void {
   const temporary = `${path}.tmp`;
-  heldFiles.outwait(() => rmSync(temporary, { force: true }));
+  if (lstatSync(temporary, { throwIfNoEntry: false }) !== undefined) removeFile(temporary);
   const descriptor = openDescriptor(temporary, 'w', fileMode);
   try {
     const bytes = typeof data === 'string' ? Buffer.from(data) : data;
@@ -241,13 +248,7 @@ export const nodeFileSystem: FileSystem = {
     if ((mode & 0o077) !== 0) chmodSync(path, mode & 0o700);
   },
   rename: (from, to) => heldFiles.outwait(() => renameSync(from, to)),
-  remove: (path) => {
-    try {
-      heldFiles.outwait(() => unlinkSync(path));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    }
-  },
+  remove: removeFile,
   removeDirectory: (path) => {
     try {
       heldFiles.outwait(() => rmdirSync(path));

@@ -70,4 +70,4 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   });
 }
 
-export const tool: Tool = { name: 'exec', run };
+export const tool: Tool = { name: 'exec', endsAtOnce: true, run };

@@ -20,6 +20,11 @@ import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
 import type { ServeOptions } from './properties.ts';
 
+/** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
+const USUAL_START_MS = 100;
+/** Clients that have waited for the start are served within this time. */
+const FIRST_CLIENTS_MS = 250;
+
 /** Describes an error and its remedy in one line. */
 function failure(error: unknown): string {
   if (isTextError(error)) return systemFailureOf(error) ?? error.message;
@@ -98,7 +103,8 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
   const unhook = io.onInterrupt(stop, 'the broker to stop cleanly');
   const endStopRequests = acceptStopRequests(io.clock);
   // A file as stdin only ends, and a broken pipe only closes.
-  if (options.untilStdinEnds === true) io.stdin.once('end', stop).once('close', stop).resume();
+  const watchStdin = (): void => void io.stdin.once('end', stop).once('close', stop).resume();
+  const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(USUAL_START_MS, watchStdin) : undefined;
   const onOpened: NodeOptions['onOpened'] = (node) => {
     opened = node;
     if (seed !== undefined) endSeeding = noteSeeding(node.clusterId, io.env);
@@ -116,7 +122,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
         return announce(ready, options, io);
       },
     });
-    compileSooner();
+    io.clock.schedule(FIRST_CLIENTS_MS, compileSooner, true);
     await finished;
     await node.close();
     // A new line is needed, because the terminal shows ^C on the present one.
@@ -128,6 +134,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
     unhook();
     endStopRequests();
     faults?.stop();
+    stdinTimer?.cancel();
     // The open stdin would keep the process alive.
     if (options.untilStdinEnds === true) io.stdin.destroy();
   }
@@ -137,7 +144,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
 /**
  * Makes V8 optimize hot functions earlier. Reading 1 GB takes only a thousand fetches, which is too few for V8's default. Only
  * Node.js 20 needs this; later versions have an additional compiler. It is called after the start, because compiling would slow
- * the start down.
+ * the start down, and because Node cannot use the compiled code of its own modules once a flag has changed.
  */
 function compileSooner(): void {
   if (!process.versions.v8.startsWith('11.')) return;
