@@ -1,9 +1,42 @@
-/** Goal: the check for free ports ends although clients connect to them, and no command ends with 0 before its work is done. */
+/**
+ * Goal: a node gets ports that outgoing connections cannot take,
+ * the check for free ports ends although clients connect to them, and no command ends with 0 before its work is done.
+ */
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { claimPorts } from '../../src/cluster/spec/ports.ts';
+import { ephemeralPorts } from '../../src/base/system/ephemeral-ports.ts';
+import { choosePorts } from '../../src/cluster/spec/plan.ts';
+import { claimPorts, lastingPorts } from '../../src/cluster/spec/ports.ts';
 import { freePort, repository, run } from '../support/processes.ts';
+
+const ephemeral = ephemeralPorts();
+const isEphemeral = (port: number): boolean => port >= ephemeral.first && port <= ephemeral.last;
+const hasRoom = lastingPorts(ephemeral) !== undefined;
+
+test.runIf(hasRoom)('free ports differ, and none is ephemeral', async () => {
+  const ports = await claimPorts(Array<number>(6).fill(0));
+  expect(new Set(ports).size).toBe(6);
+  expect(ports.filter(isEphemeral)).toEqual([]);
+});
+
+test.runIf(hasRoom)("a controller does not follow its broker's port into the ephemeral ones", async () => {
+  let port = 0;
+  // On Linux the usual controller of such a broker would be ephemeral.
+  while (port < 23_000) port = (await freePort()) + 10_000;
+  const { brokers, controllers } = await choosePorts(port, 1, 1);
+  expect(brokers).toEqual([port]);
+  expect(controllers.filter(isEphemeral)).toEqual([]);
+});
+
+test.each([
+  [32_768, 60_999, { first: 61_000, last: 65_535 }],
+  [49_152, 65_535, { first: 33_152, last: 49_151 }],
+  [15_000, 65_000, { first: 10_100, last: 14_999 }],
+  [1024, 65_535, undefined],
+])('the choice beside the ephemeral ports %i to %i', (first, last, expected) => {
+  expect(lastingPorts({ first, last })).toEqual(expected);
+});
 
 test('a client that waits for the cluster does not hold up the check', async () => {
   const port = await freePort();

@@ -1,23 +1,67 @@
 import { createServer, type Server } from 'node:net';
+import { systemRandom } from '../../base/random.ts';
+import { ephemeralPorts, type PortRange } from '../../base/system/ephemeral-ports.ts';
 import { listenOn } from '../../base/system/listen.ts';
 import { PortError } from '../layout.ts';
 
+/** The number of ports that are tried before any free port is taken. */
+const MAX_TRIES = 100;
+/** Clusters that start at the same time would often choose the same port of a smaller range. */
+const MIN_CHOICE = 4000;
+const MAX_CHOICE = 16_000;
+/** Lower ports belong to known services, and browsers refuse some of them. */
+const LOWEST_PORT = 10_100;
+
 /**
- * Listens on all of the ports at the same time to check that they are free, then releases them. Port 0 takes any free port.
- * Returns the ports in the same order. Throws ClusterError with the port that is in use.
+ * The range from which nodes get free ports. A node must get its ports again at each start, and an outgoing connection can take an
+ * ephemeral port meanwhile. Undefined when nearly all ports are ephemeral.
+ */
+export function lastingPorts(ephemeral: PortRange): PortRange | undefined {
+  const above = { first: Math.max(LOWEST_PORT, ephemeral.last + 1), last: 65_535 };
+  const below = { first: Math.max(LOWEST_PORT, ephemeral.first - MAX_CHOICE), last: ephemeral.first - 1 };
+  return [above, below].find(({ first, last }) => last - first >= MIN_CHOICE);
+}
+
+/**
+ * Lists the ports to try for each of the wanted ones. Each free port comes from its own part of the range, at the same random
+ * offset. Two clusters then meet less often than with a random number for each port.
+ */
+function candidatesFor(wanted: readonly number[]): number[][] {
+  const range = wanted.includes(0) ? lastingPorts(ephemeralPorts()) : undefined;
+  if (range === undefined) return wanted.map((port) => [port]);
+  const size = Math.floor((range.last - range.first) / wanted.length);
+  // Test suites may seed Math.random alike in all their processes.
+  const offset = systemRandom.bytes(4).readUInt32LE();
+  const ofPart = (part: number) =>
+    Array.from({ length: MAX_TRIES }, (_, i) => range.first + part * size + ((offset + i) % size));
+  return wanted.map((port, part) => (port === 0 ? [...ofPart(part), 0] : [port]));
+}
+
+/** Listens on the first port that is free. Throws PortError for the last one. */
+async function listenOnFirst([port = 0, ...others]: readonly number[]): Promise<{ server: Server; port: number }> {
+  // A client that waits for the cluster connects to this port, too. Its connection would keep `close` from ending.
+  const server = createServer((socket) => socket.destroy());
+  try {
+    return { server, port: await listenOn(server, '127.0.0.1', port) };
+  } catch (error) {
+    if (others.length > 0) return listenOnFirst(others);
+    const { code } = error as NodeJS.ErrnoException;
+    throw new PortError(port, code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${code})`);
+  }
+}
+
+/**
+ * Listens on all of the ports at the same time to check that they are free, then releases them. Port 0 takes a free one of
+ * {@link lastingPorts}. Returns the ports in the same order. Throws ClusterError with the port that is in use.
  */
 export async function claimPorts(wanted: readonly number[]): Promise<number[]> {
   const servers: Server[] = [];
   const ports: number[] = [];
   try {
-    for (const port of wanted) {
-      // A client that waits for the cluster connects to this port, too. Its connection would keep `close` from ending.
-      const server = createServer((socket) => socket.destroy());
-      const refuse = ({ code }: NodeJS.ErrnoException): never => {
-        throw new PortError(port, code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${code})`);
-      };
-      ports.push(await listenOn(server, '127.0.0.1', port).catch(refuse));
+    for (const candidates of candidatesFor(wanted)) {
+      const { server, port } = await listenOnFirst(candidates);
       servers.push(server);
+      ports.push(port);
     }
     return ports;
   } finally {
@@ -31,9 +75,6 @@ export async function isFree(port: number): Promise<boolean> {
     () => false,
   );
 }
-
-/** The number of ports that are tried before any free port is taken. */
-const MAX_TRIES = 100;
 
 /** The first free port from `first` on; 0 when the next ports are all in use. */
 export async function nextFreePort(first: number): Promise<number> {
