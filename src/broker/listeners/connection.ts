@@ -210,7 +210,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     this.#chargePartial();
     if (this.#partialBytes > 0 && this.#options.memory.isCrowded) this.#restAfter(count);
     this.#next();
-    this.#copyWaitingFrames();
+    if (this.#frames.length > 0) this.#copyWaitingFrames();
   }
 
   #noteTlsClient(): string {

@@ -2,7 +2,6 @@ import type { X509Certificate } from 'node:crypto';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type ByteReader, readDirectly } from '../../network/direct-reading.ts';
 import { writeInSlices } from '../../network/sliced-writing.ts';
 import { tlsReason } from '../../network/tls/context.ts';
 import { UNTRUSTED } from '../../network/tls/handshake.ts';
@@ -12,6 +11,7 @@ import { type ClientProblems, quoted } from './client-problems.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
 import type { AcceptedStream } from './tcp-server.ts';
+import { withDirectReading } from './tls-reading.ts';
 
 /** The time from accepting a connection to the end of its handshake. Kafka waits for connections.max.idle.ms. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -114,7 +114,7 @@ export class TlsAcceptor {
       const refusal = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
       if (refusal !== undefined) handshake.note(refusal);
       if (refusal !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
-      else handshake.finish(withDirectReading(secure));
+      else handshake.finish(withDirectReading(secure, socket));
     });
   }
 
@@ -195,17 +195,4 @@ function certificateProblem(secure: TLSSocket): string | undefined {
   return UNTRUSTED.has(error.code ?? '')
     ? 'which no authority in the trust store has signed'
     : `which is refused: ${error.message ?? error}`;
-}
-
-function withDirectReading(secure: TLSSocket & AcceptedStream): AcceptedStream {
-  let reader: ByteReader | undefined;
-  const isDirect = readDirectly(secure, {
-    target: () => reader?.target() ?? receiveBuffer,
-    received: (count) => reader?.received(count),
-  });
-  if (!isDirect) return secure;
-  secure.readInto = (newReader) => {
-    reader = newReader;
-  };
-  return secure;
 }

@@ -2,7 +2,8 @@
 import { once } from 'node:events';
 import { createServer, get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
-import { Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
@@ -40,6 +41,29 @@ describe.each(VERSIONS)('with %s', (maxVersion) => {
         expect(socket.getCipher().standardName).toContain('AES_128_GCM');
       }),
     );
+  });
+
+  test.each<[string, (below: Socket, secure: Socket) => unknown]>([
+    ['ends TLS', (_below, secure) => secure.end()],
+    ['ends only TCP', (below) => below.end()],
+    ['resets TCP', (below) => below.resetAndDestroy()],
+    ['sends garbage', (below) => below.write(Buffer.alloc(200_000, 23))],
+  ])('the connection is freed when its client %s within a large request', async (_how, end) => {
+    const { broker } = await start();
+    const below = connect(broker.port('SSL'), 'localhost').on('error', () => {});
+    await once(below, 'connect');
+    const stream = new Duplex({ read: () => {}, write: (chunk, _encoding, done) => below.write(chunk, done) });
+    below.on('data', (chunk) => stream.push(chunk));
+    const { socket } = await connectTls(broker, { maxVersion, socket: stream });
+    const isOpen = () =>
+      [...broker.internals.listeners.connections()].some(({ info }) => info.listener.securityProtocol === 'SSL');
+    const part = Buffer.alloc(300_000);
+    part.writeInt32BE(900_000);
+    await new Promise((resolve) => socket.write(part, resolve));
+    expect(isOpen()).toBe(true);
+    end(below, socket);
+    await until('the connection is closed', () => !isOpen());
+    below.destroy();
   });
 
   test('ssl.client.auth=required lets in only trusted certificates, whose subject is the user', async () => {
