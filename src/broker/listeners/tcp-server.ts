@@ -1,6 +1,7 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { noteSocket } from '../../base/system/files/descriptors.ts';
+import { startListening } from '../../base/system/listen.ts';
 import { isNode } from '../../base/system/runtime.ts';
 import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';
@@ -106,7 +107,7 @@ function listen(options: ListenOptions, isBackground: boolean): Promise<Listenin
   if (isBackground) server.unref();
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ host, port, backlog: Math.max(backlog, MIN_BACKLOG) }, () => {
+    startListening(server, { host, port, backlog: Math.max(backlog, MIN_BACKLOG) }, () => {
       server.removeListener('error', reject);
       server.on('error', onError);
       const address = server.address();
