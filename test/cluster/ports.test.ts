@@ -6,7 +6,6 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ephemeralPorts } from '../../src/base/system/ephemeral-ports.ts';
-import { choosePorts } from '../../src/cluster/spec/plan.ts';
 import { claimPorts, lastingPorts } from '../../src/cluster/spec/ports.ts';
 import { freePort, repository, run } from '../support/processes.ts';
 
@@ -18,15 +17,6 @@ test.runIf(hasRoom)('free ports differ, and none is ephemeral', async () => {
   const ports = await claimPorts(Array<number>(6).fill(0));
   expect(new Set(ports).size).toBe(6);
   expect(ports.filter(isEphemeral)).toEqual([]);
-});
-
-test.runIf(hasRoom)("a controller does not follow its broker's port into the ephemeral ones", async () => {
-  let port = 0;
-  // On Linux the usual controller of such a broker would be ephemeral.
-  while (port < 23_000) port = (await freePort()) + 10_000;
-  const { brokers, controllers } = await choosePorts(port, 1, 1);
-  expect(brokers).toEqual([port]);
-  expect(controllers.filter(isEphemeral)).toEqual([]);
 });
 
 test.each([

@@ -1,11 +1,10 @@
 import type { Random } from '../../base/random.ts';
 import { randomUuid } from '../../base/random.ts';
-import { ephemeralPorts } from '../../base/system/ephemeral-ports.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
-import { claimPorts, lastingPorts } from './ports.ts';
+import { claimPorts } from './ports.ts';
 
 /** The user's settings for a new cluster. */
 export interface ClusterPlan extends ContainerPlan {
@@ -132,12 +131,9 @@ export async function choosePorts(first: number, brokers: number, controllers: n
   checkCount('--port', first, 1, 65_535 - brokers + 1);
   const above = first + CONTROLLER_PORT_DISTANCE + controllers <= 65_536;
   const firstController = above ? first + CONTROLLER_PORT_DISTANCE : first - CONTROLLER_PORT_DISTANCE;
-  const ephemeral = ephemeralPorts();
-  const isEphemeral = firstController + controllers > ephemeral.first && firstController <= ephemeral.last;
-  const takesFreePorts = isEphemeral && lastingPorts(ephemeral) !== undefined;
   const wanted = [
     ...Array.from({ length: brokers }, (_, i) => first + i),
-    ...Array.from({ length: controllers }, (_, i) => (takesFreePorts ? 0 : firstController + i)),
+    ...Array.from({ length: controllers }, (_, i) => firstController + i),
   ];
   const claimed = await claimPorts(wanted);
   return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };
