@@ -17,6 +17,9 @@ export const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/curves.js': SCRIPT,
   '/flow.js': SCRIPT,
   '/clients.js': SCRIPT,
+  '/groups.js': SCRIPT,
+  '/schemas.js': SCRIPT,
+  '/topics.js': SCRIPT,
   '/log-bars.js': SCRIPT,
 };
 

@@ -7,9 +7,9 @@ import { repository } from '../support/processes.ts';
 
 const { start } = brokers();
 
-test('the first screen has at most 45 KB, and all files of the page together 140 KB, compressed', () => {
+test('the first screen has at most 35 KB, and all files of the page together 140 KB, compressed', () => {
   const folder = join(repository, 'dist/page');
-  expect(statSync(join(folder, 'index.html.gz')).size).toBeLessThan(45_000);
+  expect(statSync(join(folder, 'index.html.gz')).size).toBeLessThan(35_000);
   const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
   expect(sizes.length).toBeGreaterThan(1);
   expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(140_000);

@@ -73,10 +73,6 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
     const names = present?.path === 'clients' ? [] : parts.value.slice(1).filter((part) => part !== '');
     document.title = [...names.reverse(), present?.title, 'ottla'].join(' · ');
   }, [parts.value.join('/')]);
-  // On a narrow screen the bar does not have room for all names.
-  useEffect(() => {
-    document.querySelector('.bar [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [present?.path]);
   return (
     <>
       <header class="bar">

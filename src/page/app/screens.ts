@@ -3,10 +3,7 @@ import type { Hello } from '../api.ts';
 import { later } from './parts/later.tsx';
 import { Doctor } from './screens/doctor.tsx';
 import { Faults } from './screens/faults.tsx';
-import { Groups } from './screens/groups/groups.tsx';
 import { Records } from './screens/records/records.tsx';
-import { Schemas } from './screens/schemas/schemas.tsx';
-import { Topics } from './screens/topics/topics.tsx';
 
 export interface Screen {
   /** The first part of the address. */
@@ -19,6 +16,9 @@ export interface Screen {
 }
 
 const Flow = later(async () => (await import('./screens/flow/flow.tsx')).Flow);
+const Groups = later(async () => (await import('./screens/groups/groups.tsx')).Groups);
+const Schemas = later(async () => (await import('./screens/schemas/schemas.tsx')).Schemas);
+const Topics = later(async () => (await import('./screens/topics/topics.tsx')).Topics);
 const Clients = later(async () => (await import('./screens/clients/clients.tsx')).Clients);
 const Cluster = later(async () => (await import('./screens/cluster/cluster.tsx')).Cluster);
 
