@@ -5,6 +5,8 @@ import { watchFile } from '../../../base/system/files/file-watch.ts';
 const POLL_MS = 100;
 /** Polls of a watched file only find what the watch has missed. Frequent ones would be much of an idle node's work. */
 const WATCHED_POLL_MS = 2000;
+/** A process with a watch takes several milliseconds longer to end, so a short run does without it. */
+const POLLS_BEFORE_WATCH = 30;
 
 /**
  * Follows the file with which `ottla cluster` cuts a node off from others: `{"cutOffFrom":[2,3]}`. After the cut the node copies the
@@ -25,8 +27,10 @@ export function watchFaultFile(
     apply(cutOffFrom(text));
     nodeFileSystem.writeFileAtomically(`${path}.applied`, text);
   };
-  const watcher = watchFile(path, read);
+  let watcher: ReturnType<typeof watchFile>;
+  let pollCount = 0;
   const poll = (): void => {
+    if (++pollCount === POLLS_BEFORE_WATCH) watcher = watchFile(path, read);
     timer = clock.schedule(watcher === undefined ? POLL_MS : WATCHED_POLL_MS, poll);
     read();
   };

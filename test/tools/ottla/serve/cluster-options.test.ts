@@ -79,8 +79,10 @@ describe('the fault file', () => {
     expect(nodeFileSystem.readFile(`${path}.applied`).toString()).toBe('{"cutOffFrom":[]}');
   });
 
-  test.runIf(process.platform === 'linux')('is applied without a timer', async () => {
-    file = watchFaultFile(path, new ManualClock(), (nodeIds) => applied.push(nodeIds));
+  test.runIf(process.platform === 'linux')('is applied without a timer in a node that has run for a while', async () => {
+    const clock = new ManualClock();
+    file = watchFaultFile(path, clock, (nodeIds) => applied.push(nodeIds));
+    clock.advance(60_000);
     write('{"cutOffFrom":[2]}');
     await until('the change is applied', () => applied.length > 0);
     expect(applied).toEqual([[2]]);
