@@ -3,12 +3,13 @@ import { apiVersionsRequest, apiVersionsResponse } from '../src/protocol/message
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
-import { timed } from './coordinators/harness.ts';
+import { inTurns, timed } from './coordinators/harness.ts';
 import { IDLE_MS, idleCost } from './idle/idle-cpu.ts';
-import { type Broker, median, type Row, startBroker, systems } from './support.ts';
+import { median, type Row, type System, startBroker } from './support.ts';
 
 const PARTITIONS = 5000;
-const CONNECTION_COUNTS = [1000, 10_000];
+const MOST_CONNECTIONS = 10_000;
+const CONNECTION_COUNTS = [1000, MOST_CONNECTIONS];
 /** The number of connections that are opened at once. More would overflow the queue of Kafka's listener, which holds 50. */
 const WAVE = 50;
 
@@ -52,49 +53,41 @@ function requestOnEach(connections: readonly KafkaConnection[]): Promise<unknown
   return Promise.all(connections.map((connection) => connection.send(apiVersionsRequest, apiVersionsResponse, 2, {})));
 }
 
-async function openConnections(broker: Broker, count: number, runs: number) {
-  const beforeMiB = broker.residentMiB();
+async function measureConnections(system: System, count: number, runs: number) {
+  const broker = await startBroker(system);
   const connections: KafkaConnection[] = [];
-  const open = await timed(broker, async () => {
-    while (connections.length < count) {
-      const wave = await Promise.all(Array.from({ length: WAVE }, () => connectTo(broker.bootstrap)));
-      await requestOnEach(wave);
-      connections.push(...wave);
-    }
-  });
-  const roundsMs: number[] = [];
-  while (roundsMs.length < runs) roundsMs.push((await timed(broker, () => requestOnEach(connections))).wallMs);
-  return { openMs: open.wallMs, roundMs: median(roundsMs), grownMiB: broker.residentMiB() - beforeMiB };
+  try {
+    const beforeMiB = broker.residentMiB();
+    const open = await timed(broker, async () => {
+      while (connections.length < count) {
+        const wave = await Promise.all(Array.from({ length: WAVE }, () => connectTo(broker.bootstrap)));
+        connections.push(...wave);
+        await requestOnEach(wave);
+      }
+    });
+    const roundsMs: number[] = [];
+    while (roundsMs.length < runs) roundsMs.push((await timed(broker, () => requestOnEach(connections))).wallMs);
+    const grownMiB = broker.residentMiB() - beforeMiB;
+    const idleMs = count === MOST_CONNECTIONS ? (await idleCost([broker.pid])).cpuSeconds * 1000 : 0;
+    return { openMs: open.wallMs, roundMs: median(roundsMs), grownMiB, idleMs };
+  } finally {
+    await broker.stop({ signal: 'SIGKILL' });
+    for (const connection of connections) connection.close();
+  }
 }
 
+// One system runs at a time, because a process can often have only 20,000 open files.
 async function connectionRows(count: number, runs: number): Promise<Row[]> {
-  const brokers: Broker[] = [];
-  try {
-    const measured = [];
-    for (const system of systems) {
-      const broker = await startBroker(system);
-      brokers.push(broker);
-      measured.push(await openConnections(broker, count, runs));
-    }
-    const idle = await Promise.all(brokers.map(({ pid }) => idleCost([pid])));
-    const row = (name: string, unit: string, [ottla = Number.NaN, kafka]: number[]): Row => ({
-      name,
-      unit,
-      ottla,
-      kafka,
-    });
-    const openMs = measured.map((m) => m.openMs);
-    const roundMs = measured.map((m) => m.roundMs);
-    const grownMiB = measured.map((m) => m.grownMiB);
-    const idleMs = idle.map(({ cpuSeconds }) => cpuSeconds * 1000);
-    return [
-      row(`open ${count} connections and ask each for ApiVersions`, 'ms', openMs),
-      row(`a round of ${count} requests over them`, 'ms', roundMs),
-      row(`memory of ${count} connections`, 'MiB', grownMiB),
-      row(`idle CPU in ${IDLE_MS / 1000} s with ${count} connections`, 'ms', idleMs),
-    ];
-  } finally {
-    // This also closes the connections.
-    for (const broker of brokers) await broker.stop({ signal: 'SIGKILL' });
-  }
+  const both = await inTurns(1, 0, (system) => measureConnections(system, count, runs));
+  const idle = {
+    name: `idle CPU in ${IDLE_MS / 1000} s with ${count} connections`,
+    unit: 'ms',
+    ...both((m) => m.idleMs),
+  };
+  return [
+    { name: `open ${count} connections and ask each for ApiVersions`, unit: 'ms', ...both((m) => m.openMs) },
+    { name: `a round of ${count} requests over them`, unit: 'ms', ...both((m) => m.roundMs) },
+    { name: `memory of ${count} connections`, unit: 'MiB', ...both((m) => m.grownMiB) },
+    ...(count === MOST_CONNECTIONS ? [idle] : []),
+  ];
 }
