@@ -55,26 +55,37 @@ export function scanOrdinaryRecords(
   let greatest = -LARGEST_DELTA;
   let at = from;
   for (let index = 0; index < count; index++) {
-    const length = varintAndSize(buffer, at);
-    if (length === 0 || (length & 4) !== 0) return false;
-    at += length & 3;
-    const recordEnd = at + (length >> 3);
-    if (recordEnd > end) return false;
+    // The varints are read in place, which saves a third of the time. The `- 1` removes the high bit of the byte before.
+    let length = buffer[at++] ?? 0;
+    if (length >= 1 << 7) length += ((buffer[at++] ?? 0) - 1) << 7;
+    if (length >= 1 << 14) length += ((buffer[at++] ?? 0) - 1) << 14;
+    const recordEnd = at + (length >> 1);
+    if ((length & 1) === 1 || recordEnd > end) return false;
     // One byte of attributes comes before the timestamp.
-    const timestamp = varintAndSize(buffer, at + 1);
-    if (timestamp === 0) return false;
-    at += 1 + (timestamp & 3);
-    const delta = (timestamp >> 3) ^ -((timestamp >> 2) & 1);
+    at++;
+    let timestamp = buffer[at++] ?? 0;
+    if (timestamp >= 1 << 7) timestamp += ((buffer[at++] ?? 0) - 1) << 7;
+    if (timestamp >= 1 << 14) timestamp += ((buffer[at++] ?? 0) - 1) << 14;
+    const delta = (timestamp >> 1) ^ -(timestamp & 1);
     if (delta > greatest) greatest = delta;
     if (delta < least) least = delta;
-    const offset = varintAndSize(buffer, at);
-    if (offset >> 2 !== index << 1 || offset === 0) return false;
-    at += offset & 3;
-    if (needsKeys && ((buffer[at] ?? 1) & 1) === 1) return false;
-    at = positionAfterField(buffer, at, true);
-    if (at < 0 || at >= recordEnd) return false;
-    at = positionAfterField(buffer, at, true);
-    if (at < 0 || at >= recordEnd) return false;
+    let offset = buffer[at++] ?? 0;
+    if (offset >= 1 << 7) offset += ((buffer[at++] ?? 0) - 1) << 7;
+    if (offset >= 1 << 14) offset += ((buffer[at++] ?? 0) - 1) << 14;
+    if (offset !== index << 1) return false;
+    let keyLength = buffer[at++] ?? 0;
+    if (keyLength >= 1 << 7) keyLength += ((buffer[at++] ?? 0) - 1) << 7;
+    if (keyLength >= 1 << 14) keyLength += ((buffer[at++] ?? 0) - 1) << 14;
+    if ((keyLength & 1) === 1 && (keyLength !== 1 || needsKeys)) return false;
+    at += keyLength >> 1;
+    if (at >= recordEnd) return false;
+    let valueLength = buffer[at++] ?? 0;
+    if (valueLength >= 1 << 7) valueLength += ((buffer[at++] ?? 0) - 1) << 7;
+    if (valueLength >= 1 << 14) valueLength += ((buffer[at++] ?? 0) - 1) << 14;
+    if ((valueLength & 1) === 1 && valueLength !== 1) return false;
+    at += valueLength >> 1;
+    const hasLongVarint = (length | timestamp | offset | keyLength | valueLength) >= 1 << 21;
+    if (hasLongVarint || at >= recordEnd) return false;
     const headers = buffer[at++] ?? 1;
     if (headers !== 0) {
       if (headers >= 0x80 || (headers & 1) === 1) return false;
