@@ -18,10 +18,11 @@ import {
   rmdirSync,
   statSync,
   unlinkSync,
+  watch,
   writeSync,
   writevSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { systemClock } from '../../clock.ts';
 import { readAtMost } from './bounded-read.ts';
 import { type Descriptors, ownDescriptors as descriptors } from './descriptors.ts';
@@ -276,3 +277,20 @@ export const unsyncedFileSystem: FileSystem = {
 
 /** The machine's own disk for data that is removed when its broker ends. */
 export const ephemeralFileSystem: FileSystem = { ...unsyncedFileSystem, isEphemeral: true };
+
+/**
+ * Calls `onChange` when a file is created, replaced or changed. A shared folder may miss changes. Returns undefined when the system
+ * cannot watch: only Linux is asked, because on Windows a watch keeps the folder in use.
+ */
+export function watchFile(path: string, onChange: () => void): { close(): void } | undefined {
+  if (process.platform !== 'linux') return undefined;
+  try {
+    const watcher = watch(dirname(path), { persistent: false }, (_, name) => {
+      if (name === basename(path)) onChange();
+    });
+    return watcher.on('error', () => watcher.close());
+  } catch {
+    // The user may have no watches left.
+    return undefined;
+  }
+}

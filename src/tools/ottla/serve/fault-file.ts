@@ -1,6 +1,5 @@
 import type { Clock, Timer } from '../../../base/clock.ts';
-import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { watchFile } from '../../../base/system/files/file-watch.ts';
+import { nodeFileSystem, watchFile } from '../../../base/system/files/file-system.ts';
 
 const POLL_MS = 100;
 /** Polls of a watched file only find what the watch has missed. Frequent ones would be much of an idle node's work. */

@@ -79,14 +79,17 @@ describe('the fault file', () => {
     expect(nodeFileSystem.readFile(`${path}.applied`).toString()).toBe('{"cutOffFrom":[]}');
   });
 
-  test.runIf(process.platform === 'linux')('is applied without a timer in a node that has run for a while', async () => {
-    const clock = new ManualClock();
-    file = watchFaultFile(path, clock, (nodeIds) => applied.push(nodeIds));
-    clock.advance(60_000);
-    write('{"cutOffFrom":[2]}');
-    await until('the change is applied', () => applied.length > 0);
-    expect(applied).toEqual([[2]]);
-  });
+  test.runIf(process.platform === 'linux')(
+    'is applied without a timer in a node that has run for a while',
+    async () => {
+      const clock = new ManualClock();
+      file = watchFaultFile(path, clock, (nodeIds) => applied.push(nodeIds));
+      clock.advance(60_000);
+      write('{"cutOffFrom":[2]}');
+      await until('the change is applied', () => applied.length > 0);
+      expect(applied).toEqual([[2]]);
+    },
+  );
 
   test.each(['no JSON', '{"cutOffFrom":"all"}', '[]'])('cuts no connection when it holds %j', (text) => {
     writeFileSync(path, text);
