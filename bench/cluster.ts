@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ottla, removeFolder, run, temporaryFolder } from '../test/support/processes.ts';
 import { connectTo } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
-import { compareAll, cpuSeconds, type Row, residentMiB, type System } from './support.ts';
+import { cpuSeconds, inTurns, type Row, residentMiB, type System } from './support.ts';
 import { createTopic, startThreeBrokers, untilLogsExist } from './three-brokers.ts';
 
 const RECORDS = 300_000;
@@ -78,7 +78,7 @@ async function measure(system: System): Promise<Measured> {
 }
 
 export async function clusterOfThree(runs: number): Promise<Row[]> {
-  const both = await compareAll(runs, measure);
+  const both = await inTurns(runs, 0, measure);
   return [
     { name: 'command to three unfenced brokers', unit: 'ms', ...both((m) => m.startMs), goal: { atMost: 1 / 8 } },
     { name: 'resident memory of three brokers', unit: 'MiB', ...both((m) => m.memoryMiB), goal: { atMost: 1 / 4 } },

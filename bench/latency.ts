@@ -4,7 +4,7 @@ import { fetchRequest, fetchResponse } from '../src/protocol/messages/01-fetch.t
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { connectTo, type KafkaConnection, produceBatch } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
-import { compareAll, percentile, type Row, startBroker } from './support.ts';
+import { inTurns, percentile, type Row, startBroker } from './support.ts';
 
 const RECORDS = 2000;
 
@@ -51,7 +51,7 @@ export async function latencies(bootstrap: string): Promise<number[]> {
 }
 
 export async function endToEndLatency(runs: number): Promise<Row[]> {
-  const both = await compareAll(runs, async (system) => {
+  const both = await inTurns(runs, 0, async (system) => {
     const broker = await startBroker(system);
     return await latencies(broker.bootstrap).finally(() => broker.stop());
   });

@@ -3,9 +3,9 @@ import { apiVersionsRequest, apiVersionsResponse } from '../src/protocol/message
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { removeFolder, temporaryFolder } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
-import { inTurns, timed } from './coordinators/harness.ts';
+import { timed } from './coordinators/harness.ts';
 import { IDLE_MS, idleCost } from './idle/idle-cpu.ts';
-import { median, type Row, type System, startBroker } from './support.ts';
+import { inTurns, median, type Row, type System, startBroker } from './support.ts';
 
 const PARTITIONS = 5000;
 const MOST_CONNECTIONS = 10_000;

@@ -150,16 +150,25 @@ export function percentile(values: readonly number[], fraction: number): number 
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
 }
 
-/** Does the same as {@link compare} for runs with several figures. The returned function gives the medians of one. */
-export async function compareAll<Measured>(
+/** Returns the medians of one figure of all runs. */
+export type Medians<T> = (pick: (measured: T) => number) => { ottla: number; kafka?: number };
+
+/** Measures the systems in turn. The rounds of the warm-up come first and do not count. */
+export async function inTurns<T>(
   runs: number,
-  measure: (system: System) => Promise<Measured>,
-): Promise<(pick: (measured: Measured) => number) => { ottla: number; kafka?: number }> {
-  const found: Record<System, Measured[]> = { ottla: [], kafka: [] };
-  for (let i = 0; i < runs; i++) for (const system of systems) found[system].push(await measure(system));
+  warmUpRounds: number,
+  measure: (system: System, round: number) => Promise<T>,
+): Promise<Medians<T>> {
+  const found: Record<System, T[]> = { ottla: [], kafka: [] };
+  for (let round = 0; round < warmUpRounds + runs; round++) {
+    for (const system of systems) {
+      const measured = await measure(system, round);
+      if (round >= warmUpRounds) found[system].push(measured);
+    }
+  }
   return (pick) => ({
     ottla: median(found.ottla.map(pick)),
-    ...(hasApacheKafka && { kafka: median(found.kafka.map(pick)) }),
+    ...(hasApacheKafka ? { kafka: median(found.kafka.map(pick)) } : {}),
   });
 }
 
@@ -168,7 +177,7 @@ export async function compare(
   runs: number,
   measure: (system: System) => Promise<number>,
 ): Promise<{ ottla: number; kafka?: number }> {
-  return (await compareAll(runs, measure))((figure) => figure);
+  return (await inTurns(runs, 0, measure))((figure) => figure);
 }
 
 function formatNumber(value: number | undefined): string {

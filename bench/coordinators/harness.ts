@@ -11,7 +11,7 @@ import { describeGroupsRequest, describeGroupsResponse } from '../../src/protoco
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
-import { type Broker, hasApacheKafka, median, type System, startBroker, systems } from '../support.ts';
+import { type Broker, inTurns, type Medians, type System, startBroker } from '../support.ts';
 
 /** Both brokers have just-in-time compilers. */
 const WARM_UP_ROUNDS = 3;
@@ -74,28 +74,6 @@ export async function timed(broker: Broker, work: () => Promise<unknown>): Promi
   const started = performance.now();
   await work();
   return { wallMs: performance.now() - started, cpuMs: (broker.cpuSeconds() - cpuBefore) * 1000 };
-}
-
-/** Returns the medians of one figure of all runs. */
-export type Medians<T> = (pick: (measured: T) => number) => { ottla: number; kafka?: number };
-
-/** Measures the systems in turn. The rounds of the warm-up come first and do not count. */
-export async function inTurns<T>(
-  runs: number,
-  warmUpRounds: number,
-  measure: (system: System, round: number) => Promise<T>,
-): Promise<Medians<T>> {
-  const found: Record<System, T[]> = { ottla: [], kafka: [] };
-  for (const round of range(warmUpRounds + runs)) {
-    for (const system of systems) {
-      const measured = await measure(system, round);
-      if (round >= warmUpRounds) found[system].push(measured);
-    }
-  }
-  return (pick) => ({
-    ottla: median(found.ottla.map(pick)),
-    ...(hasApacheKafka ? { kafka: median(found.kafka.map(pick)) } : {}),
-  });
 }
 
 /** Starts a broker of each system, warms them up, and measures them in turn. */

@@ -13,13 +13,12 @@ import * as batch from '../../src/records/record-batch.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { warmPageCache } from '../broker-load.ts';
-import { cpuSeconds, percentile, type Row, type System } from '../support.ts';
+import { cpuSeconds, inTurns, percentile, type Row, type System } from '../support.ts';
 import { startThreeBrokers } from '../three-brokers.ts';
 import {
   createTopic,
   HALF,
   HIGHER,
-  inTurns,
   LOWER,
   onWarmBrokers,
   range,

@@ -3,7 +3,7 @@
 import { connectTo } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { latencies } from '../latency.ts';
-import { compareAll, type Row, type System } from '../support.ts';
+import { inTurns, type Row, type System } from '../support.ts';
 import { createTopic, leadersOf, startThreeBrokers, untilLogsExist } from '../three-brokers.ts';
 import { idleCost, untilQuiet } from './idle-cpu.ts';
 
@@ -44,7 +44,7 @@ async function measure(system: System): Promise<Measured> {
 }
 
 export async function idleCluster(runs: number): Promise<Row[]> {
-  const both = await compareAll(runs, measure);
+  const both = await inTurns(runs, 0, measure);
   const growth = both(({ aloneMs, besideMs }) => besideMs / aloneMs);
   return [
     {
