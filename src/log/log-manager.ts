@@ -132,8 +132,7 @@ export class LogManager {
       configs.set(topic, config);
       const isClean = directory.hadCleanShutdown && recoveredName === undefined;
       const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
-      const highWatermark = directory.found.highWatermarks.get(log.topicPartition);
-      if (highWatermark !== undefined) log.updateHighWatermark(highWatermark);
+      log.updateHighWatermark(directory.foundHighWatermark(log));
       const other = this.#logs.get(log.topicPartition);
       if (other !== undefined) {
         throw new KafkaError(

@@ -26,6 +26,17 @@ interface Place {
 const MAX_PLACES = 32;
 const NO_CHUNKS: readonly Buffer[] = [];
 
+/** A read has met known damage. */
+export class DamagedRecordError extends KafkaError {
+  /** The first damaged offset. It is above the requested one when that lies in a gap of compaction. */
+  readonly offset: number;
+
+  constructor(offset: number, path: string, position: number) {
+    super('CORRUPT_MESSAGE', `The record at offset ${offset} is damaged: ${path}, byte ${position}`);
+    this.offset = offset;
+  }
+}
+
 export function emptyRead(fetchOffset: number): ReadResult {
   return { chunks: NO_CHUNKS, sizeBytes: 0, baseOffset: fetchOffset, nextOffset: fetchOffset };
 }
@@ -136,10 +147,7 @@ function refuseDamaged(segment: LogSegment, position: number | undefined, limits
   const { fetchOffset, skipsMissing } = limits;
   const damage = segment.health.stretchBetween(fetchOffset, position ?? segment.sizeBytes);
   if (damage === undefined || (skipsMissing && damage.endPosition === damage.position)) return;
-  throw new KafkaError(
-    'CORRUPT_MESSAGE',
-    `The record at offset ${Math.max(fetchOffset, damage.firstOffset)} is damaged: ${segment.path}, byte ${damage.position}`,
-  );
+  throw new DamagedRecordError(Math.max(fetchOffset, damage.firstOffset), segment.path, damage.position);
 }
 
 function corruptAt(segment: LogSegment, position: number): KafkaError {

@@ -35,11 +35,12 @@ export class LogTrimmer {
     this.#core.logStartOffset = offset;
     this.#core.flusher.logStartMoved(offset);
     this.#core.reportChange();
-    this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
     this.#core.producers.onLogStartOffset(offset);
     this.#core.isChanged = true;
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
     this.#core.onStartMoved?.();
+    // The write comes last, because the start has moved even when it fails.
+    this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
     return true;
   }
 

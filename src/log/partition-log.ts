@@ -8,7 +8,7 @@ import type { FolderRenames } from './directories/folder-renames.ts';
 import { markedPath, removeLater } from './directories/retired-directory.ts';
 import { LogAppender } from './log-appender.ts';
 import type { LogCore } from './log-core.ts';
-import { collectAborted, emptyRead } from './log-reader.ts';
+import { collectAborted, DamagedRecordError, emptyRead } from './log-reader.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
 import { lookUpOffset } from './offset-lookup.ts';
@@ -232,7 +232,8 @@ export class PartitionLog {
     try {
       return this.read(fetchOffset, maxBytes, this.logEndOffset, true);
     } catch (error) {
-      const nextOffset = this.#repairer.nextReadableOffset(fetchOffset);
+      const damagedOffset = error instanceof DamagedRecordError ? error.offset : fetchOffset;
+      const nextOffset = this.#repairer.nextReadableOffset(damagedOffset);
       if (nextOffset === undefined) throw error;
       return this.readAcrossDamage(nextOffset, maxBytes);
     }

@@ -198,7 +198,8 @@ export class CoordinatorHost {
     loadChunk();
   }
 
-  // Tries again after a read error, or damage that another replica may repair. If the whole disk has failed, this broker loses the partition anyway.
+  // Tries again after a read error, or damage that another replica may repair. If the whole disk has failed, this broker
+  // loses the partition anyway.
   #loadLater(partition: Partition, loader: PartitionLoader): void {
     this.#options.clock.schedule(RELOAD_MS, () => {
       if (loader.isActive) this.leadershipChanged(partition, partition.isLeader);

@@ -123,6 +123,18 @@ export class DataDirectory {
     return undefined;
   }
 
+  /**
+   * The high watermark of a log that was just opened. A power failure can keep the checkpoint and tear records below it. The high
+   * watermark then ends before them, so that a follower fetches them again before it joins the ISR.
+   */
+  foundHighWatermark({ topicPartition, damage }: PartitionLog): number {
+    const highWatermark = this.found.highWatermarks.get(topicPartition) ?? 0;
+    if (this.hadCleanShutdown) return highWatermark;
+    const recoveryPoint = this.found.recoveryPoints.get(topicPartition) ?? 0;
+    const torn = damage.find(({ nextOffset }) => nextOffset > recoveryPoint);
+    return Math.min(highWatermark, torn?.firstOffset ?? highWatermark);
+  }
+
   /** True when a checkpoint had an offset above 0 for the log `name` at the start. */
   hadRecords(name: string): boolean {
     return Object.values(this.found).some((offsets: OffsetsByPartition) => offsets.has(name));

@@ -213,9 +213,10 @@ export class DamageRepair {
     this.#fetchOnce(partition, link, partition.log.highWatermark, ({ answer }) => {
       const { logStartOffset = -1, errorCode } = answer ?? {};
       const isGone = errorCode === ErrorCode.NONE && logStartOffset > damage.firstOffset;
-      if (isGone) {
-        partition.log.advanceLogStartOffset(Math.min(logStartOffset, partition.log.highWatermark));
-        partition.moved();
+      try {
+        if (isGone) partition.log.advanceLogStartOffset(Math.min(logStartOffset, partition.log.highWatermark));
+      } catch (error) {
+        this.#options.logger.error(`${partition}: the new log start cannot be written`, error);
       }
       done(isGone);
     });
