@@ -11,6 +11,9 @@ const inputName = (path) => relative(root, path).replaceAll('\\', '/');
 /** The name of the file that the browser gets for `import(path)`. `CONTENT_TYPES` in src/page/assets.ts must list it. */
 const laterName = (path) => `${basename(path, extname(path))}.js`;
 
+/** The name of a script or of styles in a content security policy. */
+const hashOf = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+
 async function bundle(options) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
@@ -97,17 +100,20 @@ export async function buildPage() {
     const later = await bundle({ entryPoints: [path], format: 'iife', globalName: 'ottlaExports', plugins });
     const text = withStyles(later);
     files[laterName(path)] = text;
-    hashes.push(`'sha256-${createHash('sha256').update(text).digest('base64')}'`);
+    hashes.push(hashOf(text));
     Object.assign(allInputs, later.inputs);
   }
   const { script, styles } = await bundleFirst(shared, laterPaths);
   files['index.html'] = readFileSync(join(source, 'index.html'), 'utf8')
-    .replace('<!-- later scripts -->', `<meta name="later-scripts" content="${hashes.join(' ')}">`)
     .replace('<!-- app.css -->', () => `<style>${styles}</style>`)
     .replace('<!-- app.js -->', () => `<script type="module">${script}</script>`);
   mkdirSync(join(root, 'dist/page'), { recursive: true });
   for (const [name, content] of Object.entries(files))
     writeFileSync(join(root, `dist/page/${name}.gz`), gzipSync(content, { level: 9 }));
+  // A broker would have to load node:crypto for these, which delays its first screen.
+  const sources = `script-src ${[hashOf(script), ...hashes].join(' ')}; style-src ${hashOf(styles)}`;
+  const version = createHash('sha256').update(Object.values(files).join()).digest('hex').slice(0, 16);
+  writeFileSync(join(root, 'dist/page/hashes.json'), JSON.stringify({ sources, version }));
   const ownInputs = Object.entries(allInputs).filter(([name]) => !name.startsWith('shared:'));
   return { metafile: { inputs: Object.fromEntries(ownInputs) } };
 }

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -43,6 +42,14 @@ interface Asset {
   readonly headers: Readonly<Record<string, string>>;
 }
 
+/** The build writes these beside the files. */
+interface Hashes {
+  /** `script-src` and `style-src`, with the hash of each script and of the styles. */
+  readonly sources: string;
+  /** A hash of all files. */
+  readonly version: string;
+}
+
 const assets = new Map<string, Asset>();
 
 // The build writes the files to dist/page. The source files of this module are in src/page.
@@ -56,25 +63,18 @@ function load(name: string): Asset {
   const known = assets.get(name);
   if (known !== undefined) return known;
   const content = readFileSync(join(folder(), `${name}.gz`));
-  const etag = `"${createHash('sha256').update(content).digest('hex').slice(0, 16)}"`;
+  const { sources, version }: Hashes = JSON.parse(readFileSync(join(folder(), 'hashes.json'), 'utf8'));
+  const etag = `"${version}"`;
   // A browser that has the file takes the policy from the answer that says so.
-  const policy = name.endsWith('.html')
-    ? { 'Content-Security-Policy': pagePolicy(gunzipSync(content).toString()) }
-    : {};
+  const policy = name.endsWith('.html') ? { 'Content-Security-Policy': pagePolicy(sources) } : {};
   const asset = { content, headers: { ETag: etag, 'Cache-Control': 'no-cache', Vary: 'Accept-Encoding', ...policy } };
   assets.set(name, asset);
   return asset;
 }
 
-/** The content security policy of the page. It allows the script and the styles inside the file, the scripts whose hashes it lists, and no others. */
-function pagePolicy(html: string): string {
-  const hashOf = (element: string): string => {
-    const content = new RegExp(`<${element}\\b[^>]*>(.*?)</${element}>`, 's').exec(html)?.[1] ?? '';
-    return `'sha256-${createHash('sha256').update(content).digest('base64')}'`;
-  };
-  const later = /<meta name="later-scripts" content="([^"]*)">/.exec(html)?.[1] ?? '';
-  const allowed = `script-src ${hashOf('script')} ${later}; style-src ${hashOf('style')}; connect-src 'self'; img-src 'self' data:`;
-  return `${allowed}; ${SECURITY_HEADERS['Content-Security-Policy']}`;
+/** The content security policy of the page. It allows the scripts and styles of the build, and no others. */
+function pagePolicy(sources: string): string {
+  return `${sources}; connect-src 'self'; img-src 'self' data:; ${SECURITY_HEADERS['Content-Security-Policy']}`;
 }
 
 /** The files for the browser. `onServed` is called for each of them. */
