@@ -23,7 +23,7 @@ const EXAMPLES: readonly Example[] = [
   { does: 'only for alice, and encrypted; it asks for her password', line: 'ottla cluster start --user alice --tls' },
   {
     does: 'see a failover: kill a node and watch who leads',
-    line: 'ottla cluster kill 1 && ottla cluster status --watch',
+    line: 'ottla cluster kill 2 && ottla cluster status --watch',
   },
   { does: 'cut node 1 off, then connect it again', line: 'ottla cluster partition 1 / 2,3 && ottla cluster heal' },
 ];

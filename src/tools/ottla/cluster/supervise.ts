@@ -34,7 +34,7 @@ export async function superviseInForeground(started: Cluster, context: VerbConte
     alive = running;
     const status = hasView ? live.poll(cluster) : undefined;
     if (status !== undefined) {
-      const below = `${notices.slice(-3).join('')}Ctrl-C stops the cluster; try: ottla cluster kill 1\n`;
+      const below = `${notices.slice(-3).join('')}Ctrl-C stops the cluster; try: ottla cluster kill 2\n`;
       await view.show(async () => `${await statusTable(status, io)}${below}`);
     }
     if (alive.size === 0) break;
