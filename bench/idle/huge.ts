@@ -10,7 +10,7 @@ import { batchOf } from '../../test/support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
 import { until } from '../../test/support/wait.ts';
 import { range, succeeded } from '../coordinators/harness.ts';
-import { type Broker, type Row, startBroker } from '../support.ts';
+import { type Broker, median, type Row, startBroker } from '../support.ts';
 import { IDLE_MS, idleCost } from './idle-cpu.ts';
 
 const PARTITIONS = 100_000;
@@ -108,8 +108,11 @@ export async function hugeBroker(): Promise<Row[]> {
   try {
     const rows = [await longestWait(broker, 'their creation', createAll)];
     await sleep(SETTLE_MS);
-    const { cpuSeconds } = await idleCost([broker.pid]);
-    rows.push(limited('idle CPU', '% of a core', (cpuSeconds * 100_000) / IDLE_MS, 1));
+    const percents: number[] = [];
+    for (const _ of range(3)) percents.push(((await idleCost([broker.pid])).cpuSeconds * 100_000) / IDLE_MS);
+    rows.push(limited('idle CPU, median of three windows', '% of a core', median(percents), 1));
+    // V8 collects the garbage of the creation once, when the process has become quiet.
+    rows.push({ name: 'the busiest of those windows', unit: '% of a core', ottla: Math.max(...percents) });
     rows.push(await longestWait(broker, 'a Metadata of all topics', describeAll));
     rows.push(await longestWait(broker, 'a ListOffsets of all partitions', listAllOffsets));
     rows.push(limited('resident memory', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
