@@ -58,6 +58,7 @@ describe('faults of network, disks, clocks and processes', () => {
     [8037, 'a new leader whose flipped bit is not found yet'],
     [5240257, 'a repair in the compacted part of a log'],
     [9002206, 'a torn index of aborted transactions beside an empty segment'],
+    [1679, 'a deposed leader whose log ends where the committed records end'],
     [2614, 'records that a power failure tore below the stored high watermark'],
     [2669, 'a new log start on a full disk'],
     [113709076, 'a coordinator that meets damage while it loads'],
