@@ -350,7 +350,7 @@ export interface ClusterView {
   }[];
 }
 
-/** A change of the metadata in words, e.g. `broker 2 leads orders-0 (before: 1)`. */
+/** A change of the metadata in words, e.g. `broker 2 leads orders-0 (before: broker 1)`. */
 export interface ClusterEvent {
   readonly offset: number;
   readonly timeMs: number;

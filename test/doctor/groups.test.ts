@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import type { Facts } from '../../src/doctor/facts.ts';
-import { crashingMembers, slowGroups } from '../../src/doctor/rules/progress.ts';
+import { crashingMembers, membersThatDoNotFetch, slowGroups } from '../../src/doctor/rules/progress.ts';
 import type { TopicDefinition } from '../../src/index.ts';
 import type { GroupFacts } from '../../src/inspect/groups.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
@@ -239,4 +239,13 @@ test('a group that falls behind', async () => {
     first.open();
     second.open();
   }
+});
+
+test('the records that wait for a paused member are those of all brokers', () => {
+  const member = { clientId: 'app', host: '/127.0.0.1', memberId: 'm' };
+  const partitions = [10, 25].map((lag, partition) => ({ topic: 't', partition, lag, member }));
+  const topics = new Map([['t', { partitions: [{ leader: 1 }, { leader: 2 }] }]]);
+  const facts = { inside: { nodeId: 1, sinceFetchMs: () => 20_000 }, cluster: { topics } };
+  const [finding] = membersThatDoNotFetch({ groupId: 'g', partitions } as never, facts as never);
+  expect(finding?.evidence).toContain('35 records wait');
 });

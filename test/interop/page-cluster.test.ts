@@ -81,7 +81,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       expect(await leader(page)).toBe(String(victim));
 
       await press(page, `Kill node ${victim}`);
-      await page.getByText(new RegExp(`broker \\d leads orders-0 \\(before: ${victim}\\)`)).waitFor();
+      await page.getByText(new RegExp(`broker \\d leads orders-0 \\(before: broker ${victim}\\)`)).waitFor();
       await page.getByText('1 partition with a replica out of sync').waitFor();
       const successor = await leader(page);
       expect(successor).not.toBe(String(victim));

@@ -31,10 +31,10 @@ function withOrders(partitionCount = 1): MetadataImage {
 test('an election names the new and the former leader', () => {
   const image = withOrders();
   expect(tell(image, partitionChange(0, 2, [2, 3]))).toEqual([
-    'broker 2 leads orders-0 (before: 1)',
+    'broker 2 leads orders-0 (before: broker 1)',
     'broker 1 is out of sync in orders-0',
   ]);
-  expect(tell(image, partitionChange(0, -1, [2, 3]))).toEqual(['no broker leads orders-0 (before: 2)']);
+  expect(tell(image, partitionChange(0, -1, [2, 3]))).toEqual(['no broker leads orders-0 (before: broker 2)']);
   expect(tell(image, partitionChange(0, 1, [1]))).toContain(
     'broker 1 leads orders-0 (before: no leader); it may lack records',
   );
@@ -47,7 +47,7 @@ test('an election names the new and the former leader', () => {
 test('the same change of many partitions is one sentence', () => {
   const changes = Array.from({ length: 100 }, (_, i) => partitionChange(i, 2, [1, 2, 3]));
   expect(tell(withOrders(100), ...changes)).toEqual([
-    'broker 2 leads orders-0, orders-1, orders-2 and 97 more (before: 1)',
+    'broker 2 leads orders-0, orders-1, orders-2 and 97 more (before: broker 1)',
   ]);
 });
 

@@ -36,13 +36,14 @@ function nextRecordHint(group: GroupFacts, terminal: Terminal): { evidence: stri
 export function* membersThatDoNotFetch(group: GroupFacts, { inside, cluster }: Facts): Generator<Finding> {
   if (inside === undefined) return;
   const waiting = new Map<GroupMember, number>();
-  for (const entry of group.partitions) {
-    const { lag = 0 } = entry;
-    const isLedHere = cluster.topics.get(entry.topic)?.partitions[entry.partition]?.leader === inside.nodeId;
-    if (entry.member !== undefined && lag > 0 && isLedHere)
-      waiting.set(entry.member, (waiting.get(entry.member) ?? 0) + lag);
+  const expectedHere = new Set<GroupMember>();
+  for (const { topic, partition, member, lag = 0 } of group.partitions) {
+    if (member === undefined || lag === 0) continue;
+    waiting.set(member, (waiting.get(member) ?? 0) + lag);
+    if (cluster.topics.get(topic)?.partitions[partition]?.leader === inside.nodeId) expectedHere.add(member);
   }
   for (const [member, lag] of waiting) {
+    if (!expectedHere.has(member)) continue;
     const sinceFetchMs = inside.sinceFetchMs(member);
     if (sinceFetchMs === undefined || sinceFetchMs < MAX_FETCH_PAUSE_MS) continue;
     const { clientId, host, memberId } = member;

@@ -76,21 +76,35 @@ function keysOfClient(client: Client): string[] {
   return [keyOf('work', place, summary.clientId, readsOf([client]), writesOf([client]))];
 }
 
-/** Adds the group for which a connection fetches. Most consumers talk to their coordinator on another connection. */
-function withGroups(connections: readonly SeenConnection[], members: readonly KnownMember[]): Client[] {
+/**
+ * Adds the group for which a connection works. Most consumers talk to their coordinator on another connection. When no such
+ * connection is seen, as after the death of the coordinator, the client ids of the members must do.
+ */
+function withGroups(
+  connections: readonly SeenConnection[],
+  members: readonly KnownMember[],
+  groupTopics: ReadonlyMap<string, readonly string[]>,
+): Client[] {
   const byClient = new Map<string, KnownMember[]>();
   for (const member of members) getOrInsert(byClient, keyOf(member.host, member.clientId), () => []).push(member);
+  const seenGroups = new Set(connections.flatMap(({ groups }) => groups));
   return connections.map((connection) => {
-    const { summary, host, reads, committedGroup, process } = connection;
+    const { summary, host, reads, writes, committedGroup, process } = connection;
     const client = { ...connection, name: chosenName(summary.clientId, summary.software) };
-    if (client.groups.length > 0 || reads.length === 0) return client;
-    if (committedGroup !== null) return { ...client, groups: [committedGroup] };
-    if (process !== null || client.name !== '') return client;
-    const fitting = (byClient.get(keyOf(host, summary.clientId)) ?? []).filter(({ partitions }) =>
-      reads.every(({ topic, partitions: read }) =>
+    if (client.groups.length > 0) return client;
+    if (committedGroup !== null && reads.length > 0) return { ...client, groups: [committedGroup] };
+    if (reads.length === 0 && (client.name === '' || writes.length === 0)) return client;
+    const isIdentified = process !== null || client.name !== '';
+    const fitting = (byClient.get(keyOf(host, summary.clientId)) ?? []).filter(({ groupId, partitions }) => {
+      if (isIdentified && seenGroups.has(groupId)) return false;
+      const isInput = ({ topic }: { readonly topic: string }): boolean =>
+        groupTopics.get(groupId)?.includes(topic) === true;
+      // A member has no partitions during a rebalance.
+      if (client.name !== '') return reads.every(isInput) && !writes.some(isInput);
+      return reads.every(({ topic, partitions: read }) =>
         read.some(({ partition }) => partitions.has(`${topic} ${partition}`)),
-      ),
-    );
+      );
+    });
     // With several groups, it is not known for which one this connection reads. Each of them has its edge anyway.
     const [first] = distinct(fitting.map(({ groupId }) => groupId));
     return first === undefined ? client : { ...client, groups: [first] };
@@ -163,7 +177,7 @@ export function findApplications(
 ): Application[] {
   const topicsOf = (part: Part): string[] =>
     distinct([...readsOf(part), ...groupsOf(part).flatMap((groupId) => groupTopics.get(groupId) ?? [])]);
-  const single = withGroups(connections, members).map((client) => [client]);
+  const single = withGroups(connections, members, groupTopics).map((client) => [client]);
   const programs = joinNames(
     joinBy(single, (part) => part.flatMap(keysOfClient)),
     topicsOf,

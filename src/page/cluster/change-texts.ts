@@ -8,7 +8,7 @@ import { changedPartition, type PartitionRegistration } from '../../metadata/par
 import type { ClusterEvent } from '../api.ts';
 
 /**
- * A change in words: `broker 2 leads`, `orders-0`, ` (before: 1)`. The subject stands apart, so that one sentence can tell
+ * A change in words: `broker 2 leads`, `orders-0`, ` (before: broker 1)`. The subject stands apart, so that one sentence can tell
  * the same change of many partitions.
  */
 export interface Change {
@@ -129,7 +129,7 @@ function partitionChanges(record: MetadataRecordBody<'PartitionChangeRecord'>, i
 
 function leaderChanges(subject: string, old: PartitionRegistration, now: PartitionRegistration): Change[] {
   if (old.leader === now.leader) return [];
-  const before = ` (before: ${old.leader < 0 ? 'no leader' : old.leader})`;
+  const before = ` (before: ${old.leader < 0 ? 'no leader' : `broker ${old.leader}`})`;
   if (now.leader < 0) return [change('election', 'no broker leads ', subject, before)];
   const isUnclean = !old.isr.includes(now.leader) && !old.elr.includes(now.leader);
   return [

@@ -40,10 +40,11 @@ export interface Backlogs {
 }
 
 /** The commits of a group in one topic, as far as they were seen. The times are monotonic. */
-class Progress {
+export class Progress {
   readonly #positions = new Map<number, { readonly committed: number | null; readonly sinceMs: number }>();
   /** The looks at which the offsets had changed, with the records up to then. */
   #commits: { readonly atMs: number; readonly recordCount: number }[] = [];
+  #lastLookMs = 0;
 
   look(topic: string, partitions: readonly GroupPartitionFacts[], hasMembers: boolean, nowMs: number): GroupRead {
     let added = 0;
@@ -62,7 +63,11 @@ class Progress {
 
   // Consumers commit in steps, so a rate is measured from one commit to another.
   #rate(added: number, nowMs: number): number | null {
-    if (added > 0) {
+    const wasUnwatched = nowMs - this.#lastLookMs > COMMITS_MS;
+    this.#lastLookMs = nowMs;
+    // The time of these commits is not known.
+    if (wasUnwatched) this.#commits = [];
+    else if (added > 0) {
       const recordCount = (this.#commits.at(-1)?.recordCount ?? 0) + added;
       const kept = this.#commits.filter(({ atMs }, i, all) => nowMs - atMs <= COMMITS_MS || i === all.length - 1);
       this.#commits = [...kept, { atMs: nowMs, recordCount }];

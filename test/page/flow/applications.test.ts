@@ -60,6 +60,21 @@ function boxes(connections: readonly SeenConnection[], members: readonly KnownMe
   return texts.sort();
 }
 
+test.each<[string, SeenConnection[], string[][]]>([
+  ['a reader with a name', [seen('billing', { pid: 1, reads: 'a' })], [['g']]],
+  ['a writer with the same name', [seen('billing', { pid: 1, writes: 'b' })], [['g']]],
+  ['a reader without a name', [seen('rdkafka', { pid: 1, reads: 'a' })], [['g']]],
+  ['no writer without a name', [seen('rdkafka', { pid: 1, writes: 'b' })], [[]]],
+  ['no writer of its input', [seen('billing', { pid: 1, writes: 'a' })], [[]]],
+  ['no reader of another topic', [seen('billing', { pid: 1, reads: 'c' })], [[]]],
+  ['nobody on another host', [seen('billing', { host: '10.0.0.2', reads: 'a' })], [[]]],
+])('a group whose member has lost its coordinator takes %s', (_, connections, groups) => {
+  const clientId = connections[0]?.summary.clientId ?? '';
+  const member = { groupId: 'g', clientId, host: '10.0.0.1', partitions: new Set(['a 0']) };
+  const found = findApplications(connections, [member], new Map([['g', ['a']]]));
+  expect(found.map((application) => application.groups)).toEqual(groups);
+});
+
 const software = 'apache-kafka-java';
 const THREAD = 'count-0b9a7c1e-1111-4222-8333-444455556666-StreamThread-1';
 

@@ -1,0 +1,15 @@
+/** Goal: the rate of a group comes only from commits whose time the page has seen. */
+import { expect, test } from 'vitest';
+import type { GroupPartitionFacts } from '../../../src/inspect/groups.ts';
+import { Progress } from '../../../src/page/flow/group-watch.ts';
+
+test('a group that has stopped while nobody watched has no rate', () => {
+  const progress = new Progress();
+  const rate = (second: number, committed: number) => {
+    const partition = { partition: 0, committed, lag: 5 } as GroupPartitionFacts;
+    return progress.look('t', [partition], true, second * 1000).recordsPerSecond;
+  };
+  expect([rate(0, 0), rate(1, 2), rate(2, 4)]).toEqual([null, null, 2]);
+  expect([rate(40, 20), rate(41, 20)]).toEqual([null, null]);
+  expect([rate(42, 23), rate(43, 26)]).toEqual([null, 3]);
+});
