@@ -116,11 +116,11 @@ export class BufferedOutput implements ToolOutput {
   }
 }
 
-/** Creates `ToolIo.showStatus` for a terminal where the outputs are printed too. */
-function statusLine(stream: NodeJS.WritableStream, outputs: readonly BufferedOutput[]): (line: string) => void {
+/** Creates `ToolIo.showStatus` for a terminal where the outputs are printed too. A pipe or a file gets no status. */
+function statusLine(stream: NodeJS.WriteStream, outputs: readonly BufferedOutput[]): (line: string) => void {
   let isShown = false;
   const show = (line: string): void => {
-    if (isShown || line !== '') stream.write(`\r\x1b[K${safeLine(line)}`);
+    if (stream.isTTY && (isShown || line !== '')) stream.write(`\r\x1b[K${safeLine(line)}`);
     isShown = line !== '';
   };
   for (const output of outputs) output.beforeSend = () => show('');

@@ -2,7 +2,8 @@
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { Kafka, logLevel } from 'kafkajs';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
@@ -10,7 +11,7 @@ import type { Diagnosis } from '../../../src/page/api.ts';
 import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
 import { tool } from '../../../src/tools/ottla/doctor/command.ts';
 import { noteRunningNode } from '../../../src/tools/shared/local-nodes/running-nodes.ts';
-import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { freePort, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { type CapturedOptions, runCaptured } from '../../support/tool-io.ts';
 
 let folder: string;
@@ -166,3 +167,15 @@ test('a broker that advertises the address of another cluster', async () => {
   expect(code).toBe(1);
   expect(JSON.parse(stdout).findings).toMatchObject([{ rule: 'other-cluster' }]);
 });
+
+test('a pipe gets no status line while the doctor watches a group', async () => {
+  const broker = await startBroker({ keepAlive: true, topics: [{ name: 'orders', records: ['a'] }] });
+  const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: 'slow' });
+  onTestFinished(() => consumer.disconnect().finally(() => broker.close()));
+  await consumer.subscribe({ topic: 'orders' });
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} });
+  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '0' }]);
+  const { stderr } = await ottla('ottla', ['doctor', '--bootstrap-server', broker.bootstrapServers]);
+  expect(stderr).toBe('');
+}, 120_000);
