@@ -54,8 +54,8 @@ async function states(directory = folder): Promise<string[]> {
 }
 
 test('a cluster does not start when another broker has its port, and says so at once', async () => {
-  const { nodes } = await start('--brokers', '1', '--port', '0');
-  const port = nodes[0]?.port ?? 0;
+  const port = await freePort();
+  await start('--brokers', '1', '--port', String(port));
   await verb('stop');
   const other = join(parent, 'other');
   const taken = ['--detach', '--brokers', '1', '--port', String(port)];

@@ -2,10 +2,12 @@
  * Goal: a node gets ports that outgoing connections cannot take,
  * the check for free ports ends although clients connect to them, and no command ends with 0 before its work is done.
  */
-import { connect, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { ephemeralPorts } from '../../src/base/system/ephemeral-ports.ts';
+import { listenOn } from '../../src/base/system/listen.ts';
+import { choosePorts } from '../../src/cluster/spec/plan.ts';
 import { claimPorts, lastingPorts } from '../../src/cluster/spec/ports.ts';
 import { freePort, repository, run } from '../support/processes.ts';
 
@@ -17,6 +19,17 @@ test.runIf(hasRoom)('free ports differ, and none is ephemeral', async () => {
   const ports = await claimPorts(Array<number>(6).fill(0));
   expect(new Set(ports).size).toBe(6);
   expect(ports.filter(isEphemeral)).toEqual([]);
+});
+
+test('a new controller whose usual port is in use gets a free one', async () => {
+  const port = await freePort();
+  const other = createServer();
+  const taken = await listenOn(other, '127.0.0.1', port + 10_000);
+  onTestFinished(() => void other.close());
+  const { brokers, controllers } = await choosePorts(port, 2, 2);
+  expect(brokers).toEqual([port, port + 1]);
+  expect([0, taken]).not.toContain(controllers[0]);
+  expect(controllers[1]).toBe(taken + 1);
 });
 
 test.each([

@@ -4,7 +4,7 @@ import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
-import { claimPorts } from './ports.ts';
+import { claimPorts, isFree } from './ports.ts';
 
 /** The user's settings for a new cluster. */
 export interface ClusterPlan extends ContainerPlan {
@@ -120,7 +120,7 @@ export function makeNode(
 
 /**
  * Finds free ports: `first` and the following ones for brokers, and others for controllers. A `first` of 0 takes any free
- * ports. Throws ClusterError when a port is in use.
+ * ports. Throws ClusterError when a broker's port is in use.
  */
 export async function choosePorts(first: number, brokers: number, controllers: number) {
   checkCount('--port', first, 0, 65_535);
@@ -131,10 +131,10 @@ export async function choosePorts(first: number, brokers: number, controllers: n
   checkCount('--port', first, 1, 65_535 - brokers + 1);
   const above = first + CONTROLLER_PORT_DISTANCE + controllers <= 65_536;
   const firstController = above ? first + CONTROLLER_PORT_DISTANCE : first - CONTROLLER_PORT_DISTANCE;
-  const wanted = [
-    ...Array.from({ length: brokers }, (_, i) => first + i),
-    ...Array.from({ length: controllers }, (_, i) => firstController + i),
-  ];
+  const wanted = Array.from({ length: brokers }, (_, i) => first + i);
+  for (let port = firstController; port < firstController + controllers; port++) {
+    wanted.push((await isFree(port)) ? port : 0);
+  }
   const claimed = await claimPorts(wanted);
   return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };
 }
