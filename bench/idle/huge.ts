@@ -111,7 +111,7 @@ export async function hugeBroker(): Promise<Row[]> {
     const percents: number[] = [];
     for (const _ of range(3)) percents.push(((await idleCost([broker.pid])).cpuSeconds * 100_000) / IDLE_MS);
     rows.push(limited('idle CPU, median of three windows', '% of a core', median(percents), 1));
-    // V8 collects the garbage of the creation once, when the process has become quiet.
+    // One window has work that the creation has left.
     rows.push({ name: 'the busiest of those windows', unit: '% of a core', ottla: Math.max(...percents) });
     rows.push(await longestWait(broker, 'a Metadata of all topics', describeAll));
     rows.push(await longestWait(broker, 'a ListOffsets of all partitions', listAllOffsets));
