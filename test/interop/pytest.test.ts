@@ -38,8 +38,8 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     return Number(passed);
   }
 
-  test.each(['test_calls.py', 'test_fixtures.py', 'test_processes.py'])('%s passes', async (file) => {
-    expect(await pytest('tests', [file])).toBeGreaterThan(0);
+  test.each(['calls', 'fixtures', 'guest', 'options', 'processes'])('test_%s.py passes', async (name) => {
+    expect(await pytest('tests', [`test_${name}.py`])).toBeGreaterThan(0);
   });
 
   test('every scenario passes on one broker and on three', async () => {

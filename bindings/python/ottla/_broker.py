@@ -328,9 +328,15 @@ def start_broker(
     if port and os.environ.get("OTTLA_USE"):
         raise KafkaError("UNSUPPORTED_VERSION", "port needs a broker of ottla, and OTTLA_USE names another Kafka")
     if not os.environ.get("OTTLA_USE"):
-        arguments = ["serve", "--ephemeral", f"--port={port}", "--output=json"]
+        config = config or {}
+        arguments = ["serve", "--ephemeral", "--output=json", *([] if "listeners" in config else [f"--port={port}"])]
+        if port and "listeners" in config:
+            warn(f"port={port} has no effect, because the property listeners names the ports", stacklevel=2)
+        for name in ("log.dirs", "log.dir", "metadata.log.dir"):
+            if name in config:
+                warn(f"{name} has no effect, because start_broker keeps its data in a temporary folder", stacklevel=2)
         # With one partition in place of 50, the first group or transaction does not wait for its internal topic.
-        config = {**{f"{topic}.num.partitions": 1 for topic in INTERNAL_TOPICS if not like_kafka}, **(config or {})}
+        config = {**{f"{topic}.num.partitions": 1 for topic in INTERNAL_TOPICS if not like_kafka}, **config}
     return _start(Broker, arguments, topics, seed, config, users, {"like-kafka": like_kafka, "tls": tls, "acls": acls})
 
 

@@ -37,8 +37,9 @@ if hasattr(os, "register_at_fork"):
 
 
 def _environment() -> dict[str, str]:
-    # `ottla serve` would take the application's KAFKA_* variables as its properties.
-    return {name: text for name, text in environment().items() if not name.startswith(("KAFKA_", "OTTLA_USERS"))}
+    # These variables are the application's. `ottla serve` would take KAFKA_* as its properties.
+    foreign = ("KAFKA_", "OTTLA_USERS", "NODE_OPTIONS")
+    return {name: text for name, text in environment().items() if not name.startswith(foreign)}
 
 
 class Process:

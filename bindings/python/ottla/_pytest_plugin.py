@@ -1,19 +1,18 @@
-"""The fixtures `kafka_broker` and `kafka_cluster`. A run that uses neither loads only this file."""
+"""The hooks for pytest. Every project loads this file, with any version of pytest, so it does next to nothing."""
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator
-from typing import TYPE_CHECKING, cast
+from glob import glob
+from os.path import isfile
+from pathlib import Path
+from types import ModuleType
 
 import pytest
 
-if TYPE_CHECKING:
-    from ._broker import Broker, Cluster
-    from ._pytest_run import Kind, Run
+from . import _pytest_fixtures as fixtures
 
-RUNS: pytest.StashKey[dict[str, Run]] = pytest.StashKey()
 LISTS = {
-    "topics": "topics for all tests, each as name[:partitions[:replication-factor]]",
+    "topics": "topics for all tests, each as name[:partitions[:replication-factor[:key=value,...]]]",
     "config": "broker properties, a name=value on each line",
     "users": "the only users who get in, a name:password on each line",
     "variables": "more environment variables that get the address of the brokers",
@@ -26,73 +25,71 @@ TEXTS = {
 FLAGS = {"like_kafka": "answer as Apache Kafka does where ottla is friendlier", "tls": "encrypt", "acls": "check ACLs"}
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
     for name, text in LISTS.items():
         parser.addini(f"ottla_{name}", text, type="linelist")
     for name, text in TEXTS.items():
         parser.addini(f"ottla_{name}", text)
     for name, text in FLAGS.items():
         parser.addini(f"ottla_{name}", text, type="bool", default=False)
+    pluginmanager.register(_fixtures_with_free_names(pluginmanager), "ottla-fixtures")
+
+
+def _fixtures_with_free_names(pluginmanager: pytest.PytestPluginManager) -> ModuleType:
+    """Among plugins, the fixture of the later one wins. So ottla leaves out the names that an earlier plugin has."""
+    taken = set()
+    for plugin in pluginmanager.get_plugins():
+        for name, value in vars(plugin if isinstance(plugin, ModuleType) else type(plugin)).items():
+            if type(value) is type(fixtures.kafka_broker):
+                taken.add(getattr(value, "name", name))
+    free = ModuleType(fixtures.__name__)
+    vars(free).update({name: value for name, value in vars(fixtures).items() if name not in taken})
+    return free
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "ottla(topics=[...], seed=FILE): what kafka_broker or kafka_cluster begins with")
 
 
-def _run(config: pytest.Config, kind: Kind) -> Run:
-    from ._pytest_run import Run
-
-    runs = config.stash.setdefault(RUNS, {})
-    if kind not in runs:
-        runs[kind] = Run(config, kind)
-    return runs[kind]
-
-
 @pytest.hookimpl(tryfirst=True)  # pytest-django reads the application's settings in this hook.
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    if kind := early_config.getini("ottla_start_early"):
-        if kind not in ("broker", "cluster"):
-            raise pytest.UsageError(f"ottla_start_early must be broker or cluster, not {kind!r}")
-        _run(early_config, kind).start_early()
+    options = early_config.known_args_namespace
+    if not early_config.getini("ottla_start_early") or options.help or options.version:
+        return
+    may_be_controller = getattr(options, "numprocesses", None) or getattr(options, "tx", None)
+    if not may_be_controller or _may_import_the_project(early_config):
+        _start_early(early_config)
 
 
-@pytest.fixture(scope="session")
-def kafka_broker_session(pytestconfig: pytest.Config) -> Broker:
-    """The broker of `kafka_broker`, for fixtures of a wider scope. This fixture clears nothing."""
-    return _run(pytestconfig, "broker").share()
+def _may_import_the_project(config: pytest.Config) -> bool:
+    """xdist's controller imports no tests, but it imports the first conftest.py files and Django's settings."""
+    here, root = config.invocation_params.dir, config.rootpath
+    starts = [here, *(here / word.split("::")[0] for word in config.known_args_namespace.file_or_dir)]
+    starts += [path for pattern in config.getini("testpaths") for path in glob(str(root / pattern), recursive=True)]
+    folders = [folder for start in map(Path, starts) for folder in (start, *start.parents, *start.glob("test*"))]
+    return config.pluginmanager.has_plugin("django") or any(isfile(folder / "conftest.py") for folder in folders)
 
 
-@pytest.fixture(scope="session")
-def kafka_cluster_session(pytestconfig: pytest.Config) -> Cluster:
-    """The cluster of `kafka_cluster`, for fixtures of a wider scope. This fixture clears nothing."""
-    return cast("Cluster", _run(pytestconfig, "cluster").share())
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionstart(session: pytest.Session) -> None:
+    if session.config.getini("ottla_start_early") and not session.config.pluginmanager.has_plugin("dsession"):
+        _start_early(session.config)
 
 
-@pytest.fixture
-def kafka_broker(request: pytest.FixtureRequest) -> Iterator[Broker]:
-    """A Kafka broker, which is cleared for this test."""
-    yield from _run(request.config, "broker").lend(request.node)
+def _start_early(config: pytest.Config) -> None:
+    if (kind := config.getini("ottla_start_early")) not in fixtures.KINDS:
+        raise pytest.UsageError(f"ottla_start_early must be broker or cluster, not {kind!r}")
+    fixtures.run_of(config, kind).start_early()
 
 
-@pytest.fixture
-def kafka_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """A cluster of three Kafka brokers, which is repaired and cleared for this test."""
-    yield from cast("Iterator[Cluster]", _run(request.config, "cluster").lend(request.node))
-
-
-@pytest.fixture(autouse=True)
-def _ottla_first(request: pytest.FixtureRequest) -> None:
-    """The test's other fixtures may read the variables, so ottla's come first. The marker alone asks for a broker."""
-    __tracebackhide__ = True
-    names = [name for name in ("kafka_broker", "kafka_cluster") if name in request.fixturenames]
-    for name in names or (["kafka_broker"] if request.node.get_closest_marker("ottla") else []):
-        request.getfixturevalue(name)
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    report = yield
-    if report.failed and report.when != "teardown":
-        for run in item.config.stash.get(RUNS, {}).values():
-            run.explain(item, report)
-    return report
+@pytest.hookimpl(trylast=True)  # Other plugins may add the marker.
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """A test's other fixtures may read the variables, so ottla's come first. Other tests get no fixture of ottla."""
+    lists = [(item, names) for item in items if "_ottla_first" in (names := getattr(item, "fixturenames", []))]
+    for item, names in lists:
+        if own := [f"_ottla_{kind}" for kind in fixtures.kinds_of(item, names)]:
+            place, check = names.index("_ottla_first"), ["_ottla_last"] if item.get_closest_marker("ottla") else []
+            # The cases of a parametrized test share one list, but each may have its own marker.
+            vars(item)["fixturenames"] = list(dict.fromkeys([*names[:place], *own, *names[place + 1 :], *check]))
+    for _, names in lists:
+        names[:] = [name for name in names if name != "_ottla_first"]

@@ -1,10 +1,12 @@
 """The broker or cluster that the tests of one process share, and the work between two tests."""
 
+from __future__ import annotations
+
 import time
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Literal, TypeAlias
+from typing import Any
 
 import pytest
 
@@ -15,18 +17,17 @@ from ._results import KafkaError
 
 __tracebackhide__ = True
 
-Kind: TypeAlias = Literal["broker", "cluster"]
 UNWELL = {"broker-missing", "controller-missing", "partition-without-leader", "too-few-in-sync", "replica-out-of-sync"}
 """The doctor's rules for a cluster that has not recovered yet."""
 
 
 class Run:
-    def __init__(self, config: pytest.Config, kind: Kind) -> None:
-        self._config, self._kind = config, kind
+    def __init__(self, config: pytest.Config, kind: str) -> None:
+        self._config, self.kind = config, kind
         self._broker: Broker | None = None
         self._borrower: pytest.Item | None = None
         self._topics: list[Topic] = []
-        self._is_new = self._is_shared = self._has_own_schemas = False
+        self._is_new = self.is_shared = self.is_handed_over = self._has_own_schemas = False
 
     def _pairs(self, option: str, separator: str) -> dict[str, str]:
         parts = [line.partition(separator) for line in self._config.getini(option)]
@@ -48,7 +49,7 @@ class Run:
             options |= {"topics": self._topics, "seed": folder / option("ottla_seed") if option("ottla_seed") else None}
             brokers = option("ottla_brokers") or 3
             self._broker = (
-                start_broker(**options) if self._kind == "broker" else start_cluster(brokers=brokers, **options)
+                start_broker(**options) if self.kind == "broker" else start_cluster(brokers=brokers, **options)
             )
             self._config.add_cleanup(self._broker.close)
             self._is_new = True
@@ -67,27 +68,35 @@ class Run:
         """Gives it to code outside of a test, and sets the variables for the rest of the run."""
         broker = self._running()
         self._config.add_cleanup(self._set_variables(broker).undo)
-        self._is_new, self._is_shared = False, True
+        self._is_new, self.is_shared = False, True
         return broker
 
     def start_early(self) -> None:
         try:
-            self.share()
+            if not self.is_shared:
+                self.share()
         except KafkaError as error:
             raise pytest.UsageError(error.message) from None
 
-    def lend(self, item: pytest.Item) -> Iterator[Broker]:
+    def hand_over(self) -> Broker:
+        self.is_handed_over = True
+        return self._running()
+
+    def lend(self, item: pytest.Item) -> Iterator[Run]:
         """Clears it for a test, and removes the test's faults, topics and seeds afterwards."""
         broker = self._running()
-        self._borrower = item
+        self._borrower, self.is_handed_over = item, False
         topics, seed_count = self._clear(broker), len(broker._seeds)
         patch = self._set_variables(broker)
         try:
             for node, mark in reversed(list(item.iter_markers_with_node("ottla"))):
                 marked_topics, seed = _marker(*mark.args, **mark.kwargs)
                 is_path = isinstance(seed, str | Path)
-                broker._prepare(marked_topics, node.path.parent / str(seed) if is_path else seed)
-            yield broker
+                broker._prepare(
+                    marked_topics,
+                    Path(getattr(node, "path", None) or node.fspath).parent / str(seed) if is_path else seed,
+                )
+            yield self
         finally:
             patch.undo()
             self._borrower = None
@@ -122,9 +131,15 @@ class Run:
             broker.close()  # The next test gets a new one.
             raise
 
-    def explain(self, item: pytest.Item, report: pytest.TestReport) -> None:
+    @pytest.hookimpl(hookwrapper=True)  # Old versions of pluggy have only this kind of wrapper.
+    def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
+        report = (yield).get_result()
+        if report.failed and report.when != "teardown":
+            self._explain(item, report)
+
+    def _explain(self, item: pytest.Item, report: pytest.TestReport) -> None:
         """Adds the doctor's words to the report of a failed test."""
-        if self._broker is None or not self._broker._is_own or not (self._borrower is item or self._is_shared):
+        if self._broker is None or not self._broker._is_own or not (self._borrower is item or self.is_shared):
             return
         try:
             # The doctor runs in the brokers, so it says nothing when all are down.
@@ -132,7 +147,7 @@ class Run:
             lines = [f"Node {node.id} is {node.state}." for node in nodes if node.state != "running"]
             for finding in self._broker.doctor():
                 lines += [f"{finding.severity}: {finding.sentence}", *(f"  {fact}" for fact in finding.evidence)]
-            lines = lines or [f"The doctor finds nothing wrong with the {self._kind}."] * (self._borrower is item)
+            lines = lines or [f"The doctor finds nothing wrong with the {self.kind}."] * (self._borrower is item)
         except KafkaError as error:
             lines = [error.message]
         # A section of the traceback also reaches IDEs and JUnit's XML.

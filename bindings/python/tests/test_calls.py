@@ -107,6 +107,7 @@ def test_logins_and_tls_in_an_unfriendly_environment(monkeypatch: pytest.MonkeyP
         monkeypatch.setenv(name, "not a proxy")
     monkeypatch.setenv("KAFKA_NUM_PARTITIONS", "many")
     monkeypatch.setenv("OTTLA_USERS", "wrong")
+    monkeypatch.setenv("NODE_OPTIONS", "--require no-such-tracer")
     with ottla.start_broker(
         users={"admin": "se:c,ret é", "shop": "other"}, tls=True, acls=True, topics=["a"]
     ) as broker:

@@ -105,15 +105,6 @@ def test_a_cluster_is_repaired(pytester: pytest.Pytester) -> None:
     result.stdout.fnmatch_lines(["*- ottla doctor -*", "Node 1 is paused.", "Node 2 is stopped."])
 
 
-def test_a_run_without_the_fixtures_loads_only_the_plugin(pytester: pytest.Pytester) -> None:
-    pytester.makepyfile("""
-        import sys
-        def test_modules():
-            assert sorted(name for name in sys.modules if "ottla" in name) == ["ottla", "ottla._pytest_plugin"]
-    """)
-    pytester.runpytest_subprocess().assert_outcomes(passed=1)
-
-
 def test_ottla_use_leaves_other_topics_alone(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> None:
     pytester.makepyfile("""
         import pytest

@@ -5,6 +5,8 @@ import { type Finished, repository, run } from '../../support/processes.ts';
 
 /** The Python of .ci/install, which has the packages of .ci/requirements.txt. */
 export const PYTHON = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
+/** A folder of .ci/install for each old version of pytest. */
+const OLD_PYTEST = join(repository, 'node_modules/.cache/ottla-old-pytest');
 const LIMIT_MS = 600_000;
 
 /** Runs a program of the environment in a folder. PATH has only the environment's programs, and so no Node. */
@@ -26,5 +28,6 @@ export async function installWheel(folder: string): Promise<RunInEnvironment> {
   await outputOf(join(bin, 'python'), '-m', 'pip', 'install', '--no-index', '--disable-pip-version-check', wheel);
   // The plugin of anyio, which another client needs, would only cost time. So would a new HOME without compiled code.
   const env = { PATH: bin, PYTEST_ADDOPTS: '-p no:anyio', TMPDIR: folder, XDG_CACHE_HOME: join(folder, 'cache') };
-  return (program, args, cwd) => run(join(bin, program), args, { cwd, env, timeoutMs: LIMIT_MS });
+  return (program, args, cwd) =>
+    run(join(bin, program), args, { cwd, env: { ...env, OLD_PYTEST }, timeoutMs: LIMIT_MS });
 }

@@ -1,0 +1,90 @@
+"""Goal: each option of a start and of the config file has its effect, or says that it has none."""
+
+import socket
+from pathlib import Path
+
+import pytest
+from confluent_kafka.admin import AdminClient
+
+import ottla
+from ottla import KafkaError
+
+INI = """
+[pytest]
+ottla_topics =
+    orders:3, audit
+ottla_config =
+    num.partitions = 2
+    log.cleanup.policy=compact,delete
+ottla_users =
+    admin:se:cret
+    shop:other
+ottla_variables = SHOP_KAFKA, BILLING_KAFKA
+ottla_seed = seed.yaml
+ottla_brokers = 2
+ottla_like_kafka = true
+ottla_tls = true
+ottla_acls = true
+"""
+
+OF_THE_RUN = """
+import os, re, pytest
+from confluent_kafka import Producer
+
+@pytest.mark.parametrize(("fixture", "brokers"), [("kafka_broker", 1), ("kafka_cluster", 2)])
+def test_options(request, fixture, brokers):
+    kafka = request.getfixturevalue(fixture)
+    assert os.environ["SHOP_KAFKA"] == os.environ["BILLING_KAFKA"] == kafka.bootstrap_servers
+    assert len(kafka.bootstrap_servers.split(",")) == brokers
+    assert "delay.ms=3000" in kafka.run("kafka-configs", "--describe", "--all", "--broker", "1")  # like Kafka
+    shapes = re.findall(r"Topic: (\\w+).*PartitionCount: (\\d).*cleanup.policy=([a-z,]*[te])\\b",
+                        kafka.run("kafka-topics", "--describe", "--exclude-internal"))
+    both = "compact,delete"
+    assert sorted(shapes) == [("audit", "2", both), ("orders", "3", both), ("prices", "2", both)]
+    assert [record.value for record in kafka.records("prices")] == ["tea"]
+    options, errors = kafka.client_options("shop").librdkafka, []
+    assert options["security.protocol"] == "sasl_ssl"
+    producer = Producer(options)
+    producer.produce("orders", "tea", on_delivery=lambda error, _: errors.append(error.name()))
+    producer.flush(60)
+    assert errors == ["TOPIC_AUTHORIZATION_FAILED"]
+"""
+
+
+def free_ports(count: int) -> list[int]:
+    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
+    ports = [each.getsockname()[1] for each in sockets]
+    for each in sockets:
+        each.close()
+    return ports
+
+
+def test_the_options_of_the_config_file(pytester: pytest.Pytester) -> None:
+    pytester.makeini(INI)
+    pytester.makefile(".yaml", seed="topics: [{name: prices, records: [{key: a, value: tea}]}]")
+    pytester.makepyfile(OF_THE_RUN)
+    pytester.runpytest_subprocess().assert_outcomes(passed=2)
+
+
+def test_listeners_win_over_the_port() -> None:
+    first, second, unused = free_ports(3)
+    config = {
+        "listeners": f"PLAINTEXT://127.0.0.1:{first},OTHER://127.0.0.1:{second}",
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT",
+    }
+    with pytest.warns(UserWarning, match=f"port={unused} has no effect"):
+        broker = ottla.start_broker(config=config, port=unused)
+    with broker:
+        assert broker.bootstrap_servers == f"127.0.0.1:{first}"
+        brokers = AdminClient({"bootstrap.servers": f"127.0.0.1:{second}"}).list_topics(timeout=60).brokers
+        assert [node.port for node in brokers.values()] == [second]
+    with pytest.raises(KafkaError, match="listeners differs from node to node"):
+        ottla.start_cluster(config=config)
+
+
+def test_a_port_is_obeyed_and_a_folder_is_not(tmp_path: Path) -> None:
+    [port] = free_ports(1)
+    with pytest.warns(UserWarning, match=r"log\.dirs has no effect"):
+        broker = ottla.start_broker(port=port, config={"log.dirs": str(tmp_path)})
+    with broker:
+        assert (broker.bootstrap_servers, list(tmp_path.iterdir())) == (f"127.0.0.1:{port}", [])
