@@ -1,5 +1,5 @@
 /** The released commits, and their packages. */
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from '../support/cached.ts';
 import { removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
@@ -8,7 +8,7 @@ import { removeFolder, repository, run, temporaryFolder } from '../support/proce
  * The released commits, oldest first. Each has a folder here with its programs (`library.ts`, `commands.ts`) and its recorded
  * surface (`surface.txt`, written by record.ts).
  */
-export const RELEASES: readonly string[] = ['58032be', '854bda8'];
+export const RELEASES: readonly string[] = ['58032be', '854bda8', 'a4945e2b'];
 
 /** An installed package of ottla. */
 export interface Build {
@@ -19,7 +19,7 @@ export interface Build {
 }
 
 /** The releases whose programs a build must run: itself and the earlier ones. */
-export function releasesUpTo({ name }: Build): readonly string[] {
+export function releasesUpTo({ name }: Pick<Build, 'name'>): readonly string[] {
   return RELEASES.includes(name) ? RELEASES.slice(0, RELEASES.indexOf(name) + 1) : RELEASES;
 }
 
@@ -34,10 +34,13 @@ async function mustRun(cwd: string, command: string, ...args: string[]): Promise
   if (code !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${code}: ${stdout}${stderr}`);
 }
 
-/** Builds a release from the history, with its own lock file. The result is kept in node_modules/.cache. */
+/** Builds a release from the history, with the packages of its own lock file. The result is kept in node_modules/.cache. */
 export async function buildRelease(commit: string, { hasTypes = true } = {}): Promise<Build> {
   const name = `ottla-${commit}${hasTypes ? '' : '-without-types'}`;
-  return { name: commit, root: await cached(name, [], (folder) => buildInto(folder, commit, hasTypes)) };
+  return {
+    name: commit,
+    root: await cached(name, ['package-lock.json'], (folder) => buildInto(folder, commit, hasTypes)),
+  };
 }
 
 async function buildInto(folder: string, commit: string, hasTypes: boolean): Promise<void> {
@@ -49,21 +52,30 @@ async function buildInto(folder: string, commit: string, hasTypes: boolean): Pro
   try {
     await mustRun(repository, 'git', 'archive', '--output', join(source, 'source.tar'), commit);
     await mustRun(source, 'tar', '-xf', 'source.tar');
-    await mustRun(source, 'npm', 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund');
+    const [locked, installed] = [lockedPackages(source), new Map(lockedPackages(repository))];
+    const isInstalled = locked.every(([path, { version }]) => installed.get(path)?.version === version);
+    if (isInstalled) symlinkSync(join(repository, 'node_modules'), join(source, 'node_modules'), 'junction');
+    else await mustRun(source, 'npm', 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund');
     await mustRun(source, process.execPath, 'scripts/build.mjs', ...(hasTypes ? ['--types'] : []));
-    for (const path of ['package.json', 'bin', 'dist', ...runtimePackages(source)])
+    // The result lies below node_modules, so it finds the installed packages.
+    const own = locked.filter(([path, { dev }]) => !isInstalled && dev !== true && existsSync(join(source, path)));
+    for (const path of ['package.json', 'bin', 'dist', ...own.map(([path]) => path)])
       cpSync(join(source, path), join(folder, path), { recursive: true });
   } finally {
     removeFolder(source);
   }
 }
 
-/** The folders of the packages that users get with a release. */
-function runtimePackages(source: string): string[] {
-  const lock: { packages: Record<string, { dev?: boolean }> } = JSON.parse(
-    readFileSync(join(source, 'package-lock.json'), 'utf8'),
+interface LockedPackage {
+  readonly version: string;
+  /** True when users do not get the package. */
+  readonly dev?: boolean;
+}
+
+/** The packages in the lock file of a project, each with its folder. */
+function lockedPackages(project: string): [string, LockedPackage][] {
+  const lock: { packages: Record<string, LockedPackage> } = JSON.parse(
+    readFileSync(join(project, 'package-lock.json'), 'utf8'),
   );
-  return Object.entries(lock.packages).flatMap(([path, { dev }]) =>
-    path !== '' && dev !== true && existsSync(join(source, path)) ? [path] : [],
-  );
+  return Object.entries(lock.packages).filter(([path]) => path !== '');
 }

@@ -1,8 +1,8 @@
 /** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
-import { type Build, buildRelease, RELEASES } from './builds.ts';
+import { type Build, buildRelease, RELEASES, releasesUpTo } from './builds.ts';
 import {
   type Check,
   read,
@@ -83,6 +83,27 @@ describe.each(RELEASES)('data of %s', (commit) => {
     });
   }
 
+  if (releasesUpTo({ name: commit }).includes('a4945e2b')) {
+    upgrade('a seeded broker with a context, and with partitions that have no folder yet', async (machine) => {
+      const seed = {
+        schemas: [{ subject: ':.shop:a', schema: '"string"' }],
+        topics: [{ name: 'wide', partitions: 1100, records: [{ value: 'first', partition: 1099 }] }],
+      };
+      machine.write('seed.json', JSON.stringify(seed));
+      const broker = await machine.serve('--seed seed.json');
+      expect(readdirSync(machine.expand('$DATA')).length).toBeLessThan(1100);
+      await broker.stop();
+      machine.build = today;
+      await machine.serve('--seed seed.json --allow-control');
+      const path = '/ottla/v1/topics/wide/records';
+      await machine.http(`POST ${path}`, { body: { records: [{ value: 'new', partition: 1098 }] } });
+      expect(await machine.http(`GET ${path}`)).toMatchObject({ records: [{ value: 'first' }, { value: 'new' }] });
+      await machine.http('POST /ottla/v1/clear', { body: { reseed: true } });
+      expect(await machine.http(`GET ${path}`)).toMatchObject({ records: [{ value: 'first', offset: 1 }] });
+      expect(await machine.http('GET /contexts/.shop/subjects/a/versions')).toEqual([1]);
+    });
+  }
+
   upgrade('a secured broker', async (machine) => {
     // 58032be stores users and quotas, but has no logins, TLS or ACLs.
     const isSecured = machine.isAtLeast('854bda8');
@@ -119,12 +140,12 @@ describe.each(RELEASES)('data of %s', (commit) => {
   });
 
   upgrade('a cluster of three', async (machine) => {
-    type Started = { clusterId: string; bootstrapServers: string };
+    type Started = { clusterId: string; bootstrapServers: string; containers?: object };
     const start = 'ottla cluster start --detach --output json';
     const security = machine.isAtLeast('854bda8') ? '--user admin:secret --tls' : '';
-    const { clusterId, bootstrapServers } = await machine.json<Started>(
-      `${start} --port ${await freePort()} ${security}`,
-    );
+    const kept = machine.isAtLeast('a4945e2b') ? '--containers-port 0' : '';
+    const started = await machine.json<Started>(`${start} --port ${await freePort()} ${security} ${kept}`);
+    const { clusterId, bootstrapServers, containers } = started;
     machine.values['BROKER'] = bootstrapServers;
     if (security !== '')
       machine.env['OTTLA_COMMAND_CONFIG'] = `${machine.env['HOME']}/.local/share/ottla/cluster/client.properties`;
@@ -133,7 +154,9 @@ describe.each(RELEASES)('data of %s', (commit) => {
     machine.build = today;
     await machine.run('ottla cluster stop');
     expect((await machine.attempt('ottla ready $AT')).code).toBe(1);
-    expect(await machine.json(start)).toMatchObject({ clusterId, bootstrapServers, nodes: [{}, {}, {}] });
+    const restarted = await machine.json<Started>(start);
+    expect(restarted).toMatchObject({ clusterId, bootstrapServers, nodes: [{}, {}, {}] });
+    expect(restarted.containers).toEqual(containers);
     await check();
   });
 

@@ -1,7 +1,14 @@
 /** A user's machine for the programs of releases: a home folder of its own, and one build of ottla at a time. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { BackgroundProcess, type Finished, removeFolder, run, temporaryFolder } from '../support/processes.ts';
+import {
+  BackgroundProcess,
+  type Finished,
+  removeFolder,
+  repository,
+  run,
+  temporaryFolder,
+} from '../support/processes.ts';
 import { type Build, releasesUpTo } from './builds.ts';
 import { fieldsOf, Surface } from './surface.ts';
 
@@ -29,7 +36,13 @@ export class Machine {
     const [home, temporary] = [join(this.folder, 'home'), join(this.folder, 'tmp')];
     for (const path of [this.cwd, home, temporary]) mkdirSync(path);
     const inherited = Object.keys(process.env).filter((name) => /^(?:XDG|OTTLA|KAFKA|COMPOSE|VITEST)/.test(name));
-    this.env = { ...Object.fromEntries(inherited.map((name) => [name, undefined])), HOME: home, TMPDIR: temporary };
+    this.env = {
+      ...Object.fromEntries(inherited.map((name) => [name, undefined])),
+      HOME: home,
+      TMPDIR: temporary,
+      // All machines share the compiled code, or each would compile and store every command again.
+      XDG_CACHE_HOME: join(repository, 'node_modules/.cache'),
+    };
   }
 
   /** True when the installed build is this release or a later one. */
