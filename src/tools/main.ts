@@ -1,5 +1,6 @@
 import { packageVersion } from '../base/package-version.ts';
 import { closest } from '../base/text/closest.ts';
+import { asTyped, pastedCharacterIn } from '../base/text/pasted.ts';
 import { listOfCommands } from './list-of-commands.ts';
 import { withProcessIo } from './main-of-one.ts';
 import { KAFKA_VERSION } from './shared/java/kafka-version.ts';
@@ -30,11 +31,12 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
 function refuse(word: string, io: ToolIo): number {
   // The value of an option may be a password.
   const [name = ''] = word.split('=');
-  const isOption = name.startsWith('-');
+  const isOption = asTyped(name).startsWith('-');
   const commands = [...toolNames().flatMap((tool) => [tool, tool.replace(/^kafka-/, '')]), 'help', 'version'];
   const names = isOption ? ['--help', '--version'] : commands;
   const [similar] = Object.hasOwn(OTHER_NAMES, name) ? [OTHER_NAMES[name]] : closest(name, names);
-  const hint = similar === undefined ? '' : ` Did you mean ${similar}?`;
+  const pasted = pastedCharacterIn(name);
+  const hint = pasted !== undefined ? ` It has ${pasted}.` : similar === undefined ? '' : ` Did you mean ${similar}?`;
   io.stderr.write(
     `ottla: no ${isOption ? 'option' : 'command'} is named ${JSON.stringify(name)}.${hint} ottla --help lists them.\n`,
   );

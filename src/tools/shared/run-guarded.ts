@@ -27,10 +27,12 @@ export async function runGuarded(
   io: ToolIo,
   isCalledByOurName = false,
 ): Promise<number> {
-  // The outer tool that runs this one already handles errors and JSON.
-  if (io.document !== undefined) return runToEnd(tool, argv, io);
   const { withAddress } = await import('./options/address-option.ts');
-  const complete = await withAddress(tool, argv, io, isCalledByOurName);
-  if (tool.answersInJson !== true || !asksForJson(argv)) return runToEnd(tool, complete, io);
-  return runForJson(io, (inner) => runToEnd(tool, complete, inner));
+  const run = await withAddress(tool, argv, io, isCalledByOurName).then(
+    (complete) => (inner: ToolIo) => runToEnd(tool, complete, inner),
+    // A refusal is printed like one of the tool itself.
+    (refusal: unknown) => (inner: ToolIo) => runToEnd({ ...tool, run: () => Promise.reject(refusal) }, argv, inner),
+  );
+  // With `document`, an outer tool that runs this one already handles JSON.
+  return io.document === undefined && tool.answersInJson === true && asksForJson(argv) ? runForJson(io, run) : run(io);
 }

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { asksForJson } from './json-answer.ts';
+import type { OptionDeclarations } from './options/option-types.ts';
 import { plainError } from './plain-error.ts';
 import { printAdvice } from './refusals/advice.ts';
 
@@ -74,6 +75,8 @@ export const EXIT_CODE_OF: Readonly<Record<Interrupt, number>> = { SIGHUP: 129, 
 export interface Tool {
   /** The name: Kafka's without `.sh`, such as `kafka-topics`, or that of one of ottla's own commands, such as `serve`. */
   readonly name: string;
+  /** The options of a tool whose parser, jopt-simple, ignores words that are left over. The other parsers refuse them. */
+  readonly options?: OptionDeclarations;
   /** True when the tool answers `--output json` with a document. Other tools print records or a report line by line. */
   readonly answersInJson?: true;
   /** True when the process ends as soon as the output is written. Node's own end takes some milliseconds longer. */

@@ -63,6 +63,7 @@ function reasonForPeople(error: unknown): string {
 
 export const tool: Tool = {
   name: 'kafka-acls',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

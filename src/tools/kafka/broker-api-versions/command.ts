@@ -57,6 +57,7 @@ async function printVersions(line: ApiVersionsLine, io: ToolIo): Promise<void> {
 
 export const tool: Tool = {
   name: 'kafka-broker-api-versions',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

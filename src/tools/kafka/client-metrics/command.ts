@@ -157,6 +157,7 @@ const RUN = { alter, delete: remove, describe, list };
 
 export const tool: Tool = {
   name: 'kafka-client-metrics',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -46,6 +46,7 @@ function isPlain(error: unknown): boolean {
 
 export const tool: Tool = {
   name: 'kafka-configs',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

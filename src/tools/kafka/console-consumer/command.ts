@@ -90,6 +90,7 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
 /** kafka-console-consumer. A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */
 export const tool: Tool = {
   name: 'kafka-console-consumer',
+  options: SPEC.options,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     return runConsole(line, io, LOGGER, async () => {

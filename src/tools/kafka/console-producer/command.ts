@@ -96,6 +96,7 @@ async function produceWithProgress(progress: Progress, line: ProducerLine, io: T
 
 export const tool: Tool = {
   name: 'kafka-console-producer',
+  options: SPEC.options,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     try {

@@ -118,6 +118,7 @@ async function open(line: Line, properties: Properties, formatter: MessageFormat
 
 export const tool: Tool = {
   name: 'kafka-console-share-consumer',
+  options: SPEC.options,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     return runConsole(line, io, LOGGER, async () => {

@@ -149,6 +149,7 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 /** kafka-consumer-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
 export const tool: Tool = {
   name: 'kafka-consumer-groups',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

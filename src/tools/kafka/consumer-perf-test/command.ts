@@ -195,6 +195,7 @@ class PerfRun {
 
 export const tool: Tool = {
   name: 'kafka-consumer-perf-test',
+  options: CONSUMER_PERF_OPTIONS,
   async run(argv, io) {
     const line = parseCommandLine(specFor(io), argv, io);
     checkLine(line, io);

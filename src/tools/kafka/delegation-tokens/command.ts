@@ -37,6 +37,7 @@ function check(line: TokensLine, io: ToolIo): void {
 
 export const tool: Tool = {
   name: 'kafka-delegation-tokens',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -80,6 +80,7 @@ function run(line: DeleteRecordsLine, io: ToolIo): Promise<void> {
 
 export const tool: Tool = {
   name: 'kafka-delete-records',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     // At a terminal the tool asks for everything that it needs, so a call without arguments does not print the help.

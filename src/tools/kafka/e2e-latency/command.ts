@@ -80,6 +80,7 @@ function settingsOf(line: Line, io: ToolIo): LatencySettings {
 
 export const tool: Tool = {
   name: 'kafka-e2e-latency',
+  options: SPEC.options,
   async run(argv, io) {
     try {
       const line = parseCommandLine(SPEC, named(argv, io), io);

@@ -93,6 +93,7 @@ async function print(offsets: readonly PartitionOffset[], line: GetOffsetsLine, 
 
 export const tool: Tool = {
   name: 'kafka-get-offsets',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -79,6 +79,7 @@ async function print(groups: readonly GroupListing[], line: GroupsLine, io: Tool
 
 export const tool: Tool = {
   name: 'kafka-groups',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

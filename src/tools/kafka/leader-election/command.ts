@@ -161,6 +161,7 @@ async function elect(line: ElectionLine, io: ToolIo): Promise<void> {
 
 export const tool: Tool = {
   name: 'kafka-leader-election',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -134,6 +134,7 @@ function describe(line: LogDirsLine, io: ToolIo): Promise<void> {
 
 export const tool: Tool = {
   name: 'kafka-log-dirs',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

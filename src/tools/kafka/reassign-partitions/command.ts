@@ -70,6 +70,7 @@ function check(line: ReassignLine): Action {
 
 export const tool: Tool = {
   name: 'kafka-reassign-partitions',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

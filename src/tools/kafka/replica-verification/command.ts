@@ -24,6 +24,7 @@ const SPEC: CommandLineSpec<typeof REPLICA_VERIFICATION_OPTIONS> = {
 
 export const tool: Tool = {
   name: 'kafka-replica-verification',
+  options: SPEC.options,
   async run(argv, io) {
     logLine(io, 'WARN', 'This tool is deprecated and may be removed in a future major release.', LOGGER);
     const line = parseCommandLine(SPEC, argv, io);

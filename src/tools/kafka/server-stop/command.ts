@@ -3,7 +3,11 @@ import { findProcess } from '../../../base/system/processes/process-identity.ts'
 import { askToStop } from '../../../base/system/processes/signals.ts';
 import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
 import { isBrokerProcess, type RunningNode, runningNodes } from '../../shared/local-nodes/running-nodes.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { JoptError } from '../../shared/options/jopt-error.ts';
+import { tokenize } from '../../shared/options/jopt-tokens.ts';
+import { text } from '../../shared/options/option-types.ts';
+import { pastedWordIn, refusalFor, strayWordIn } from '../../shared/options/stray-words.ts';
+import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
 
 const HELP = `Stops the nodes that ottla serve, kafka-server-start and ottla cluster started on this machine.
 Waits until they have ended.
@@ -23,9 +27,23 @@ const POLL_MS = 50;
 /** The time limit for a node, which first hands over its partitions. */
 const TIMEOUT_MS = 30_000;
 
-function optionOf(argv: readonly string[], name: string): string | undefined {
-  const at = argv.findIndex((word) => word === name || word.startsWith(`${name}=`));
-  return argv[at]?.includes('=') === true ? argv[at]?.slice(name.length + 1) : at < 0 ? undefined : argv[at + 1];
+const OPTIONS = { 'process-role': text('', ''), 'node-id': text('', '') };
+
+/** Kafka's script ignores what it does not know. It would then stop all nodes for a misspelt `--node-id`, so this one refuses. */
+function choiceOf(words: readonly string[], io: ToolIo): { role: string | undefined; nodeId: string | undefined } {
+  const refuse = (sentence: string): never => {
+    throw new ToolExit(1, { stderr: `${io.calledAs}: ${refusalFor(sentence)}\n`, reason: refusalFor(sentence) });
+  };
+  try {
+    const { options, words: leftOver } = tokenize(OPTIONS, words);
+    const given = (option: string): string | undefined => options.find(({ name }) => name === option)?.value;
+    const absentOptions = Object.keys(OPTIONS).filter((name) => given(name) === undefined);
+    const strayWord = strayWordIn({ words, leftOver: given('node-id') === undefined ? leftOver : [], absentOptions });
+    return strayWord === undefined ? { role: given('process-role'), nodeId: given('node-id') } : refuse(strayWord);
+  } catch (error) {
+    if (!(error instanceof JoptError)) throw error;
+    return refuse(pastedWordIn(words) ?? error.message);
+  }
 }
 
 function stop(node: RunningNode, io: ToolIo): void {
@@ -50,8 +68,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     io.stdout.write(`${KAFKA_VERSION}\n`);
     return 0;
   }
-  const role = optionOf(argv, '--process-role');
-  const nodeId = optionOf(argv, '--node-id');
+  const { role, nodeId } = choiceOf(argv, io);
   const nodes = runningNodes(io.env).filter(
     (node) =>
       (role === undefined || node.roles.includes(role)) &&

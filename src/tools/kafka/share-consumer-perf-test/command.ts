@@ -156,6 +156,7 @@ class SharePerfRun {
 
 export const tool: Tool = {
   name: 'kafka-share-consumer-perf-test',
+  options: SPEC.options,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);
     line.require('topic', 'bootstrap-server');

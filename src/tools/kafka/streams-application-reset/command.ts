@@ -83,6 +83,7 @@ function failure(thrown: unknown): ToolExit {
 /** kafka-streams-application-reset, for applications of both group protocols. */
 export const tool: Tool = {
   name: 'kafka-streams-application-reset',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

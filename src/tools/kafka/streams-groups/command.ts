@@ -148,6 +148,7 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 /** kafka-streams-groups. Unlike the tools for other groups, it ends with exit code 1 when its action fails. */
 export const tool: Tool = {
   name: 'kafka-streams-groups',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     const line = parseCommandLine(SPEC, argv, io);

@@ -102,6 +102,7 @@ function configsAdvice(line: TopicsLine, { calledAs }: ToolIo): ToolExit {
 
 export const tool: Tool = {
   name: 'kafka-topics',
+  options: SPEC.options,
   answersInJson: true,
   async run(argv, io) {
     let line = parseCommandLine(SPEC, argv, io);

@@ -19,7 +19,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     'after',
     '\nA broker that keeps its data refuses this, unless it was started with --allow-control.\n',
   );
-  return runAction(program, argv, async (options: ControlOptions & { readonly reseed?: boolean }) => {
+  return runAction(program, argv, io, async (options: ControlOptions & { readonly reseed?: boolean }) => {
     const { sendCall } = await import('../../shared/control/send-call.ts');
     const result = await sendCall(COMMAND, 'clear', fieldsOf(options), options, io);
     if (options.output === 'json') printJson(io, result);

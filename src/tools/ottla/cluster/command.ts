@@ -93,7 +93,7 @@ class ClusterProgram {
   }
 
   async run(argv: readonly string[]): Promise<number> {
-    const code = await runProgram(this.#program, argv);
+    const code = await runProgram(this.#program, argv, this.#io);
     return code === 0 ? this.#exitCode : code;
   }
 

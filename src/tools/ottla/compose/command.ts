@@ -146,7 +146,7 @@ class ComposeProgram {
   }
 
   async run(argv: readonly string[]): Promise<number> {
-    const code = await runProgram(this.#program, argv);
+    const code = await runProgram(this.#program, argv, this.#io);
     return code === 0 ? this.#exitCode : code;
   }
 

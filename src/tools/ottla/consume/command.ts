@@ -52,7 +52,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
     .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
     .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {});
-  return runAction(program, argv, async (topics: string[], options: ConsumeOptions) => {
+  return runAction(program, argv, io, async (topics: string[], options: ConsumeOptions) => {
     const { consume } = await import('./consume.ts');
     return consume(topics, options, io);
   });

@@ -60,7 +60,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
   OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
   );
-  return runAction(program, argv, async (command: string[], options: ExecOptions) => {
+  return runAction(program, argv, io, async (command: string[], options: ExecOptions) => {
     if (command.length === 0 && options.untilStdinEnds !== true)
       program.error("error: missing required argument 'command'");
     if (command.length > 0 && options.untilStdinEnds === true)

@@ -97,7 +97,7 @@ function run(argv: readonly string[], io: ToolIo): Promise<number> {
   );
   removeVerb(program, io);
   program.addHelpText('after', '\nA broker that keeps its data needs --allow-control at its start.\n');
-  return runProgram(program, argv);
+  return runProgram(program, argv, io);
 }
 
 export const tool: Tool = { name: 'fault', answersInJson: true, run };

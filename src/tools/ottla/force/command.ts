@@ -123,7 +123,7 @@ function run(argv: readonly string[], io: ToolIo): Promise<number> {
     'afterAll',
     '\nA broker that keeps its data refuses this, unless it was started with --allow-control.\n',
   );
-  return runProgram(program, argv);
+  return runProgram(program, argv, io);
 }
 
 export const tool: Tool = { name: 'force', answersInJson: true, run };

@@ -86,7 +86,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'after',
       '\nRecords without a key go to the partitions in turn, those with a key to the partition of the key.\n',
     );
-  return runAction(program, argv, async (topic: string | undefined, options: ProduceOptions) => {
+  return runAction(program, argv, io, async (topic: string | undefined, options: ProduceOptions) => {
     const { produce } = await import('./produce.ts');
     return produce(topic, options, io);
   });

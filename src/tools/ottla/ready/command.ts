@@ -30,7 +30,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--wait <duration>', 'keep trying for this long, e.g. 10s (default: try once)', duration, 0)
     .option('--topic <name>', 'a topic that must exist, with a leader for each partition; repeatable', collect, [])
     .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n');
-  return runAction(program, argv, async (options: ReadyOptions) => {
+  return runAction(program, argv, io, async (options: ReadyOptions) => {
     const { waitUntilReady } = await import('./readiness.ts');
     return waitUntilReady(options, io);
   });

@@ -34,7 +34,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     'after',
     '\nA broker that keeps its data records nothing, unless it was started with --allow-control.\n',
   );
-  return runAction(program, argv, async (options: ControlOptions) => {
+  return runAction(program, argv, io, async (options: ControlOptions) => {
     const { sendCall } = await import('../../shared/control/send-call.ts');
     const result = await sendCall(COMMAND, 'requests', fieldsOf(options), options, io);
     if (options.output === 'json') printJson(io, result);

@@ -12,7 +12,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     'Writes the topics, schemas, records and group offsets of a YAML or JSON file to a running broker.';
   const program = ottlaProgram('ottla seed', description, EXAMPLES, io);
   withControlOptions(program.argument('<file>', 'the seed; the paths in it start at its folder'));
-  return runAction(program, argv, async (file: string, options: ControlOptions) => {
+  return runAction(program, argv, io, async (file: string, options: ControlOptions) => {
     const { sendSeed } = await import('./send-seed.ts');
     return sendSeed(file, options, io);
   });

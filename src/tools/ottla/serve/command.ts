@@ -98,7 +98,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'after',
       '\nKAFKA_* variables of the official image (KAFKA_NUM_PARTITIONS=3) set properties too. Later ones win: file,\nvariables, --override, then the options above.\n',
     );
-  return runAction(program, argv, async (options: ServeOptions) => {
+  return runAction(program, argv, io, async (options: ServeOptions) => {
     const { serve } = await import('./serve.ts');
     return serve(options, io);
   });

@@ -71,7 +71,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .description('delete all records of topics; the topics and their consumers stay')
     .action((names: string[], options: Options) => empty(names, { ...program.opts<Options>(), ...options }, io));
   try {
-    return await runProgram(program, argv);
+    return await runProgram(program, argv, io);
   } catch (error) {
     if (error instanceof KafkaError) throw new ToolExit(1, { stderr: `ottla topics: ${error.message}\n` });
     throw error;

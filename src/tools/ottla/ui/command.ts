@@ -36,7 +36,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     )
     .option('--host <host>', 'address to listen on; 0.0.0.0 for all', notEmpty, '127.0.0.1')
     .option('--allowed-host <name>', 'a host name that browsers may use for the page; repeatable', collect, []);
-  return runAction(program, argv, async (options: UiOptions) => {
+  return runAction(program, argv, io, async (options: UiOptions) => {
     const { serveUi } = await import('./ui.ts');
     return serveUi(options, io);
   });

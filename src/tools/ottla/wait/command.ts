@@ -73,7 +73,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     'after',
     '\nExit code 0: it has happened. 1: it has not, and stderr says what was missing and what the doctor finds.\n',
   );
-  return runAction(program, argv, async (options: WaitCommandOptions) => {
+  return runAction(program, argv, io, async (options: WaitCommandOptions) => {
     if ((options.topic ?? options.group ?? options.fault) === undefined)
       program.error('error: name a --topic, a --group or a --fault');
     const { wait } = await import('./wait.ts');

@@ -1,5 +1,13 @@
 import { Command, CommanderError, Help, InvalidArgumentError, type Option } from 'commander';
-import type { ToolIo } from '../tool.ts';
+import { printLine, type ToolIo } from '../tool.ts';
+import {
+  isPastedOption,
+  looksLikeAddress,
+  pastedWordIn,
+  type ReadLine,
+  refusalFor,
+  strayWordIn,
+} from './stray-words.ts';
 
 /** An example in the help of a command. */
 export interface Example {
@@ -39,6 +47,9 @@ export function ottlaProgram(name: string, description: string, examples: readon
 
 const plainHelp = new Help();
 
+/** A command line with one of these options uses no default broker or folder. */
+const NAMES_TARGET = ['bootstrap-server', 'data-dir'];
+
 /** `--` ends the options. Commander would take it for the value of the option before it; `--name=--` gives that value. */
 function refuseMissingValue(command: Command, argv: readonly string[]): void {
   const before = argv[argv.indexOf('--') - 1];
@@ -52,18 +63,66 @@ function refuseMissingValue(command: Command, argv: readonly string[]): void {
   if (option !== undefined) command.error(`error: option '${option.flags}' argument missing`);
 }
 
+function optionsGivenTo(verb: Command | null): { name: string; isGiven: boolean }[] {
+  if (verb === null) return [];
+  const own = verb.options.map((option) => ({
+    name: option.name(),
+    isGiven: verb.getOptionValueSource(option.attributeName()) === 'cli',
+  }));
+  return [...own, ...optionsGivenTo(verb.parent)];
+}
+
+/** The line as commander has read it for a verb. It ends at `--`, and after the name of a program that the verb runs. */
+function readLine(verb: Command, argv: readonly string[]): ReadLine {
+  const { registeredArguments: declared, args } = verb;
+  // An argument that must be there is not left over, whatever it looks like. The id of a group may have a colon.
+  const firstSpare = declared.findIndex(({ required, variadic }) => variadic || !required);
+  const spare = firstSpare < 0 ? [] : args.slice(firstSpare);
+  const runsProgram = declared.at(-1)?.name() === 'command';
+  const own = argv.slice(0, argv.length - (runsProgram ? spare.slice(1).length : 0));
+  const words = own.includes('--') ? own.slice(0, own.indexOf('--')) : own;
+  const isStray = (word: string): boolean => isPastedOption(word) || (!runsProgram && looksLikeAddress(word));
+  const options = optionsGivenTo(verb);
+  const given = options.filter(({ isGiven }) => isGiven).map(({ name }) => name);
+  return {
+    words,
+    leftOver: spare.filter((word) => words.includes(word) && isStray(word)),
+    absentOptions: options.map(({ name }) => name).filter((name) => !given.includes(name)),
+  };
+}
+
+/** Refuses a stray word before a verb acts on a default broker or folder. For a named one, a person gets a warning. */
+function checkWords(verb: Command, argv: readonly string[], io: ToolIo): void {
+  const line = readLine(verb, argv);
+  const strayWord = strayWordIn(line);
+  const namesTarget = optionsGivenTo(verb).some(({ name, isGiven }) => isGiven && NAMES_TARGET.includes(name));
+  if (strayWord !== undefined && !namesTarget) {
+    printLine(io, `error: ${refusalFor(strayWord)}`, 'stderr');
+    throw new CommanderError(1, 'ottla.strayWord', strayWord);
+  }
+  const doubt = io.terminal.stderr ? (strayWord ?? pastedWordIn(line.words)) : undefined;
+  if (doubt !== undefined) printLine(io, `ottla: ${doubt}`, 'stderr');
+}
+
 /**
  * Parses and runs a command; resolves to the exit code. Commander reports an error in the command line on stderr (code 1). Help
  * is not a failure (code 0).
  */
-export async function runProgram(command: Command, argv: readonly string[]): Promise<number> {
+export async function runProgram(command: Command, argv: readonly string[], io: ToolIo): Promise<number> {
+  let isRead = false;
+  command.hook('preAction', (_, verb) => {
+    isRead = true;
+    checkWords(verb, argv, io);
+  });
   try {
     refuseMissingValue(command, argv);
     await command.parseAsync([...argv], { from: 'user' });
     return 0;
   } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode;
-    throw error;
+    if (!(error instanceof CommanderError)) throw error;
+    const pasted = isRead || error.exitCode === 0 ? undefined : pastedWordIn(argv);
+    if (pasted !== undefined) printLine(io, `ottla: ${pasted}`, 'stderr');
+    return error.exitCode;
   }
 }
 
@@ -71,13 +130,14 @@ export async function runProgram(command: Command, argv: readonly string[]): Pro
 export async function runAction<Args extends unknown[]>(
   command: Command,
   argv: readonly string[],
+  io: ToolIo,
   action: (...args: Args) => Promise<number>,
 ): Promise<number> {
   let exitCode = 0;
   command.action(async (...args: Args) => {
     exitCode = await action(...args);
   });
-  return (await runProgram(command, argv)) || exitCode;
+  return (await runProgram(command, argv, io)) || exitCode;
 }
 
 /** Parses an option that takes a whole number between two bounds. */
