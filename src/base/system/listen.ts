@@ -1,36 +1,153 @@
-import type { Server } from 'node:net';
+/** Binds ports. Clients reach this machine as `localhost`, so a port is in use when a program answers on either loopback address. */
+import { connect, createServer, type Server } from 'node:net';
 import { isNode } from './runtime.ts';
 
 const LOOPBACK_FAMILIES: ReadonlyMap<string, number> = new Map([
   ['127.0.0.1', 4],
   ['::1', 6],
 ]);
+/** The hosts whose listener gets clients of `localhost`. */
+const LOCAL_HOSTS: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost', '0.0.0.0', '::']);
+/** Linux refuses to bind one address beside a listener on all addresses. macOS and Windows allow it, and give it that address's clients. */
+const HAS_EXCLUSIVE_BINDS = process.platform === 'linux';
+/** A closed port refuses at once. Silence means a listener with a full backlog, or a packet filter. */
+const SILENCE_MS = 250;
+const MAX_FREE_PORT_TRIES = 20;
+
+/** A port that was bound. */
+export interface BoundPort {
+  readonly port: number;
+  close(): void;
+}
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
 
 /**
  * Does the same as `server.listen`. That method first loads node:dns and node:cluster and compiles the pattern of IPv6 addresses,
  * which takes 10 ms. A loopback address needs none of it, so it goes straight to the last step, where Node still has that.
  */
-export function startListening(
-  server: Server,
-  options: { readonly host: string; readonly port: number; readonly backlog?: number },
-  onListening: () => void,
-): void {
+function startListening(server: Server, options: Address & { readonly backlog?: number }): void {
   const { host, port, backlog } = options;
   const family = LOOPBACK_FAMILIES.get(host);
   const bind: unknown = isNode && Reflect.get(server, '_listen2');
-  const isValidPort = port === (port & 0xffff);
-  server.once('listening', onListening);
-  if (typeof bind === 'function' && family !== undefined && isValidPort) bind.call(server, host, port, family, backlog);
+  if (typeof bind === 'function' && family !== undefined && isPort(port))
+    bind.call(server, host, port, family, backlog);
   else server.listen(options);
 }
 
-/** Lets a server listen. Resolves to its port, which the system chooses for port 0. Rejects with the system's error. */
-export function listenOn(server: Server, host: string, port: number): Promise<number> {
+function isPort(port: number): boolean {
+  return port === (port & 0xffff);
+}
+
+/** Lets a server listen, whoever else has the port on other addresses. Rejects with the system's error. */
+export function bindServer(server: Server, options: Address & { readonly backlog?: number }): Promise<BoundPort> {
   return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    startListening(server, { host, port }, () => {
+    const onListening = (): void => {
+      server.off('error', onError);
       const address = server.address();
-      resolve(typeof address === 'object' && address !== null ? address.port : port);
-    });
+      const port = typeof address === 'object' && address !== null ? address.port : options.port;
+      resolve({ port, close: () => void server.close() });
+    };
+    const onError = (error: Error): void => {
+      server.off('listening', onListening);
+      reject(error);
+    };
+    server.once('listening', onListening).once('error', onError);
+    startListening(server, options);
   });
+}
+
+function isInUseError(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+}
+
+/** False also when the machine lacks the address, as one without IPv6 does. */
+function isBound(address: Address): Promise<boolean> {
+  const server = createServer((socket) => socket.destroy());
+  return bindServer(server, address).then((bound) => {
+    bound.close();
+    return false;
+  }, isInUseError);
+}
+
+function tryToConnect(address: Address): Promise<'answer' | 'refusal' | 'silence'> {
+  return new Promise((resolve) => {
+    const socket = connect({ ...address, timeout: SILENCE_MS });
+    socket.once('connect', () => {
+      // The system may give the socket the very port that it connects to. An ordinary close would then block that port for a minute.
+      const isSelf = socket.localPort === address.port;
+      if (isSelf) socket.resetAndDestroy();
+      else socket.destroy();
+      socket.once('close', () => resolve(isSelf ? 'refusal' : 'answer'));
+    });
+    socket.once('timeout', () => {
+      socket.destroy();
+      resolve('silence');
+    });
+    // macOS resets a connection for which the backlog has no room.
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNRESET' ? 'silence' : 'refusal'));
+  });
+}
+
+/** A paused program answers too, because the system accepts its connections. */
+async function answers(address: Address, hasExclusiveBinds: boolean): Promise<boolean> {
+  const outcome = await tryToConnect(address);
+  if (outcome !== 'silence') return outcome === 'answer';
+  if (await isBound(address)) return true;
+  return !hasExclusiveBinds && isBound({ ...address, host: address.host === '::1' ? '::' : '0.0.0.0' });
+}
+
+async function isAnswered(port: number, hasExclusiveBinds: boolean): Promise<boolean> {
+  // A forwarded port may answer although nothing has bound it, also on Linux.
+  if (await answers({ host: '127.0.0.1', port }, hasExclusiveBinds)) return true;
+  // The first connection by IPv6 takes 7 ms. A refused bind alone proves nothing, because an outgoing connection may have the port.
+  const ipv6 = { host: '::1', port };
+  return (!hasExclusiveBinds || (await isBound(ipv6))) && answers(ipv6, hasExclusiveBinds);
+}
+
+/** Returns undefined when the port that the system has chosen is in use on another address. */
+async function bindAnyPort<Bound extends BoundPort>(
+  host: string,
+  bind: (port: number) => Promise<Bound>,
+  hasExclusiveBinds: boolean,
+): Promise<Bound | undefined> {
+  const bound = await bind(0);
+  const { port } = bound;
+  if (hasExclusiveBinds) {
+    const twin = host === '::1' ? '127.0.0.1' : '::1';
+    if (host === '::' || host === 'localhost' || !(await isBound({ host: twin, port }))) return bound;
+  }
+  bound.close();
+  if (hasExclusiveBinds || (await isAnswered(port, false))) return undefined;
+  return bind(port).catch((error: unknown) => (isInUseError(error) ? undefined : Promise.reject(error)));
+}
+
+/**
+ * Calls `bind` for a port on which nothing answers; port 0 takes a free one. Rejects with the error of `bind`, or with EADDRINUSE.
+ * The clients of another program would otherwise come to this one, and go back when it has stopped.
+ */
+export async function bindUnused<Bound extends BoundPort>(
+  { host, port }: Address,
+  bind: (port: number) => Promise<Bound>,
+  hasExclusiveBinds = HAS_EXCLUSIVE_BINDS,
+): Promise<Bound> {
+  if (!LOCAL_HOSTS.has(host) || !isPort(port)) return bind(port);
+  if (port !== 0 && !(await isAnswered(port, hasExclusiveBinds))) return bind(port);
+  for (let tries = 0; port === 0 && tries < MAX_FREE_PORT_TRIES; tries++) {
+    const bound = await bindAnyPort(host, bind, hasExclusiveBinds);
+    if (bound !== undefined) return bound;
+  }
+  const error = new Error(`listen EADDRINUSE: a program answers on localhost:${port}`);
+  throw Object.assign(error, { code: 'EADDRINUSE', syscall: 'listen', address: host, port });
+}
+
+/** Lets a server listen on a port that is not in use. Resolves to the port. Rejects like {@link bindUnused}. */
+export async function listenOn(server: Server, host: string, port: number): Promise<number> {
+  const bound = await bindUnused({ host, port }, (chosen) => bindServer(server, { host, port: chosen }));
+  // A failed accept must not end the process; the server goes on.
+  server.on('error', () => {});
+  return bound.port;
 }

@@ -164,9 +164,11 @@ export class Listener {
   /**
    * Binds the port; connections stay unread until {@link open}. Throws a KafkaError with a clear message when the port
    * is in use or not allowed.
+   * @param others the other listeners of the broker. One on IPv4 and one on IPv6 may have the same port (KIP-797).
    */
-  async bind(): Promise<void> {
-    this.#port = await this.#bind(this.info.boundHost).catch((error: NodeJS.ErrnoException) => {
+  async bind(others: readonly Listener[] = []): Promise<void> {
+    const isOwnPort = others.some(({ port }) => port !== 0 && port === this.#options.port);
+    this.#port = await this.#bind(this.info.boundHost, isOwnPort).catch((error: NodeJS.ErrnoException) => {
       throw this.#bindError(error);
     });
   }
@@ -178,27 +180,28 @@ export class Listener {
     this.#scheduleSweep();
   }
 
-  async #bind(host: string): Promise<number> {
+  async #bind(host: string, isOwnPort: boolean): Promise<number> {
     const { port } = this.#options;
     if (host === 'localhost') {
-      const bound = await this.#listen('127.0.0.1', port);
-      // IPv6 may be missing, or the port may be in use there. Then the listener serves 127.0.0.1 only.
-      await this.#listen('::1', bound).catch(() => undefined);
+      const bound = await this.#listen('127.0.0.1', port, isOwnPort);
+      // IPv6 may be missing, or an outgoing connection may have the port there. Then the listener serves 127.0.0.1 only.
+      await this.#listen('::1', bound, true).catch(() => undefined);
       return bound;
     }
-    if (host !== '') return this.#listen(host, port);
-    return this.#listen('::', port).catch((error: NodeJS.ErrnoException) => {
+    if (host !== '') return this.#listen(host, port, isOwnPort);
+    return this.#listen('::', port, isOwnPort).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EAFNOSUPPORT' && error.code !== 'EADDRNOTAVAIL') throw error;
-      return this.#listen('0.0.0.0', port);
+      return this.#listen('0.0.0.0', port, isOwnPort);
     });
   }
 
-  async #listen(host: string, port: number): Promise<number> {
+  async #listen(host: string, port: number, isOwnPort: boolean): Promise<number> {
     const { listen, quotas, logger } = this.#options;
     const server = await listen({
       listenerName: this.info.name,
       host,
       port,
+      isOwnPort,
       backlog: quotas.limits.backlog,
       onStream: (socket) => {
         if (this.#held === undefined) this.#arrive(socket);

@@ -157,7 +157,7 @@ export class Listeners {
   /** Binds all ports. Closes them again when one fails. */
   async bind(): Promise<void> {
     try {
-      for (const listener of this.#listeners) await listener.bind();
+      for (const listener of this.#listeners) await listener.bind(this.#listeners);
     } catch (error) {
       await this.close(0);
       throw error;

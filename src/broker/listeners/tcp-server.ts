@@ -1,7 +1,7 @@
 import { createServer, Socket, type SocketConstructorOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { noteSocket } from '../../base/system/files/descriptors.ts';
-import { startListening } from '../../base/system/listen.ts';
+import { bindServer, bindUnused } from '../../base/system/listen.ts';
 import { isNode } from '../../base/system/runtime.ts';
 import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';
@@ -32,6 +32,8 @@ export interface ListenOptions {
   readonly host: string;
   /** The port to listen on; 0 takes a free one. */
   readonly port: number;
+  /** True when this broker listens on the port already, on another address. */
+  readonly isOwnPort?: boolean;
   readonly backlog: number;
   readonly onStream: (stream: AcceptedStream) => void;
   /** Called when the server fails after it was bound; it may still continue to work. */
@@ -96,7 +98,7 @@ export const tcpListen: ListenFunction = (options) => listen(options, false);
 /** Plain TCP that does not keep the process alive. */
 export const tcpListenInBackground: ListenFunction = (options) => listen(options, true);
 
-function listen(options: ListenOptions, isBackground: boolean): Promise<ListeningServer> {
+async function listen(options: ListenOptions, isBackground: boolean): Promise<ListeningServer> {
   const { host, port, backlog, onStream, onError } = options;
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
     noteSocket(socket);
@@ -105,16 +107,8 @@ function listen(options: ListenOptions, isBackground: boolean): Promise<Listenin
     onStream(stream);
   });
   if (isBackground) server.unref();
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    startListening(server, { host, port, backlog: Math.max(backlog, MIN_BACKLOG) }, () => {
-      server.removeListener('error', reject);
-      server.on('error', onError);
-      const address = server.address();
-      resolve({
-        port: address === null || typeof address === 'string' ? port : address.port,
-        close: () => server.close(),
-      });
-    });
-  });
+  const bind = (chosen: number) => bindServer(server, { host, port: chosen, backlog: Math.max(backlog, MIN_BACKLOG) });
+  const bound = await (options.isOwnPort ? bind(port) : bindUnused({ host, port }, bind));
+  server.on('error', onError);
+  return bound;
 }
