@@ -21,7 +21,8 @@ import { brokerProperties, DEFAULT_HOST, type ServeOptions } from './properties.
 export async function nodeOptions(options: ServeOptions, logger: Logger, io: ToolIo): Promise<NodeOptions> {
   const { users, tls, acls, controllersAt, clusterId, directoryId, initialControllers } = options;
   const topics = options.topic.map(parseTopicSpec);
-  const { properties, hasListeners } = brokerProperties(options, io);
+  const { properties, hasListeners, warnings } = brokerProperties(options, io);
+  for (const warning of warnings) logger.warn(warning);
   for (const name of properties.keys()) {
     if (!isBrokerProperty(name)) logger.warn(unknownPropertyWarning(name));
   }

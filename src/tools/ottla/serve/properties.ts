@@ -61,7 +61,7 @@ const DEFAULT_PORT = 9092;
 export function brokerProperties(
   options: ServeOptions,
   io: ToolIo,
-): { properties: Map<string, string>; hasListeners: boolean } {
+): { properties: Map<string, string>; hasListeners: boolean; warnings: string[] } {
   const properties = new Map<string, string>();
   const sources = [
     options.config === undefined ? new Map<string, string>() : readSettingsFile(options.config, io),
@@ -69,6 +69,7 @@ export function brokerProperties(
     new Map(Object.entries(options.override)),
   ];
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
+  const given = new Map(properties);
 
   if (options.ephemeral === true || options.dataDir !== undefined) {
     // The node makes the temporary folder itself.
@@ -86,7 +87,39 @@ export function brokerProperties(
     const address = `${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;
     properties.set('listeners', withBrokerAddress(properties, address));
   }
-  return { properties, hasListeners };
+  return {
+    properties,
+    hasListeners,
+    warnings: [...lostFolders(properties, options, io), ...lostListeners(given, properties, options)],
+  };
+}
+
+/** `--data-dir` and `--ephemeral` are meant to replace the folders of a file. A folder on the same command line contradicts them. */
+function lostFolders(properties: ReadonlyMap<string, string>, options: ServeOptions, io: ToolIo): string[] {
+  if (options.ephemeral !== true && options.dataDir === undefined) return [];
+  const winner = options.ephemeral === true ? '--ephemeral' : '--data-dir';
+  return ['log.dirs', 'log.dir', 'metadata.log.dir'].flatMap((name) => {
+    const folder = options.override[name];
+    if (folder === undefined || resolve(io.cwd, folder) === properties.get('log.dirs')) return [];
+    return `--override ${name} has no effect, because ${winner} chooses the folder`;
+  });
+}
+
+/** `--port` is meant to move the one listener of a file. It is a surprise when more goes, or when `--host` also changes the port. */
+function lostListeners(
+  given: ReadonlyMap<string, string>,
+  properties: ReadonlyMap<string, string>,
+  { port, override }: ServeOptions,
+): string[] {
+  const kept = listOf(properties.get('listeners'));
+  const lost = listOf(given.get('listeners')).filter((listener) => !kept.includes(listener));
+  const [first] = lost;
+  if (first === undefined) return [];
+  const isMeant = lost.length === 1 && (port !== undefined || first.endsWith(`:${DEFAULT_PORT}`));
+  if (isMeant && override['listeners'] === undefined) return [];
+  return [
+    `${port === undefined ? '--host' : '--port'} replaces ${lost.join(',')} of the property listeners by ${kept[0]}`,
+  ];
 }
 
 /** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or a login, and so its protection. */

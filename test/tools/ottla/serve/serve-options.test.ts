@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultFolder } from '../../../../src/base/system/files/user-folders.ts';
 import { propertiesFromEnvironment } from '../../../../src/tools/ottla/serve/environment.ts';
+import { brokerProperties, type ServeOptions } from '../../../../src/tools/ottla/serve/properties.ts';
 import { parseTopicSpec } from '../../../../src/tools/shared/options/topic-spec.ts';
+import { TestIo } from '../../../support/tool-io.ts';
 
 describe('KAFKA_* variables', () => {
   test('become properties as in the official image', () => {
@@ -21,6 +23,41 @@ describe('KAFKA_* variables', () => {
       'advertised.listeners': 'PLAINTEXT://localhost:9092',
       'listener.name_internal.ssl-x': 'y',
     });
+  });
+});
+
+describe('a listener or folder that an option replaces', () => {
+  const ONE = 'PLAINTEXT://localhost:9095';
+  const warningsFor = (options: Partial<ServeOptions>, listenersOfVariable?: string): string[] => {
+    const io = Object.assign(new TestIo(), { env: { HOME: '/h', KAFKA_LISTENERS: listenersOfVariable } });
+    const usual = { override: {}, topic: [], allowedHost: [], schemaRegistry: [], output: 'text' } as const;
+    return brokerProperties({ ...usual, ...options }, io).warnings;
+  };
+
+  test('is named in a warning', () => {
+    expect([
+      ...warningsFor({ port: 0, override: { listeners: ONE } }),
+      ...warningsFor({ host: '0.0.0.0' }, ONE),
+      ...warningsFor({ port: 1 }, `${ONE},OTHER://:9096`),
+      ...warningsFor({ ephemeral: true, override: { 'log.dir': 'a' } }),
+      ...warningsFor({ dataDir: 'a', override: { 'log.dirs': 'a,b', 'metadata.log.dir': 'm' } }),
+    ]).toEqual([
+      `--port replaces ${ONE} of the property listeners by PLAINTEXT://127.0.0.1:0`,
+      `--host replaces ${ONE} of the property listeners by PLAINTEXT://0.0.0.0:9092`,
+      `--port replaces ${ONE},OTHER://:9096 of the property listeners by PLAINTEXT://127.0.0.1:1`,
+      '--override log.dir has no effect, because --ephemeral chooses the folder',
+      '--override log.dirs has no effect, because --data-dir chooses the folder',
+      '--override metadata.log.dir has no effect, because --data-dir chooses the folder',
+    ]);
+  });
+
+  test('needs no warning when that is the purpose of the option, or when nothing is lost', () => {
+    expect([
+      ...warningsFor({ port: 0, override: { 'controller.listener.names': 'C' } }, `${ONE},C://:9093`),
+      ...warningsFor({ host: '0.0.0.0' }, 'PLAINTEXT://:9092'),
+      ...warningsFor({ override: { listeners: ONE, 'log.dirs': 'a' } }),
+      ...warningsFor({ dataDir: 'a', override: { 'log.dirs': './a' } }),
+    ]).toEqual([]);
   });
 });
 
