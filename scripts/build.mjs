@@ -63,6 +63,14 @@ const SETUP_FILES = {
   'run-end.js': "module.exports = () => require('./suite.js').endLastRun();",
   'jest-file.js': "module.exports = () => require('./suite.js').prepareFile();",
   'vitest-file.mjs': "import { prepareFile } from './suite.js';\nawait prepareFile();",
+  'jest-restore.js': `const jest = require('@jest/globals');
+const currentTest = () => ({ name: jest.expect.getState().currentTestName });
+require('./suite.js').restoreEachTest({ ...jest, currentTest });`,
+  'vitest-restore.mjs': `import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+import { restoreEachTest } from './suite.js';
+let test;
+const withTest = (hook) => (run, timeoutMs) => hook(({ task }) => { test = task; return run(); }, timeoutMs);
+restoreEachTest({ beforeAll, afterAll, beforeEach: withTest(beforeEach), afterEach: withTest(afterEach), currentTest: () => test });`,
 };
 const programs = {
   ...common,

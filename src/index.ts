@@ -34,6 +34,7 @@ export type {
 export type { GroupExpectation } from './control/groups.ts';
 export type { Content, RecordToWrite, StoredRecord } from './control/records/records.ts';
 export type { Seed, SeedGroup, SeedRecord, SeedResult, SeedSchema, SeedTopic } from './control/seeds/types.ts';
+export type { RememberOptions, Restored, RestoreOptions } from './control/states/types.ts';
 export type { WaitOptions } from './control/waiting.ts';
 export type { Finding } from './doctor/types.ts';
 export type { Fault } from './testing/fault-helpers.ts';

@@ -15,7 +15,7 @@ export const SLOW = [
   'test/cluster/{compose/project,compose/security,everyday,like-kafka,lost-quorum,static-quorum,verbs}.test.ts',
   'test/control/force/cluster.test.ts',
   'test/control/{nodes,scenarios}.test.ts',
-  'test/control/faults/cluster.test.ts',
+  'test/control/{faults,states}/cluster.test.ts',
   'test/control/seeds/fronts.test.ts',
   'test/log/damage.test.ts',
   'test/page/lost-majority.test.ts',

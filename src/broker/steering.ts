@@ -5,17 +5,23 @@
 import type { NodeContext } from './config/node-context.ts';
 import type { Faults } from './faults/faults.ts';
 import { faultOrders } from './faults/orders.ts';
-import type { FaultOrders } from './faults/types.ts';
+import type { FaultOrders, SavedRule } from './faults/types.ts';
 import { type CoordinatorOrders, coordinatorOrders } from './force/coordinator-orders.ts';
 import { type LogOrders, logOrders } from './force/log-orders.ts';
+import { type Yielding, yieldingMembers } from './force/yielding-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
+import { type StateView, viewState } from './state-view.ts';
 
-export type { CleanedPartition, PartitionView, TopicView } from './force/log-orders.ts';
+export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-orders.ts';
+export type * from './state-view.ts';
 
 export interface BrokerSteering extends CoordinatorOrders, LogOrders, FaultOrders {
-  /** Forgets what earlier tests have left in this broker's memory. */
-  forget(): void;
+  /** Forgets what earlier tests have left in this broker's memory. Then it has only these fault rules. */
+  forget(rules?: readonly SavedRule[]): void;
+  viewState(): StateView;
+  /** Expires members as soon as another one joins their group. This order is for the coordinator. */
+  letMembersYield(order: Yielding): void;
   /** The problems of clients since {@link forget}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
@@ -24,12 +30,16 @@ export function brokerSteering(context: NodeContext, parts: NodeParts, faults: F
   const { clock } = context;
   const { listeners } = parts;
   let forgottenMs = 0;
+  const ofCoordinators = coordinatorOrders(clock, parts.groups.coordinator, parts.transactions, parts.shareDelivery);
   return {
-    ...coordinatorOrders(clock, parts.groups.coordinator, parts.transactions, parts.shareDelivery),
+    ...ofCoordinators,
     ...logOrders(context, parts.replicaManager, parts.logManager),
     ...faultOrders(context, faults),
-    forget() {
+    viewState: () => viewState(context, parts, faults),
+    letMembersYield: yieldingMembers(parts.groups.coordinator, ofCoordinators.expireMember),
+    forget(rules = []) {
       faults.clear();
+      for (const rule of rules) faults.book.write(rule);
       forgottenMs = clock.nowMs();
     },
     clientProblems: () =>

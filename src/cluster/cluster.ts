@@ -49,7 +49,7 @@ const REMOVAL_TIMEOUT_MS = 30_000;
 export class Cluster {
   readonly layout: ClusterLayout;
   readonly #environment: ClusterEnvironment;
-  readonly #cuts: Cuts;
+  readonly cuts: Cuts;
   #spec: ClusterSpec;
   /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
   #resetsPasswords = false;
@@ -64,7 +64,7 @@ export class Cluster {
     this.layout = layout;
     this.#spec = spec;
     this.#environment = environment;
-    this.#cuts = new Cuts(layout, environment.fileSystem, environment.clock, (id) => this.process(id));
+    this.cuts = new Cuts(layout, environment.fileSystem, environment.clock, (id) => this.process(id));
   }
 
   /** Opens the cluster in a folder. Throws ClusterError when there is none. */
@@ -163,7 +163,7 @@ export class Cluster {
   async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
-    if (stopped.length === this.nodes.length) this.#cuts.forget(this.#ids);
+    if (stopped.length === this.nodes.length) this.cuts.forget(this.#ids);
     writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
     writeConsent(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
     const unavailable = unavailableNodes(this);
@@ -312,7 +312,7 @@ export class Cluster {
         .map((node) => this.stopNode(node.id));
     await settleAll(byRole(false));
     await settleAll(byRole(true));
-    this.#cuts.forget(this.#ids);
+    this.cuts.forget(this.#ids);
     this.layout.fileSystem.remove(this.layout.faultRulesPath);
   }
 
@@ -388,17 +388,17 @@ export class Cluster {
     const duplicate = named.find((id, i) => named.indexOf(id) !== i);
     if (duplicate !== undefined) throw new ClusterError(`node ${duplicate} is in two groups`);
     for (const id of named) this.node(id);
-    await this.#cuts.cut(groups);
+    await this.cuts.cut(groups);
   }
 
   /** Removes all cuts. */
   async heal(): Promise<void> {
-    await this.#cuts.heal(this.#ids);
+    await this.cuts.heal(this.#ids);
   }
 
   /** Returns the nodes that a node is cut off from. */
   cutOffFrom(id: number): readonly number[] {
-    return this.#cuts.of(id);
+    return this.cuts.of(id);
   }
 
   /** Kills the running nodes and removes the cluster with all data. Returns the files that are not ottla's. */

@@ -142,6 +142,11 @@ export class Loggers {
     return getOrInsert(this.#loggers, name, () => new PartLogger(this.#output, this.levelOf(name)));
   }
 
+  /** The levels that are set, by the name of the logger. */
+  get levels(): ReadonlyMap<string, string> {
+    return this.#levels;
+  }
+
   levelOf(anyName: string): string {
     const name = PART_NAME_BY_CLASS.get(anyName) ?? anyName;
     return (

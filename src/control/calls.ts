@@ -8,6 +8,7 @@ import { RECORD_CALLS } from './records/calls.ts';
 import { SEED_CALLS } from './seeds/calls.ts';
 import type { Session } from './session.ts';
 import { STATE_CALLS } from './state-calls.ts';
+import { RETURN_CALLS } from './states/calls.ts';
 import { TOPIC_CALLS } from './topics.ts';
 
 export const CALLS = {
@@ -15,6 +16,7 @@ export const CALLS = {
   ...RECORD_CALLS,
   ...SEED_CALLS,
   ...STATE_CALLS,
+  ...RETURN_CALLS,
   ...FAULT_CALLS,
   ...NODE_CALLS,
   ...FORCE_CALLS,

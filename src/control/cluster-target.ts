@@ -30,6 +30,7 @@ export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
   return {
     kind: 'cluster',
     nodes,
+    cuts: cluster.cuts,
     forClients: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
     clientProperties: properties,
     folder: () => cluster.layout.directory,

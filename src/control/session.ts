@@ -7,7 +7,7 @@ import type { Target } from './target.ts';
 const API_TIMEOUT_MS = 10_000;
 /** A frozen broker does not answer; then another one is asked. */
 const REQUEST_TIMEOUT_MS = 2500;
-/** A real Kafka may be far away or busy, so it gets Kafka's usual time. */
+/** A real Kafka may be far away or busy, so it gets Kafka's usual time, or the `request.timeout.ms` of the user. */
 const REAL_KAFKA_TIMEOUT_MS = 30_000;
 
 const FAILOVER = 'Their partitions and groups move after some seconds, if a majority of the controllers runs.';
@@ -67,12 +67,14 @@ export class Session {
 
   get clientProperties(): Map<string, string> {
     this.checkOpen();
+    const given = new Map(this.target.clientProperties());
+    const realMs = Number(given.get('request.timeout.ms')) || REAL_KAFKA_TIMEOUT_MS;
     const isReal = this.target.use !== undefined;
     return new Map([
-      ...this.target.clientProperties(),
+      ...given,
       ['client.id', CONTROL_CLIENT_ID],
-      ['request.timeout.ms', String(isReal ? REAL_KAFKA_TIMEOUT_MS : REQUEST_TIMEOUT_MS)],
-      ['default.api.timeout.ms', String(isReal ? 2 * REAL_KAFKA_TIMEOUT_MS : API_TIMEOUT_MS)],
+      ['request.timeout.ms', String(isReal ? realMs : REQUEST_TIMEOUT_MS)],
+      ['default.api.timeout.ms', String(isReal ? 2 * realMs : API_TIMEOUT_MS)],
     ]);
   }
 
@@ -91,8 +93,12 @@ export class Session {
   }
 
   /** Runs work with a new admin client. */
-  async withClient<T>(work: (client: KafkaClient) => Promise<T>): Promise<T> {
-    const client = await KafkaClient.create('admin', this.clientProperties, this.clientEnvironment);
+  async withClient<T>(
+    work: (client: KafkaClient) => Promise<T>,
+    settings: readonly [string, string][] = [],
+  ): Promise<T> {
+    const properties = new Map([...this.clientProperties, ...settings]);
+    const client = await KafkaClient.create('admin', properties, this.clientEnvironment);
     try {
       return await this.using(client, () => work(client));
     } finally {

@@ -1,6 +1,7 @@
 /** The broker or cluster that the calls work on. Each front makes its own. This file has only types. */
 import type { BrokerSteering } from '../broker/steering.ts';
 import type { ClientEnvironment } from '../client/index.ts';
+import type { Cuts } from '../cluster/faults/cuts.ts';
 import type { NodeControl } from '../cluster/node-control.ts';
 import type { Finding } from '../doctor/types.ts';
 import type { Access } from '../security/setup/client-settings.ts';
@@ -29,6 +30,8 @@ export interface RealKafka {
   readonly folder: string;
   /** The settings of its clients, with the login. */
   readonly properties: ReadonlyMap<string, string>;
+  /** Tells the user about something that the run leaves alone, because it may be somebody else's. */
+  warn(sentence: string): void;
 }
 
 export interface Target {
@@ -48,4 +51,6 @@ export interface Target {
   readonly use?: RealKafka | undefined;
   /** The processes of a local cluster; undefined for anything else. */
   readonly nodes?: NodeControl | undefined;
+  /** The cuts in the network between the {@link nodes}. */
+  readonly cuts?: Pick<Cuts, 'of' | 'set'> | undefined;
 }

@@ -45,7 +45,7 @@ async function topicsAt(
   node: NodeChoice,
   names: readonly string[],
 ): Promise<Decoded<typeof metadataResponse>['topics']> {
-  const { topics } = await client.request({
+  const response = await client.request({
     name: 'describeTopics',
     node,
     request: metadataRequest,
@@ -53,7 +53,8 @@ async function topicsAt(
     minVersion: FIRST_VERSION_WITH_AUTO_TOPIC_CREATION,
     body: () => ({ topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }),
   });
-  return topics.filter(({ errorCode }) => errorCode === 0);
+  client.takeMetadata(response);
+  return response.topics.filter(({ errorCode }) => errorCode === 0);
 }
 
 /** Waits until every broker knows the added partitions of topics, and serves those that it leads. */
@@ -71,13 +72,28 @@ export async function untilPartitionsKnown(
   await waitUntilTopicsKnown(client, names);
 }
 
-/** Deletes topics. A connected client may cause a new one of the same name at once, so the wait looks at ids. */
+/** The ids of topics, by name. */
+export type TopicIds = ReadonlyMap<string, string>;
+
+/** The topics among the names that exist now. The client also learns their partitions. */
+export async function topicIdsOf(client: KafkaClient, names: readonly string[]): Promise<TopicIds> {
+  const topics = names.length === 0 ? [] : await topicsAt(client, 'any', [...new Set(names)]);
+  return new Map(topics.map(({ name, topicId }) => [name ?? '', topicId]));
+}
+
+/** Deletes topics, and waits until no broker knows them. */
 export async function deleteEverywhere(client: KafkaClient, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return;
-  const ids = new Set((await topicsAt(client, 'any', names)).map(({ topicId }) => topicId));
-  for (const error of (await deleteTopics(client, names)).values()) if (error && !isUnknown(error)) throw error;
+  await deleteByIds(client, await topicIdsOf(client, names));
+}
+
+/** Deletes exactly these topics. Another one may take the name at any time, for example because a connected client asks for it. */
+export async function deleteByIds(client: KafkaClient, topics: TopicIds): Promise<void> {
+  if (topics.size === 0) return;
+  const names = [...topics.keys()];
+  for (const error of (await deleteTopics(client, names, { topicIds: topics })).values())
+    if (error && error.errorName !== 'UNKNOWN_TOPIC_ID') throw error;
   await untilEveryBroker(client, `the deletion of ${names.join(', ')}`, async (node) =>
-    (await topicsAt(client, node, names)).every(({ topicId }) => !ids.has(topicId)),
+    (await topicsAt(client, node, names)).every(({ name, topicId }) => topics.get(name ?? '') !== topicId),
   );
 }
 

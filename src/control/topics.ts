@@ -5,14 +5,13 @@ import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts'
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
-import { createTopics } from '../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { allSucceeded } from '../client/results.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { flag, mapOf, name, wholeNumber } from './fields.ts';
 import type { Target } from './target.ts';
-import { deleteEverywhere } from './topic-changes.ts';
-import { claimTopics, noteOwnTopics, ownTopics, withRunMark } from './use/ownership.ts';
+import { withShortForm } from './topic-form.ts';
+import { claimTopics, createOwnTopics, deleteOwnTopics, ownTopics } from './use/ownership.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** JSON cannot hold a larger whole number exactly. */
@@ -42,13 +41,14 @@ async function createTopic(client: KafkaClient, target: Target, topic: Topic): P
   const { partitions: numPartitions, replicationFactor } = topic;
   const configs = new Map(Object.entries(topic.configs ?? {}).map(([config, value]) => [config, String(value)]));
   await claimTopics(client, target, [topic.name]);
-  const marked = { name: topic.name, numPartitions, replicationFactor, configs: withRunMark(target, configs) };
-  const result = (await createTopics(client, [marked])).get(topic.name);
+  const wanted = { name: topic.name, numPartitions, replicationFactor, configs };
+  const result = (await createOwnTopics(client, target, [wanted])).get(topic.name);
   const isRefused = result instanceof KafkaError;
   if (isRefused && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
-  if (!isRefused) noteOwnTopics(target, [topic.name]);
   await waitUntilTopicsKnown(client, [topic.name]);
   if (!isRefused) return true;
+  // Somebody else may have been faster.
+  await claimTopics(client, target, [topic.name]);
   const [difference] = await differences(client, topic, configs);
   if (difference === undefined) return false;
   throw new KafkaError('TOPIC_ALREADY_EXISTS', `the topic ${topic.name} exists with ${difference}`);
@@ -71,14 +71,15 @@ async function differences(client: KafkaClient, topic: Topic, configs: ReadonlyM
 
 /** The topics that belong to the tests. In the Kafka of OTTLA_USE these are only the topics of this run. */
 async function topicsOfTests(client: KafkaClient, target: Target): Promise<string[]> {
-  const own = ownTopics(target);
+  const own = await ownTopics(client, target);
   const names = (await listTopics(client)).map((topic) => topic.name);
   return names.filter((topic) => own?.has(topic) ?? topic !== SCHEMAS_TOPIC).sort();
 }
 
 /** Returns false when the topic does not exist. Throws KafkaError INVALID_REQUEST for one that does not belong to the tests. */
 async function deleteTopic(client: KafkaClient, target: Target, topic: string): Promise<boolean> {
-  if ((await topicsOfTests(client, target)).includes(topic)) return deleteEverywhere(client, [topic]).then(() => true);
+  if ((await topicsOfTests(client, target)).includes(topic))
+    return deleteOwnTopics(client, target, [topic]).then(() => true);
   if ((await listTopics(client, { listInternal: true })).every((found) => found.name !== topic)) return false;
   throw new KafkaError('INVALID_REQUEST', `no test has created the topic ${topic}, so it is left alone`);
 }
@@ -89,10 +90,15 @@ export const TOPIC_CALLS = {
     method: 'POST',
     path: '/topics',
     disturbs: false,
-    fields: TOPIC_FIELDS,
+    fields: {
+      ...TOPIC_FIELDS,
+      name: name('The name, or name:partitions:replication-factor:key=value,... with any part left out.'),
+    },
     output: v.object({ created: flag('False when the topic existed.') }),
     run: (session, topic) =>
-      session.withClient(async (client) => ({ created: await createTopic(client, session.target, topic) })),
+      session.withClient(async (client) => ({
+        created: await createTopic(client, session.target, withShortForm(topic)),
+      })),
   }),
 
   topics: defineCall({

@@ -77,6 +77,8 @@ export class GroupCoordinator {
   /** The newest events of the groups. */
   readonly events: GroupEvents;
   readonly recentCommits: RecentCommits;
+  /** The handlers call this before a request with which a member may join a group. Only the calls for tests set it. */
+  beforeJoin: ((groupId: string, memberId: string) => void) | undefined;
   readonly #options: GroupCoordinatorOptions;
   #streams: StreamsRequests | undefined;
   #share: ShareRequests | undefined;

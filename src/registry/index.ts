@@ -9,6 +9,7 @@ import { Call, PlainText, type RegistryRequest, type Target } from './rest/call.
 import { findRoute, type ReadingRoute, type WritingRoute } from './rest/routes.ts';
 import { RecordDecoder } from './serde/record-decoder.ts';
 import { Steps } from './steps.ts';
+import { contentOf, recordsToReturn } from './store/content.ts';
 import { ParsedSchemas } from './store/parsed-schemas.ts';
 import { type Batch, safeBatch } from './store/safe-batch.ts';
 import { DraftTopic, SchemasTopic } from './store/schemas-topic.ts';
@@ -95,6 +96,28 @@ export class SchemaRegistry {
       if (status === INCOMPATIBLE)
         this.#options.logger.warn(`the schema registry refused a schema: ${lineOf(message)}`);
       return jsonResponse(status, { error_code: code, message });
+    }
+  }
+
+  /** The subjects, configs and modes, for {@link returnTo}. */
+  async content(): Promise<Map<string, string>> {
+    await this.#catchUp();
+    return contentOf(this.#topic.state);
+  }
+
+  /** Returns to an earlier content in one write. The ids of removed schemas stay readable. Throws KafkaError. */
+  async returnTo(content: ReadonlyMap<string, string>): Promise<void> {
+    const deadlineMs = this.#clock.monotonicMs() + WRITE_TIMEOUT_MS;
+    const decide = async (): Promise<Proposal> => {
+      await this.#catchUpOrCreate();
+      const { state, nextOffset: offset } = this.#topic;
+      return { offset, body: undefined, ...safeBatch(state, recordsToReturn(state, content)) };
+    };
+    while ((await this.#change(decide)) === undefined) {
+      if (this.#clock.monotonicMs() >= deadlineMs)
+        throw new KafkaError('REQUEST_TIMED_OUT', 'the topic _schemas takes no records');
+      await sleep(this.#clock, RETRY_MS);
+      await this.#topic.refreshLeader();
     }
   }
 

@@ -6,7 +6,7 @@ import type { Seed } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
 import { warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
-import { type TopicDefinition, writeFirstRecords } from './topics.ts';
+import { definitionOf, type TopicDefinition, writeFirstRecords } from './topics.ts';
 
 /** The option of a start that gives it a seed. */
 export interface SeedOptions {
@@ -35,7 +35,7 @@ export async function writeFirstState(
   seed: SeedSource | undefined,
 ): Promise<void> {
   await writeFirstRecords(suiteHelpers(session), topics);
-  const definitions = topics.map((topic): TopicDefinition => (typeof topic === 'string' ? { name: topic } : topic));
+  const definitions = topics.map(definitionOf);
   if (definitions.some(({ records }) => records !== undefined || seed !== undefined))
     (await import('../control/seeds/first-topics.ts')).rememberTopics(session.target, definitions);
   const remark = seed && (await seedAtStart(session, seed).catch(asWrongOption));

@@ -1,6 +1,8 @@
+import { messageOf } from '../base/errors.ts';
 import { closest } from '../base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 import { unknownOptions } from '../control/options.ts';
+import { withShortForm } from '../control/topic-form.ts';
 
 /** A text for each property that Kafka's brokers do not have. */
 function unknownProperties(config: object): string[] {
@@ -20,6 +22,11 @@ function wrongTopic(topics: unknown): string | undefined {
     return `topics must be a list of names or of { name, partitions, … }, received ${JSON.stringify(topics)}`;
   }
   for (const topic of topics) {
+    try {
+      withShortForm(typeof topic === 'string' ? { name: topic } : (topic ?? {}));
+    } catch (error) {
+      return messageOf(error);
+    }
     if (typeof topic === 'string') continue;
     if (typeof topic !== 'object' || topic === null) {
       return `a topic must be a name or { name, partitions, … }, received ${JSON.stringify(topic)}`;

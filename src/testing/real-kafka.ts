@@ -36,6 +36,7 @@ export async function useRealKafka(
   const { use, session, clusterId, nodeId, close } = await joinRealKafka(
     settings,
     topics.map(({ name }) => name),
+    warnProcess,
   );
   const helpers = suiteHelpers(session);
   try {

@@ -14,11 +14,12 @@ import { type RecordToWrite, recordToProduce, type StoredRecord } from '../contr
 import { loadSeed, seed } from '../control/seeds/front.ts';
 import type { Seed, SeedResult } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
+import type { RememberOptions, Restored, RestoreOptions } from '../control/states/types.ts';
 import { timeoutOf, type WaitOptions } from '../control/waiting.ts';
 import type { Finding } from '../doctor/types.ts';
 import { type FaultHelpers, faultHelpers } from './fault-helpers.ts';
 import { forceHelpers } from './force-helpers.ts';
-import type { TopicDefinition } from './topics.ts';
+import { definitionOf, type TopicDefinition } from './topics.ts';
 
 /** Methods that a test uses to write and check records. */
 export interface SuiteHelpers extends FaultHelpers, ForceCalls {
@@ -67,6 +68,16 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
    * transactions are aborted, and their producers are fenced.
    */
   clear(options?: ClearOptions): Promise<void>;
+  /**
+   * Remembers the topics with their replicas and leaders, the configs, ACLs, quotas, users, groups, subjects, seeds, faults and nodes.
+   * Returns the id of this state, for `restore`.
+   */
+  remember(options?: RememberOptions): Promise<string>;
+  /**
+   * Returns to a remembered state, as often as you like. Records are no part of it: all are removed, and its seeds are written
+   * again. Members that have joined since are expired, and the others may finish their work first.
+   */
+  restore(state: string, options?: RestoreOptions): Promise<Restored>;
 }
 
 /** Runs a call of the table. The table and its schemas are loaded with the first such call. */
@@ -87,7 +98,7 @@ export function suiteHelpers(session: Session): SuiteHelpers {
     ...faultHelpers((name, input) => call(session, name, input)),
     clientOptions: (user) => clientOptionsOf(session.target, user),
     async createTopic(topic) {
-      const { records = [], ...definition } = typeof topic === 'object' && topic !== null ? topic : { name: topic };
+      const { records = [], ...definition } = definitionOf(topic);
       const first = recordsToProduce(records);
       await call(session, 'createTopic', definition);
       if (first.length > 0 && (await readRecords(session, definition.name)).length === 0)
@@ -120,6 +131,11 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       await waitForGroup(session, groupId, expected, timeoutOf(expected));
     },
     seed: async (given) => seed(session, await loadSeed(given, process.cwd())),
+    remember: async (options = {}) => (await call(session, 'remember', options)).state,
+    async restore(state, options = {}) {
+      checkOptions('restore', options, ['keepMembers', 'keepRecords', 'timeoutMs']);
+      return call(session, 'restore', { state, ...options });
+    },
     refusals: () => refusals(session),
     doctor: () => findings(session),
     async clear(options = {}) {

@@ -1,4 +1,5 @@
 import type { RecordToWrite } from '../control/records/records.ts';
+import { withShortForm } from '../control/topic-form.ts';
 import type { NodeOptions } from '../node/start-node.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
@@ -17,10 +18,14 @@ export interface TopicDefinition {
 
 type Topics = readonly (TopicDefinition | string)[];
 
+/** Reads the short form `name:partitions:replication-factor:key=value,...`. Throws KafkaError INVALID_REQUEST. */
+export function definitionOf(topic: TopicDefinition | string): TopicDefinition {
+  return withShortForm(typeof topic === 'object' && topic !== null ? topic : { name: topic });
+}
+
 /** Converts topics to the broker's form. */
 export function topicDefinitions(topics: Topics = []): NonNullable<NodeOptions['topics']> {
-  return topics.map((topic) => {
-    if (typeof topic === 'string') return { name: topic };
+  return topics.map(definitionOf).map((topic) => {
     const { records: _, configs = {}, ...definition } = topic;
     return {
       ...definition,
@@ -31,8 +36,8 @@ export function topicDefinitions(topics: Topics = []): NonNullable<NodeOptions['
 
 /** Writes the first records of the topics. */
 export async function writeFirstRecords(helpers: SuiteHelpers, topics: Topics = []): Promise<void> {
-  for (const topic of topics) {
-    if (typeof topic === 'string' || topic.records === undefined) continue;
+  for (const topic of topics.map(definitionOf)) {
+    if (topic.records === undefined) continue;
     if ((await helpers.records(topic.name)).length === 0) await helpers.produce(topic.name, topic.records);
   }
 }

@@ -52,6 +52,8 @@ export function library(steered: Steered): Front {
     waitForGroup: ({ group, ...expected }) => steered.waitForGroup(group, expected),
     clear: steered.clear,
     seed: steered.seed,
+    remember: async (options) => ({ state: await steered.remember(options) }),
+    restore: ({ state, ...options }) => steered.restore(state, options),
     async fault(rule) {
       const handle = await steered.fault(rule);
       handles.set(handle.id, handle);
@@ -150,6 +152,9 @@ export function commandLine(steered: Steered, folder: string): Front {
       writeFileSync(join(folder, 'seed.json'), JSON.stringify(seed));
       return json(['seed', join(folder, 'seed.json')]);
     },
+    // A script has no commands for these two.
+    remember: (fields) => http(steered)('remember', fields),
+    restore: (fields) => http(steered)('restore', fields),
     fault: (rule) => json(['fault', 'add'], rule),
     faults: () => json(['fault', 'list']),
     waitForHits: ({ id, ...fields }) => json(['wait', '--fault', id], fields),

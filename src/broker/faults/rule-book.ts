@@ -1,10 +1,10 @@
 import type { Journal } from './journal.ts';
 import { Rule } from './rule.ts';
-import type { FaultRule } from './types.ts';
+import type { FaultRule, SavedRule } from './types.ts';
 
 /** A change of the rules or their counts. The launcher of a cluster writes `add`, too. */
 export type Entry =
-  | { readonly add: FaultRule; readonly isOfFail?: boolean; readonly by?: number }
+  | (Partial<SavedRule> & { readonly add: FaultRule; readonly by?: number })
   | { readonly remove: readonly number[]; readonly by?: number }
   /** A request fits the rule with this id. */
   | { readonly choose: number; readonly by: number }
@@ -64,7 +64,9 @@ export class RuleBook {
       return rule?.choose() === true ? rule : undefined;
     }
     if ('add' in entry) {
-      const rule = new Rule(++this.#lastId, entry.add, entry.isOfFail === true);
+      const rule = new Rule(entry.id ?? this.#lastId + 1, entry.add, entry.isOfFail === true);
+      this.#lastId = Math.max(this.#lastId, rule.id);
+      for (let count = entry.chosenCount ?? 0; count > 0; count--) rule.choose();
       this.rules.set(rule.id, rule);
       this.#events?.added(rule);
       return rule;

@@ -1,6 +1,6 @@
 import { type Random, seededRandom } from '../../base/random.ts';
 import { counted } from '../../base/text/counts.ts';
-import type { FaultRule, FaultState } from './types.ts';
+import type { FaultRule, FaultState, SavedRule } from './types.ts';
 
 const MAX_SHOWN_NAME = 300;
 
@@ -49,6 +49,10 @@ export class Rule {
     const isHit = this.isActive && this.#chosenCount++ >= skip && this.#random.float() < chance;
     if (isHit) this.hits++;
     return isHit;
+  }
+
+  get saved(): SavedRule {
+    return { id: this.id, add: this.fields, isOfFail: this.isOfFail, chosenCount: this.#chosenCount };
   }
 
   get state(): FaultState {

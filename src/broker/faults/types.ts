@@ -47,6 +47,15 @@ export interface FaultState extends FaultRule {
   readonly description: string;
 }
 
+/** A rule with all that decides its further hits. */
+export interface SavedRule {
+  readonly id: number;
+  readonly add: FaultRule;
+  readonly isOfFail: boolean;
+  /** The number of requests that it has chosen so far. */
+  readonly chosenCount: number;
+}
+
 /** Chooses recorded requests. */
 export interface RequestFilter extends RequestChoice {
   /** Returns only this many of the newest, and accepts that some requests are forgotten. */

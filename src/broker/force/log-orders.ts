@@ -47,6 +47,13 @@ interface Following {
   readonly offsets: readonly number[];
 }
 
+/** A new first offset for a partition. */
+export interface LogStart {
+  readonly topicId: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
 export interface LogOrders {
   viewTopic(topic: string): TopicView;
   /** Compacts all replicas on this broker. Returns the partitions that it leads. */
@@ -55,17 +62,24 @@ export interface LogOrders {
   applyRetention(order: Cleaning): CleanedPartition[];
   /** Moves the log start of all replicas on this broker to that of their leaders. */
   followLogStart(order: Following): void;
+  /**
+   * Deletes the records before some offsets in all replicas on this broker, whatever the cleanup.policy, and writes the new starts
+   * to the disk. A replica in the ISR answers OFFSET_NOT_AVAILABLE while its high watermark is lower.
+   */
+  startLogsAt(starts: readonly LogStart[]): void;
 }
 
 export function logOrders(context: NodeContext, replicaManager: ReplicaManager, logManager: LogManager): LogOrders {
   const { nodeId, image, loader, clock } = context;
   const replicasOf = (topic: string): Partition[] =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, index) => replicaManager.get(topic, index) ?? []);
+  const lacksRecords = (replica: Partition): KafkaError =>
+    new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${nodeId} does not have all committed records of ${replica}`);
   const caughtUpReplicas = ({ topic, offsets }: Following): Partition[] => {
     const replicas = replicasOf(topic);
     const late = replicas.find((it) => it.isr.includes(nodeId) && it.log.highWatermark < (offsets[it.partition] ?? 0));
     if (late === undefined) return replicas;
-    throw new KafkaError('OFFSET_NOT_AVAILABLE', `broker ${nodeId} does not have all committed records of ${late}`);
+    throw lacksRecords(late);
   };
   return {
     viewTopic: (topic) => ({
@@ -100,12 +114,26 @@ export function logOrders(context: NodeContext, replicaManager: ReplicaManager, 
     },
     followLogStart(order) {
       for (const replica of caughtUpReplicas(order)) moveLogStart(replica, order.offsets[replica.partition] ?? 0);
+      logManager.checkpoint();
+    },
+    startLogsAt(starts) {
+      let late: Partition | undefined;
+      for (const { topicId, partition, offset } of starts) {
+        const replica = replicaManager.get(image.topicById(topicId)?.name ?? '', partition);
+        if (replica === undefined) continue;
+        const { log } = replica;
+        if (log.advanceLogStartOffset(Math.min(offset, log.highWatermark))) replica.moved();
+        if (log.logStartOffset < offset && replica.isr.includes(nodeId)) late = replica;
+      }
+      if (late !== undefined) throw lacksRecords(late);
+      // Kafka writes the starts once a minute, so a kill would bring the records back.
+      logManager.checkpoint();
     },
   };
 }
 
 // A new leader learns from its followers which records are committed. With too few of them, that may never happen.
-function servedHighWatermark(partition: Partition | undefined): number | undefined {
+export function servedHighWatermark(partition: Partition | undefined): number | undefined {
   if (partition?.leadership === undefined) return undefined;
   const { epochStartOffset, isr, minInsyncReplicas } = partition.leadership;
   const { highWatermark } = partition.log;

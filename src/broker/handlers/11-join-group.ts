@@ -21,6 +21,7 @@ export const joinGroup = defineHandler({
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
     context.connection.groupId = groupId;
+    services.groups.beforeJoin?.(groupId, request.memberId);
     services.groups.joinGroup(request, context, (response) => {
       noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);

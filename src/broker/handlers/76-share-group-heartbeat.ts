@@ -28,6 +28,7 @@ export const shareGroupHeartbeat = defineHandler({
       throw new KafkaError('INVALID_REQUEST');
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
+    if (request.memberEpoch === 0) services.groups.beforeJoin?.(request.groupId, request.memberId);
     services.groups.share.heartbeat(request, context, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),

@@ -37,6 +37,8 @@ export interface ProducerOptions {
   /** Called once for every batch, in the order of the responses. */
   readonly onBatch?: ((result: BatchResult) => void) | undefined;
   readonly environment?: Partial<ClientEnvironment>;
+  /** The ids of the topics, by name. With them the producer creates no topic, and fails when it finds one replaced. */
+  readonly topicIds?: ReadonlyMap<string, string> | undefined;
 }
 
 /** A record in whole buffers. */
@@ -117,10 +119,10 @@ export class Producer {
   /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
   static async create(properties: ReadonlyMap<string, string>, options: ProducerOptions = {}): Promise<Producer> {
     const client = await KafkaClient.create('producer', properties, options.environment, producerDefinitions);
-    return new Producer(client, producerConfig(client.config.values), options.onBatch ?? (() => {}));
+    return new Producer(client, producerConfig(client.config.values), options);
   }
 
-  constructor(client: KafkaClient, config: ProducerConfig, onBatch: (result: BatchResult) => void) {
+  constructor(client: KafkaClient, config: ProducerConfig, { onBatch = () => {}, topicIds }: ProducerOptions) {
     this.client = client;
     this.config = config;
     this.takesTurns = config.isRoundRobin;
@@ -129,7 +131,7 @@ export class Producer {
       const batches = { flush: () => this.flush(), pump: () => this.#sender.pump() };
       this.transactions = new ProducerTransactions(client, config, config.transactionalId, batches);
     }
-    this.#sender = new ProducerSender(client, config, this.transactions, this.#delivered.bind(this));
+    this.#sender = new ProducerSender(client, config, this.transactions, this.#delivered.bind(this), topicIds);
   }
 
   #nowMs(): number {
@@ -168,7 +170,7 @@ export class Producer {
 
   async #partitionCount(topic: string, deadlineMs: number): Promise<number> {
     try {
-      await this.client.fetchMetadata([topic], deadlineMs, true);
+      await this.#sender.fetchMetadata([topic], deadlineMs);
     } catch (error) {
       if (!isRetriable(error)) throw error;
       return 0;

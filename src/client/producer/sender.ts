@@ -35,6 +35,7 @@ export class ProducerSender {
   /** Topics whose metadata is kept up to date. */
   readonly #topics = new Set<string>();
   readonly #connecting = new Set<number>();
+  readonly #topicIds: ReadonlyMap<string, string> | undefined;
   #identity: ProducerIdentity | undefined;
   #dueTimer: Timer | undefined;
   #isGettingIdentity = false;
@@ -48,7 +49,9 @@ export class ProducerSender {
     config: ProducerConfig,
     transactions: ProducerTransactions | undefined,
     onDelivered: (batch: ProducerBatch, delivery: Delivery) => void,
+    topicIds?: ReadonlyMap<string, string>,
   ) {
+    this.#topicIds = topicIds;
     this.#client = client;
     this.#config = config;
     this.#transactions = transactions;
@@ -80,6 +83,8 @@ export class ProducerSender {
   /** Sends all batches that can be sent now. */
   pump(): void {
     if (this.#active.size === 0 || this.#client.isClosed) return;
+    // A batch that was on its way when the topic was found replaced must not be sent again.
+    if (this.#topicIds !== undefined && this.#fatal !== undefined) this.#failWaiting(this.#fatal);
     if (this.#transactions !== undefined) {
       this.#identity = this.#transactions.identity;
       if (this.#transactions.failure !== undefined) this.#failWaiting(this.#transactions.failure);
@@ -323,6 +328,23 @@ export class ProducerSender {
     return this.#fatal;
   }
 
+  /** Loads the metadata of topics. When a topic has another id than the given one, all batches fail, and so does this call. */
+  async fetchMetadata(topics: readonly string[], deadlineMs: number): Promise<void> {
+    await this.#client.fetchMetadata(topics, deadlineMs, this.#topicIds === undefined);
+    const isOther = (name: string): boolean => {
+      const { topicId = ZERO_UUID } = this.#client.metadata.topics.get(name) ?? {};
+      return topicId !== ZERO_UUID && topicId !== (this.#topicIds?.get(name) ?? topicId);
+    };
+    const replaced = topics.find(isOther);
+    if (replaced === undefined) return;
+    const error = new KafkaError(
+      'TOPIC_ALREADY_EXISTS',
+      `somebody else has replaced the topic ${replaced}, so it is left alone`,
+    );
+    this.failAll(error);
+    throw error;
+  }
+
   #refreshMetadata(): void {
     if (this.#isRefreshing || this.#client.isClosed) return;
     this.#isRefreshing = true;
@@ -336,7 +358,7 @@ export class ProducerSender {
         this.pump();
       });
     };
-    this.#client.fetchMetadata(topics, this.#nowMs() + this.#config.requestTimeoutMs, true).then(
+    this.fetchMetadata(topics, this.#nowMs() + this.#config.requestTimeoutMs).then(
       () => done(true),
       () => done(false),
     );

@@ -24,13 +24,15 @@ export class Cuts {
    * Cuts the traffic between the groups of nodes in both directions. Earlier cuts of the named nodes are replaced. Resolves
    * when every running node has confirmed its cuts.
    */
-  async cut(groups: readonly (readonly number[])[]): Promise<void> {
-    const named = groups.flat();
-    for (const group of groups) {
-      const others = named.filter((id) => !group.includes(id));
-      for (const id of group) this.#write(id, others);
-    }
-    await this.#waitForConfirmation(named);
+  cut(groups: readonly (readonly number[])[]): Promise<void> {
+    const othersOf = (group: readonly number[]): number[] => groups.flat().filter((id) => !group.includes(id));
+    return this.set(new Map(groups.flatMap((group) => group.map((id) => [id, othersOf(group)]))));
+  }
+
+  /** Gives nodes the lists of the nodes that they are cut off from. Resolves when every running one has confirmed its list. */
+  async set(cuts: ReadonlyMap<number, readonly number[]>): Promise<void> {
+    for (const [id, others] of cuts) this.#write(id, others);
+    await this.#waitForConfirmation([...cuts.keys()]);
   }
 
   /** Removes all cuts. Resolves when every running node has confirmed it. */

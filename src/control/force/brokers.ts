@@ -44,9 +44,9 @@ export function answerOf<T>(session: Session, order: () => Promise<T>, timeoutMs
 }
 
 /** Repeats an attempt that fails for a passing cause. Throws the last error when the time is over. */
-export async function patiently<T>(session: Session, attempt: () => Promise<T>): Promise<T> {
+export async function patiently<T>(session: Session, attempt: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
   const { clock, target } = session;
-  const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     try {
       return await answerOf(session, attempt);
@@ -58,17 +58,22 @@ export async function patiently<T>(session: Session, attempt: () => Promise<T>):
   }
 }
 
+type AnyView = Pick<TopicView, 'nodeId' | 'metadataOffset' | 'activeIds'>;
+
 /**
- * Asks all brokers about a topic. Throws a passing error unless every active one has all changes of the metadata that any had at
- * the start, such as a new topic or a new config.
+ * Asks all brokers for a view. Throws a passing error unless every active one has all changes of the metadata that any had at the
+ * start, such as a new topic or a new config.
  */
-async function survey(session: Session, topic: string): Promise<Survey> {
+export async function askActiveBrokers<View extends AnyView>(
+  session: Session,
+  ask: (steering: Steering) => Promise<View>,
+): Promise<{ newest: View; brokers: { steering: Steering; view: View }[] }> {
   const running = session.target.brokers();
   if (running.length === 0) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this call needs a running broker of ottla');
   const results = await Promise.allSettled(
     running.map(async ({ steering }) => ({
       steering,
-      view: await answerOf(session, () => steering.viewTopic(topic), VIEW_TIMEOUT_MS),
+      view: await answerOf(session, () => ask(steering), VIEW_TIMEOUT_MS),
     })),
   );
   const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
@@ -78,22 +83,25 @@ async function survey(session: Session, topic: string): Promise<Survey> {
     const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
     throw isSilent ? new KafkaError('BROKER_NOT_AVAILABLE', 'no broker answers') : error;
   }
-  const brokers = new Map<number, Steering>();
-  const views = new Map<number, TopicView>();
-  for (const id of newest.activeIds) {
+  const brokers: { steering: Steering; view: View }[] = [];
+  for (const id of newest.activeIds.toSorted((a, b) => a - b)) {
     const answer = answers.find(({ view }) => view.nodeId === id);
     if (answer === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not answer`);
-    const isBehind = (view: TopicView): boolean => view.metadataOffset < newest.metadataOffset;
-    const view = isBehind(answer.view) ? await answer.steering.viewTopic(topic) : answer.view;
+    const isBehind = (view: View): boolean => view.metadataOffset < newest.metadataOffset;
+    const view = isBehind(answer.view) ? await ask(answer.steering) : answer.view;
     if (isBehind(view)) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} lacks the newest metadata`);
-    brokers.set(id, answer.steering);
-    views.set(id, view);
+    brokers.push({ steering: answer.steering, view });
   }
+  return { newest, brokers };
+}
+
+async function survey(session: Session, topic: string): Promise<Survey> {
+  const { newest, brokers } = await askActiveBrokers(session, (steering) => steering.viewTopic(topic));
   const partitions = newest.partitions.map((partition, index) => ({
     ...partition,
-    highWatermark: views.get(partition.leader)?.partitions[index]?.highWatermark,
+    highWatermark: brokers.find(({ view }) => view.nodeId === partition.leader)?.view.partitions[index]?.highWatermark,
   }));
-  return { topic, brokers, partitions };
+  return { topic, partitions, brokers: new Map(brokers.map(({ view, steering }) => [view.nodeId, steering])) };
 }
 
 /** Does the same as {@link survey}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */

@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import type { Session } from '../session.ts';
 import type { Target } from '../target.ts';
-import { ensureOwnTopic } from '../use/ownership.ts';
+import { checkOwnTopics, ensureOwnTopic } from '../use/ownership.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import type { RecordToProduce } from './records.ts';
 import { encodeRecords } from './schemas.ts';
@@ -65,7 +65,10 @@ export async function writeRecords(
   ]);
   // A single broker has no other one to turn to, and a second attempt would write the records twice.
   if (target.kind === 'broker') properties.set('request.timeout.ms', timeoutMs);
+  const topicIds =
+    target.use && (await session.withClient((client) => checkOwnTopics(client, target, [...byTopic.keys()])));
   const producer = await Producer.create(properties, {
+    topicIds,
     environment: session.clientEnvironment,
     onBatch: ({ error }) => {
       failure ??= error;

@@ -1,7 +1,8 @@
-/** The calls for seeds. Their code is a bundle of its own, which is loaded with the first seed. */
+/** The calls for seeds and states. Their code is a bundle of its own, which is loaded with the first of them. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ClearOptions } from '../clear.ts';
 import type { Session } from '../session.ts';
+import type { RememberOptions, Restored, RestoreOptions } from '../states/types.ts';
 import type { SeedSource } from './memory.ts';
 import type { SeedResult } from './types.ts';
 
@@ -35,4 +36,14 @@ export function seedAtStart(session: Session, source: SeedSource): Promise<strin
 /** Clears, and writes the remembered seeds again. */
 export function reseed(session: Session, options: ClearOptions): Promise<void> {
   return withPart((part) => part.inOwnSession(session, (own) => part.reseed(own, options)));
+}
+
+/** Remembers the present state, and returns its id. */
+export function remember(session: Session, options: RememberOptions): Promise<string> {
+  return withPart((part) => part.inOwnSession(session, (own) => part.remember(own, options)));
+}
+
+/** Returns to a remembered state. */
+export function restore(session: Session, state: string, options: RestoreOptions): Promise<Restored> {
+  return withPart((part) => part.inOwnSession(session, (own) => part.restore(own, state, options)));
 }

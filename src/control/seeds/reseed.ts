@@ -3,6 +3,7 @@ import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.
 import type { KafkaClient } from '../../client/index.ts';
 import { type ClearOptions, clearWith } from '../clear.ts';
 import type { Session } from '../session.ts';
+import { claimTopics } from '../use/ownership.ts';
 import { readMemory, type TopicShape } from './memory.ts';
 import { parseSource } from './reading/load.ts';
 import type { ParsedTopic } from './reading/parse.ts';
@@ -55,6 +56,11 @@ export async function reseed(session: Session, options: ClearOptions): Promise<v
   }
   const seeds = await Promise.all(memory.seeds.map(({ source }) => parseSource(source)));
   await session.withClient(async (client) => {
+    await claimTopics(
+      client,
+      target,
+      seeds.flatMap(({ topics }) => topics.map(({ name }) => name)),
+    );
     const [shapes] = await Promise.all([
       shapesOf(
         client,

@@ -3,7 +3,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { noneWithoutTopic, readRecords } from '../records/read.ts';
 import type { Session } from '../session.ts';
-import { deleteEverywhere } from '../topic-changes.ts';
+import { deleteOwnTopics } from '../use/ownership.ts';
 import {
   changeMemory,
   type RememberedSeed,
@@ -55,7 +55,7 @@ async function write(
   changeMemory(target, (memory) => replaced(memory, entry, { ...entry, unfinished: plan.progress }));
   const created: string[] = [];
   const count = await carryOut(session, client, plan, created).catch(async (error: unknown) => {
-    const isUndone = await deleteEverywhere(client, created).then(
+    const isUndone = await deleteOwnTopics(client, target, created).then(
       () => !session.isEnded && plan.topics.every(({ name, exists }) => !exists || !plan.records.has(name)),
       () => false,
     );

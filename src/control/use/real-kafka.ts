@@ -1,27 +1,20 @@
 /** OTTLA_USE: the calls for tests go to a Kafka that runs already. `ownership.ts` keeps them to the run's own topics. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { type OwnFiles, removeOwnFiles, SEEDS_FILES } from '../../base/system/files/safe-removal.ts';
-import { abandonedFolders, makeTemporaryFolder } from '../../base/system/files/temporary-folder.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { parseHostPort } from '../../client/connections/bootstrap.ts';
 import { readPropertiesFile } from '../../configs/properties.ts';
 import { parseJaasConfig } from '../../security/sasl/jaas.ts';
 import type { Access } from '../../security/setup/client-settings.ts';
-import { abortTransactions, clearGroups } from '../clear.ts';
 import { Session } from '../session.ts';
 import type { RealKafka, Target } from '../target.ts';
-import { deleteEverywhere } from '../topic-changes.ts';
-import { beginRun, claimTopics, endRun, OWN_TOPICS_FILE_NAME, ownTopics } from './ownership.ts';
+import { deleteByIds, topicIdsOf } from '../topic-changes.ts';
+import { abortOwnTransactions, clearOwnGroups } from './own-groups.ts';
+import { claimTopics, forgetDeadRuns, ownTopics } from './ownership.ts';
 import { notWithRealKafka } from './refusal.ts';
+import { beginRun, RunNotes } from './run-notes.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
-
-const FOLDER_KIND = 'use';
-const RUN_FILES: OwnFiles = [...SEEDS_FILES, [new RegExp(`^${OWN_TOPICS_FILE_NAME}$`)]];
 
 /** The address of OTTLA_USE, and the settings of OTTLA_COMMAND_CONFIG. */
 export interface KafkaSettings {
@@ -60,7 +53,7 @@ function accessOf({ properties }: KafkaSettings): Access {
 }
 
 /** The target of a run, also for another process of that run. */
-export function realKafkaTarget(settings: KafkaSettings, run: Pick<RealKafka, 'mark' | 'folder'>): Target {
+export function realKafkaTarget(settings: KafkaSettings, run: Pick<RealKafka, 'mark' | 'folder' | 'warn'>): Target {
   const use = { ...run, ...settings };
   return {
     kind: 'cluster',
@@ -86,30 +79,25 @@ export interface GuestRun {
   close(): Promise<void>;
 }
 
-function makeRunFolder(): string {
-  for (const folder of abandonedFolders(FOLDER_KIND, OWN_TOPICS_FILE_NAME)) {
-    try {
-      removeOwnFiles(nodeFileSystem, folder, RUN_FILES);
-    } catch {
-      // It belongs to another user, or another process is removing it.
-    }
-  }
-  const folder = makeTemporaryFolder(FOLDER_KIND);
-  writeFileSync(join(folder, OWN_TOPICS_FILE_NAME), '');
-  return folder;
-}
-
-async function removeOwn(target: Target): Promise<void> {
-  const topics = [...(ownTopics(target) ?? [])];
-  if (topics.length === 0) return;
+async function removeOwn(target: Target, use: RealKafka): Promise<void> {
+  const notes = new RunNotes(use.folder);
+  const names = [...new Set(notes.all('creating'))];
+  if (names.length === 0) return;
   await new Session(target).withClient(async (client) => {
+    // The answer to a creation may have been lost. A topic of somebody else is refused, which is no error here.
+    for (const name of names.filter((it) => notes.isCreating(it)))
+      await claimTopics(client, target, [name]).catch(() => {});
     try {
-      // The topics go last, because they tell which transactions and groups are the run's.
-      await abortTransactions(client, target);
-      await clearGroups(client, target);
+      // The topics go last, because they tell which transactions and offsets are the run's.
+      await abortOwnTransactions(client, target, use);
+      await clearOwnGroups(client, target, use);
     } finally {
-      await deleteEverywhere(client, topics);
+      await deleteByIds(client, (await ownTopics(client, target)) ?? new Map());
     }
+    for (const name of (await topicIdsOf(client, notes.all('answered'))).keys())
+      use.warn(
+        `the topic ${name} stays in the Kafka of OTTLA_USE, because it is not the one that this run has created`,
+      );
   });
 }
 
@@ -120,22 +108,30 @@ async function removeOwn(target: Target): Promise<void> {
 export async function joinRealKafka(
   settings: KafkaSettings,
   topicNames: readonly string[],
+  warn: RealKafka['warn'],
   onOpened: (end: () => void) => void = () => {},
 ): Promise<GuestRun> {
-  const use = { ...settings, mark: beginRun(), folder: makeRunFolder() };
+  const { mark, folder, end } = beginRun(settings.address);
+  const use = { ...settings, mark, folder, warn };
   const target = realKafkaTarget(settings, use);
   const session = new Session(target);
   onOpened(session.end);
-  const leave = (): void => {
-    process.off('exit', leave);
-    endRun(use.mark);
-    removeOwnFiles(nodeFileSystem, use.folder, RUN_FILES);
+  const leave = (isClean: boolean): void => {
+    process.off('exit', abandon);
+    end(isClean);
   };
-  process.on('exit', leave);
+  const abandon = (): void => leave(false);
+  process.on('exit', abandon);
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => {
     session.end();
-    closing ??= removeOwn(target).finally(leave);
+    closing ??= removeOwn(target, use).then(
+      () => leave(true),
+      (error: unknown) => {
+        abandon();
+        throw error;
+      },
+    );
     return closing;
   };
   try {
@@ -143,7 +139,10 @@ export async function joinRealKafka(
       const problem = `the Kafka of OTTLA_USE at ${settings.address} cannot be used: ${error.message}`;
       throw new KafkaError(error.errorName ?? 'INVALID_CONFIG', problem);
     });
-    await session.withClient((client) => claimTopics(client, target, topicNames));
+    await session.withClient(async (client) => {
+      await claimTopics(client, target, topicNames);
+      await forgetDeadRuns(client, use);
+    });
     return { use, session, clusterId: clusterId ?? '', nodeId: controller?.id ?? -1, close };
   } catch (error) {
     await close();

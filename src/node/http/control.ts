@@ -84,6 +84,7 @@ function targetFromInside(context: PageContext, broker: BrokerView, request: Rou
   return {
     kind: metadata.brokers.size > 1 ? 'cluster' : 'broker',
     nodes,
+    cuts: findCluster(context)?.cuts,
     forClients: () => forClients(context, broker, request),
     clientProperties: () => context.clientProperties,
     clientEnvironment: context.clientEnvironment,

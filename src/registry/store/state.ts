@@ -270,6 +270,10 @@ export class SchemaState {
     return [...this.#configs.keys()].filter((subject) => this.resolveAlias(subject) !== subject).sort();
   }
 
+  get scopesWithConfig(): string[] {
+    return [...this.#configs.keys()];
+  }
+
   get scopesWithMode(): string[] {
     return [...this.#modes.keys()];
   }

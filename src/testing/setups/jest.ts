@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type RunOptions, rememberOptions } from './suite.ts';
+import { needsTurns, type RunOptions, rememberOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -31,8 +31,10 @@ export function ottla<S extends OwnSettings>(options: RunOptions = {}, settings?
   rememberOptions(options);
   return {
     ...(settings as S),
-    // The files would share the topics of a real Kafka.
-    ...(process.env['OTTLA_USE'] ? { maxWorkers: 1 } : {}),
+    ...(needsTurns(options) ? { maxWorkers: 1 } : {}),
+    ...(options.restore && {
+      setupFilesAfterEnv: [join(__dirname, 'jest-restore.js'), settings?.['setupFilesAfterEnv'] ?? []].flat(),
+    }),
     globalSetup: join(__dirname, 'run-start.js'),
     globalTeardown: join(__dirname, 'run-end.js'),
     setupFiles: [join(__dirname, 'jest-file.js'), ...(settings?.setupFiles ?? [])],

@@ -11,20 +11,24 @@ import { listenOn } from '../../base/system/listen.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
 import { STEERED, steeringBy } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
+import type { RememberOptions, Restored, RestoreOptions } from '../../control/states/types.ts';
 import type { SteeredBroker, Steering, Target } from '../../control/target.ts';
 import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
 import { notWithRealKafka, RUN_MARK } from '../../control/use/refusal.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
-import type { FaultOptions } from '../options.ts';
+import { type FaultOptions, warnProcess } from '../options.ts';
 import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
+import { addReturns, type Runner } from './each-test.ts';
 
 /** The broker options of a test run. */
 export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal' | 'keepAlive'> {
   /** `file` (the default) gives each test file a new broker. `run` shares one broker, and its content, between all files. */
   readonly per?: 'file' | 'run';
+  /** True to give back all that a test has changed, with `remember` before it and `restore` after it. The default is false. */
+  readonly restore?: boolean;
 }
 
 /** The broker of a test file. */
@@ -44,6 +48,8 @@ type Request =
   | { readonly what: 'start' | 'findings'; readonly worker: string }
   | { readonly what: 'order'; readonly worker: string; readonly order: string; readonly input: unknown }
   | { readonly what: 'clear'; readonly worker: string; readonly options: ClearOptions }
+  | { readonly what: 'remember'; readonly worker: string; readonly options: RememberOptions }
+  | { readonly what: 'restore'; readonly worker: string; readonly state: string; readonly options: RestoreOptions }
   | { readonly what: 'fail'; readonly worker: string; readonly fault: [string, string, FaultOptions] };
 interface BrokerFacts {
   readonly bootstrapServers: string;
@@ -54,7 +60,7 @@ interface BrokerFacts {
   readonly dataDir: string;
   /** The mark of the run in the Kafka of OTTLA_USE. */
   readonly mark?: string | undefined;
-  /** The result of an order, or the findings. */
+  /** The result of an order or a call. */
   readonly output?: unknown;
 }
 type Answer = BrokerFacts | { readonly error: string; readonly errorName: string | undefined };
@@ -73,9 +79,18 @@ const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTL
 
 /** Keeps the options until the run starts. Runners load their configuration earlier, in the same process. */
 export function rememberOptions({ seed, ...options }: RunOptions): void {
+  const { per = 'file', restore = false } = options;
+  if (per !== 'file' && per !== 'run') throw new Error(`per must be "file" or "run", received ${JSON.stringify(per)}`);
+  if (typeof restore !== 'boolean')
+    throw new Error(`restore must be true or false, received ${JSON.stringify(restore)}`);
   process.env[OPTIONS] = JSON.stringify(options);
   // A seed may be larger than a variable, and JSON would change its bytes.
   Reflect.set(globalThis, SEED, seed);
+}
+
+/** True when files would disturb each other: they share the topics of a real Kafka, or a broker that each test empties. */
+export function needsTurns({ per, restore }: RunOptions): boolean {
+  return Boolean(process.env['OTTLA_USE']) || (per === 'run' && restore === true);
 }
 
 /** The brokers of a run by worker; with `run` all workers share one. */
@@ -84,7 +99,7 @@ class RunHost {
   readonly #options: StartBrokerOptions;
   readonly #isShared: boolean;
 
-  constructor({ per = 'file', ...options }: RunOptions) {
+  constructor({ per = 'file', restore: _, ...options }: RunOptions) {
     this.#options = options;
     this.#isShared = per === 'run';
   }
@@ -107,7 +122,7 @@ class RunHost {
       const caFile = broker?.clientOptions().caFile;
       const { bootstrapServers = '', dataDir = '' } = broker ?? {};
       const mark: string | undefined = broker && Reflect.get(broker, RUN_MARK);
-      const output = broker && mark === undefined ? await outputOf(Reflect.get(broker, STEERED), request) : undefined;
+      const output = broker && (await outputOf(broker, request));
       return {
         bootstrapServers,
         url: hasUrl && mark === undefined ? broker?.url : undefined,
@@ -140,10 +155,14 @@ class RunHost {
   }
 }
 
-async function outputOf({ steering, findings }: SteeredBroker, request: Request): Promise<unknown> {
-  if (request.what === 'order')
-    return Reflect.apply(steering[request.order as keyof Steering], steering, [request.input]);
-  return request.what === 'findings' ? findings() : undefined;
+async function outputOf(broker: Broker, request: Request): Promise<unknown> {
+  if (request.what === 'remember') return broker.remember(request.options);
+  if (request.what === 'restore') return broker.restore(request.state, request.options);
+  const steered: SteeredBroker | undefined = Reflect.get(broker, STEERED);
+  // The view of the state has the keys of the users.
+  if (steered !== undefined && request.what === 'order' && request.order !== 'viewState')
+    return Reflect.apply(steered.steering[request.order as keyof Steering], steered.steering, [request.input]);
+  return request.what === 'findings' ? steered?.findings() : undefined;
 }
 
 let endRun: () => Promise<void> = async () => {};
@@ -246,7 +265,7 @@ const ownBroker: Target = {
 
 /** The variables change with each test file, and this module may outlast a file. */
 function realKafka(): Target {
-  const run = { mark: variableOfRun(MARK), folder: variableOfRun(DATA_DIR) };
+  const run = { mark: variableOfRun(MARK), folder: variableOfRun(DATA_DIR), warn: warnProcess };
   return realKafkaTarget(settingsOf(process.env, process.cwd()), run);
 }
 
@@ -284,4 +303,13 @@ export const broker: FileBroker = {
     checkClear(options);
     await requestBroker({ what: 'clear', worker: worker(), options });
   },
+  remember: async (options = {}) =>
+    String((await requestBroker({ what: 'remember', worker: worker(), options })).output),
+  restore: async (state, options = {}) =>
+    (await requestBroker({ what: 'restore', worker: worker(), state, options })).output as Restored,
 };
+
+/** Adds the hooks of the option `restore` to the next test file. */
+export function restoreEachTest(runner: Runner): void {
+  addReturns(broker, runner);
+}

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type RunOptions, rememberOptions } from './suite.ts';
+import { needsTurns, type RunOptions, rememberOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -20,11 +20,12 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
     config: () => ({
       test: {
         globalSetup: [join(__dirname, 'run-start.js')],
-        setupFiles: [join(__dirname, 'vitest-file.mjs')],
-        // The files would share the topics of a real Kafka.
-        ...(process.env['OTTLA_USE'] ? { fileParallelism: false } : {}),
+        setupFiles: ['vitest-file.mjs', ...(options.restore ? ['vitest-restore.mjs'] : [])].map((name) =>
+          join(__dirname, name),
+        ),
+        ...(needsTurns(options) ? { fileParallelism: false } : {}),
         // An inlined setup file runs for each test file, even when files share a process.
-        server: { deps: { inline: [/vitest-file\.mjs$/] } },
+        server: { deps: { inline: [/vitest-(?:file|restore)\.mjs$/] } },
       },
     }),
   };

@@ -13,15 +13,20 @@ export function makeTemporaryFolder(kind: string): string {
   return mkdtempSync(join(tmpdir(), `ottla-${kind}-${process.pid}-`));
 }
 
+/** The folders of this `kind`, with the ids of the processes that have made them. */
+export function temporaryFolders(kind: string): { readonly folder: string; readonly pid: number }[] {
+  const pattern = new RegExp(`^ottla-${kind}-(\\d+)-\\w{6}$`);
+  return readdirSync(tmpdir()).flatMap((name) => {
+    const pid = pattern.exec(name)?.[1];
+    return pid === undefined ? [] : { folder: join(tmpdir(), name), pid: Number(pid) };
+  });
+}
+
 /** Folders of this `kind` whose process ended without removing them. Folders without the file `mark` are left out. */
 export function abandonedFolders(kind: string, mark: string): string[] {
-  const pattern = new RegExp(`^ottla-${kind}-(\\d+)-\\w{6}$`);
-  return readdirSync(tmpdir())
-    .filter((name) => {
-      const pid = pattern.exec(name)?.[1];
-      return pid !== undefined && existsSync(join(tmpdir(), name, mark)) && identifyProcess(Number(pid)) === undefined;
-    })
-    .map((name) => join(tmpdir(), name));
+  return temporaryFolders(kind).flatMap(({ folder, pid }) =>
+    existsSync(join(folder, mark)) && identifyProcess(pid) === undefined ? folder : [],
+  );
 }
 
 const BROKER = 'broker';

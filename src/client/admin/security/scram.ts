@@ -51,6 +51,14 @@ export interface ScramUpsertion extends ScramCredentialInfo {
   readonly salt?: Uint8Array | undefined;
 }
 
+/** A credential as a controller has stored it. Only a controller of ottla takes it. */
+interface StoredUpsertion extends ScramCredentialInfo {
+  readonly user: string;
+  readonly salt: Uint8Array;
+  /** The stored key, followed by the server key. */
+  readonly storedKeys: Uint8Array;
+}
+
 export interface ScramDeletion {
   readonly user: string;
   readonly mechanism: number;
@@ -59,18 +67,26 @@ export interface ScramDeletion {
 const SALT_BYTES = 24;
 
 // Only the salted password is sent, never the password itself.
-async function salted(client: KafkaClient, upsertion: ScramUpsertion) {
-  const { user, mechanism, iterations, password } = upsertion;
+async function salted(client: KafkaClient, upsertion: ScramUpsertion | StoredUpsertion) {
+  const { user, mechanism, iterations } = upsertion;
+  if ('storedKeys' in upsertion)
+    return {
+      name: user,
+      mechanism: -mechanism,
+      iterations,
+      salt: upsertion.salt,
+      saltedPassword: upsertion.storedKeys,
+    };
   const salt = upsertion.salt ?? client.environment.random.bytes(SALT_BYTES);
   const [hash, length] = mechanism === ScramMechanism['SCRAM-SHA-512'] ? ['sha512', 64] : ['sha256', 32];
-  const saltedPassword = await promisify(pbkdf2)(password, salt, iterations, Number(length), String(hash));
+  const saltedPassword = await promisify(pbkdf2)(upsertion.password, salt, iterations, Number(length), String(hash));
   return { name: user, mechanism, iterations, salt, saltedPassword };
 }
 
 /** Sets and deletes credentials; results by user. */
 export async function alterUserScramCredentials(
   client: KafkaClient,
-  upsertions: readonly ScramUpsertion[],
+  upsertions: readonly (ScramUpsertion | StoredUpsertion)[],
   deletions: readonly ScramDeletion[],
   options: CallOptions = {},
 ): Promise<Results<string, undefined>> {

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { ZERO_UUID } from '../../../base/uuid.ts';
 import { errorOf, namedError } from '../../../network/errors.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../protocol/messages/20-delete-topics.ts';
@@ -122,34 +123,40 @@ function missingTopics<T>(names: readonly string[]): Results<string, T> {
   return new Map(names.map((name) => [name, namedError('UNKNOWN_SERVER_ERROR', text)]));
 }
 
-/** Deletes topics by name; success is undefined. */
+/** Deletes topics by name, or by the ids that `topicIds` has for the names; success is undefined. */
 export function deleteTopics(
   client: KafkaClient,
   topics: readonly string[],
-  options: TopicChangeOptions = {},
+  options: TopicChangeOptions & { readonly topicIds?: ReadonlyMap<string, Uuid> } = {},
 ): Promise<Results<string, undefined>> {
-  return withQuotaRetries(client, options, (isDue, attempt) => requestDeletion(client, topics.filter(isDue), attempt));
+  return withQuotaRetries(client, options, (isDue, attempt) =>
+    requestDeletion(client, topics.filter(isDue), options.topicIds, attempt),
+  );
 }
 
 async function requestDeletion(
   client: KafkaClient,
   topics: readonly string[],
+  topicIds: ReadonlyMap<string, Uuid> | undefined,
   options: CallOptions,
 ): Promise<Results<string, undefined>> {
+  const named = (name: string) => (topicIds ? { name: null, topicId: topicIds.get(name) ?? ZERO_UUID } : { name });
+  const nameOfId = new Map(Array.from(topicIds ?? [], ([name, topicId]) => [topicId, name]));
   const response = await requestOfController(client, {
     name: 'deleteTopics',
     timeoutMs: options.timeoutMs,
+    ...(topicIds && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
     request: deleteTopicsRequest,
     response: deleteTopicsResponse,
     body: (timeoutMs, version) =>
       version >= FIRST_VERSION_WITH_TOPIC_IDS
-        ? { topics: topics.map((name) => ({ name })), timeoutMs }
+        ? { topics: topics.map(named), timeoutMs }
         : { topicNames: topics, timeoutMs },
     errorCodes: (answer) => answer.responses.map((topic) => topic.errorCode),
   });
   const results = missingTopics<undefined>(topics);
-  for (const { name, errorCode, errorMessage } of response.responses) {
-    results.set(name ?? '', errorOf(errorCode, errorMessage));
+  for (const { name, topicId, errorCode, errorMessage } of response.responses) {
+    results.set(nameOfId.get(topicId) ?? name ?? '', errorOf(errorCode, errorMessage));
   }
   return results;
 }

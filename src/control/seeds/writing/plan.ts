@@ -7,7 +7,8 @@ import { allSucceeded } from '../../../client/results.ts';
 import { partitionName } from '../../../client/types.ts';
 import { writeRecords } from '../../records/produce.ts';
 import type { Session } from '../../session.ts';
-import { checkOwnGroups, claimTopics } from '../../use/ownership.ts';
+import { checkOwnGroups, noteNewGroups } from '../../use/own-groups.ts';
+import { checkOwnTopics, claimTopics } from '../../use/ownership.ts';
 import { notWithRealKafka } from '../../use/refusal.ts';
 import type { Progress, SeedParts } from '../memory.ts';
 import type { ParsedSeed, ParsedTopic } from '../reading/parse.ts';
@@ -148,6 +149,9 @@ export async function carryOut(
   }
   const maxBatchBytes = Math.min(...topics.map((topic) => limitOf(topic, 'max.message.bytes')));
   if (records.size > 0) await writeRecords(session, records, maxBatchBytes);
+  await noteNewGroups(client, session.target, plan.progress.groups);
+  const committedTopics = commits.flatMap(({ offsets }) => offsets.map(({ topic }) => topic));
+  await checkOwnTopics(client, session.target, committedTopics);
   await Promise.all(commits.map((commit) => commitOffsets(client, commit)));
   return [...records.values()].reduce((sum, { length }) => sum + length, 0);
 }

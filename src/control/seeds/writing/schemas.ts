@@ -12,7 +12,7 @@ import { seedError } from '../reading/tree.ts';
 /** The ids of registered schemas, in the order of the seed. */
 export type SchemaIds = readonly number[];
 
-async function withRegistry<T>(
+export async function withRegistry<T>(
   session: Session,
   isDraft: boolean,
   work: (registry: SchemaRegistry) => Promise<T>,

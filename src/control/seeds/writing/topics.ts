@@ -5,7 +5,7 @@ import { requestOfController } from '../../../client/admin/controller-call.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { waitUntilTopicsKnown } from '../../../client/admin/topics/known-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { createPartitions, createTopics } from '../../../client/admin/topics/topic-changes.ts';
+import { createPartitions } from '../../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';
 import { parseConfig } from '../../../configs/config-definition.ts';
@@ -13,8 +13,8 @@ import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
 import type { Target } from '../../target.ts';
-import { alterEverywhere, deleteEverywhere, untilPartitionsKnown } from '../../topic-changes.ts';
-import { noteOwnTopics, withRunMark } from '../../use/ownership.ts';
+import { alterEverywhere, untilPartitionsKnown } from '../../topic-changes.ts';
+import { checkOwnTopics, claimTopics, createOwnTopics, deleteOwnTopics, withRunMark } from '../../use/ownership.ts';
 import type { TopicShape } from '../memory.ts';
 import type { ParsedTopic } from '../reading/parse.ts';
 import { seedError } from '../reading/tree.ts';
@@ -109,24 +109,25 @@ export async function createShapes(
   created: string[] = [],
 ): Promise<void> {
   if (shapes.length === 0) return;
-  const results = await createTopics(
+  const results = await createOwnTopics(
     client,
+    target,
     shapes.map(({ name, partitions: numPartitions, replicationFactor, configs }) => ({
       ...{ name, numPartitions, replicationFactor },
-      configs: withRunMark(target, new Map(Object.entries(configs))),
+      configs: new Map(Object.entries(configs)),
     })),
   );
   const names = [...results].flatMap(([name, result]) => (result instanceof KafkaError ? [] : name));
   created.push(...names);
-  noteOwnTopics(target, names);
   allSucceeded(results);
   await waitUntilTopicsKnown(client, names);
 }
 
 /** Adds partitions, and waits until their leaders serve them. */
-async function grow(client: KafkaClient, shapes: readonly TopicShape[]): Promise<void> {
+async function grow(client: KafkaClient, target: Target, shapes: readonly TopicShape[]): Promise<void> {
   if (shapes.length === 0) return;
   const counts = new Map(shapes.map(({ name, partitions }) => [name, { totalCount: partitions }]));
+  await checkOwnTopics(client, target, [...counts.keys()]);
   allSucceeded(await createPartitions(client, counts));
   await untilPartitionsKnown(client, shapes);
 }
@@ -142,6 +143,7 @@ async function restoreCounts(
 ): Promise<Map<string, KnownTopic>> {
   const names = shapes.map(({ name }) => name);
   for (let round = 1; ; round++) {
+    await claimTopics(client, target, names);
     const found = await findTopics(client, names);
     const tooLarge = shapes.flatMap(({ name, partitions, replicationFactor }) => {
       const topic = found.get(name);
@@ -149,10 +151,11 @@ async function restoreCounts(
         round === 1 && replicationFactor !== -1 && replicationFactor !== topic?.replicationFactor;
       return topic !== undefined && (topic.partitions > partitions || hasOtherReplicas) ? name : [];
     });
-    await deleteEverywhere(client, tooLarge);
+    await deleteOwnTopics(client, target, tooLarge);
     for (const name of tooLarge) found.delete(name);
     await grow(
       client,
+      target,
       shapes.filter(({ name, partitions }) => (found.get(name)?.partitions ?? partitions) < partitions),
     );
     try {
@@ -185,10 +188,12 @@ export async function restoreShapes(client: KafkaClient, target: Target, shapes:
         ...changed.map(([name, value]) => ({ name, op: AlterConfigOpType.SET, value })),
       ];
       return { topic, ops };
-    });
-  await alterEverywhere(
+    })
+    .filter(({ ops }) => ops.length > 0);
+  await checkOwnTopics(
     client,
-    changes.filter(({ ops }) => ops.length > 0),
-    isSameConfig,
+    target,
+    changes.map(({ topic }) => topic),
   );
+  await alterEverywhere(client, changes, isSameConfig);
 }

@@ -153,7 +153,9 @@ function checkUserAndMechanism(name: string, mechanism: number): string {
 type Upsertion = AlterUserScramCredentialsRequest['upsertions'][number];
 
 /** The record contains keys that can verify the password, not the password itself (RFC 5802). */
-function credentialRecord({ name, mechanism, iterations, salt, saltedPassword }: Upsertion): MetadataRecord {
+function credentialRecord({ name, mechanism: given, iterations, salt, saltedPassword }: Upsertion): MetadataRecord {
+  const keys = storedKeysIn(given, saltedPassword);
+  const mechanism = keys === undefined ? given : -given;
   const hash = checkUserAndMechanism(name, mechanism);
   if (iterations < MIN_ITERATIONS) throw new KafkaError('UNACCEPTABLE_CREDENTIAL', 'Too few iterations');
   if (iterations > MAX_ITERATIONS) throw new KafkaError('UNACCEPTABLE_CREDENTIAL', 'Too many iterations');
@@ -162,8 +164,19 @@ function credentialRecord({ name, mechanism, iterations, salt, saltedPassword }:
     name,
     mechanism,
     salt: Buffer.from(salt),
-    storedKey: createHash(hash).update(clientKey).digest(),
-    serverKey: createHmac(hash, saltedPassword).update('Server Key').digest(),
+    storedKey: keys?.storedKey ?? createHash(hash).update(clientKey).digest(),
+    serverKey: keys?.serverKey ?? createHmac(hash, saltedPassword).update('Server Key').digest(),
     iterations,
   });
+}
+
+/**
+ * The call `restore` brings back credentials whose passwords nobody knows, also through a controller that serves no HTTP. It sends
+ * the negated mechanism, which Apache Kafka refuses, and both keys in place of the salted password.
+ */
+function storedKeysIn(mechanism: number, bytes: Uint8Array): { storedKey: Buffer; serverKey: Buffer } | undefined {
+  const hash = SCRAM_HASHES.get(-mechanism);
+  const half = bytes.length / 2;
+  if (hash === undefined || half !== createHash(hash).digest().length) return undefined;
+  return { storedKey: Buffer.from(bytes.subarray(0, half)), serverKey: Buffer.from(bytes.subarray(half)) };
 }

@@ -1,10 +1,10 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { startCommand } from '../../../base/system/processes/user-command.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
+import { parseTopicSpec } from '../../../configs/topic-spec.ts';
 import { loadSeed } from '../../../control/seeds/front.ts';
 import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
-import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
 import type { ExecOptions } from './command.ts';
 import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
@@ -60,7 +60,7 @@ export async function execute(command: readonly string[], options: ExecOptions, 
     interrupted = signal;
   }, 'the brokers to stop cleanly');
   try {
-    const topics = options.topic.map(parseTopicSpec);
+    const topics = options.topic.map((text) => parseTopicSpec(text));
     const faults = await faultRulesOf(options.fault);
     const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
     const seed = options.seed === undefined ? undefined : await loadSeed(options.seed, io.cwd);

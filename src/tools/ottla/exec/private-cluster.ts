@@ -9,6 +9,7 @@ import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { brokerUrl, createMissingTopics, makeClusterFolder } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
+import type { TopicSpec } from '../../../configs/topic-spec.ts';
 import { clusterTarget } from '../../../control/cluster-target.ts';
 import type { SeedSource } from '../../../control/seeds/memory.ts';
 import type { SecurityChoice } from '../../../security/setup/choice.ts';
@@ -21,7 +22,6 @@ import {
 } from '../../shared/local-nodes/container-access.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ContainerOptions } from '../../shared/options/container-options.ts';
-import type { TopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { type ControlPort, openControlPort } from './control-port.ts';
 import { addressVariables } from './variables.ts';

@@ -30,7 +30,7 @@ export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): 
   if (options.brokers !== 1) report('--brokers is ignored, because OTTLA_USE names a running Kafka');
   let unhook = (): void => {};
   const names = topics.map(({ name }) => name);
-  const run = await joinRealKafka(settings, names, (end) => {
+  const run = await joinRealKafka(settings, names, report, (end) => {
     unhook = io.onInterrupt(end);
   }).catch((error: unknown) => {
     unhook();

@@ -8,19 +8,19 @@ import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
 import { CONTAINER_HOSTS } from '../../../configs/container-listener.ts';
 import { kindnessesOf } from '../../../configs/kindnesses.ts';
+import { parseTopicSpec } from '../../../configs/topic-spec.ts';
 import { unknownPropertyWarning } from '../../../configs/unknown-property.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
 import { faultRulesOf } from '../../shared/options/fault-option.ts';
 import { usersOf } from '../../shared/options/security-options.ts';
-import { parseTopicSpec } from '../../shared/options/topic-spec.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { brokerProperties, DEFAULT_HOST, type ServeOptions } from './properties.ts';
 
 /** Translates the command line of `ottla serve`. It may ask for passwords. */
 export async function nodeOptions(options: ServeOptions, logger: Logger, io: ToolIo): Promise<NodeOptions> {
   const { users, tls, acls, controllersAt, clusterId, directoryId, initialControllers } = options;
-  const topics = options.topic.map(parseTopicSpec);
+  const topics = options.topic.map((text) => parseTopicSpec(text));
   const { properties, hasListeners, warnings } = brokerProperties(options, io);
   for (const warning of warnings) logger.warn(warning);
   for (const name of properties.keys()) {

@@ -3,9 +3,9 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultFolder } from '../../../../src/base/system/files/user-folders.ts';
+import { parseTopicSpec } from '../../../../src/configs/topic-spec.ts';
 import { propertiesFromEnvironment } from '../../../../src/tools/ottla/serve/environment.ts';
 import { brokerProperties, type ServeOptions } from '../../../../src/tools/ottla/serve/properties.ts';
-import { parseTopicSpec } from '../../../../src/tools/shared/options/topic-spec.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 describe('KAFKA_* variables', () => {

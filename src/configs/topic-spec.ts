@@ -10,22 +10,23 @@ export interface TopicSpec {
 /**
  * Reads `NAME[:PARTITIONS[:RF[:key=value,...]]]`, e.g. `orders:3`, `audit:1:1:cleanup.policy=compact,segment.ms=60000`. A part
  * may be empty. Throws RangeError with the name of the wrong part and its value.
+ * @param what the words for the text in an error
  */
-export function parseTopicSpec(text: string): TopicSpec {
+export function parseTopicSpec(text: string, what = '--topic'): TopicSpec {
   const [name = '', partitions = '', replicationFactor = '', ...rest] = text.split(':');
   if (name === '')
-    throw new RangeError(`--topic needs a name in front of the first colon, received ${JSON.stringify(text)}`);
+    throw new RangeError(`${what} needs a name in front of the first colon, received ${JSON.stringify(text)}`);
   return {
     name,
-    ...(partitions === '' ? {} : { partitions: count('PARTITIONS', partitions, text) }),
-    ...(replicationFactor === '' ? {} : { replicationFactor: count('RF', replicationFactor, text) }),
-    configs: parseConfigs(rest.join(':'), text),
+    ...(partitions === '' ? {} : { partitions: count('PARTITIONS', partitions, `${what} ${text}`) }),
+    ...(replicationFactor === '' ? {} : { replicationFactor: count('RF', replicationFactor, `${what} ${text}`) }),
+    configs: parseConfigs(rest.join(':'), `${what} ${text}`),
   };
 }
 
 function count(part: string, value: string, text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(value)) {
-    throw new RangeError(`${part} of --topic ${text} must be a whole number from 1, received ${JSON.stringify(value)}`);
+    throw new RangeError(`${part} of ${text} must be a whole number from 1, received ${JSON.stringify(value)}`);
   }
   return Number(value);
 }
@@ -42,7 +43,7 @@ function parseConfigs(text: string, spec: string): Record<string, string> {
     } else if (last !== undefined && at < 0) {
       configs[last] += `,${part.trim()}`;
     } else {
-      throw new RangeError(`a config of --topic ${spec} must be key=value, received ${JSON.stringify(part)}`);
+      throw new RangeError(`a config of ${spec} must be key=value, received ${JSON.stringify(part)}`);
     }
   }
   // kafka-configs requires brackets around a list, so they are accepted here too.

@@ -1,0 +1,208 @@
+/** All that a test can change in a cluster, as one broker knows it. `control/states` remembers it, and returns to it. */
+import { INTERNAL_TOPICS } from '../base/internal-topics.ts';
+import { isOwnClientId } from '../base/own-clients.ts';
+import { type AnyGroup, findGroup, membersOf } from '../groups/forced.ts';
+import type { GroupShard } from '../groups/shard.ts';
+import type { MetadataImage } from '../metadata/metadata-image.ts';
+import { isReassigning } from '../metadata/partition-registration.ts';
+import type { Acl } from '../protocol/acls.ts';
+import type { NodeContext } from './config/node-context.ts';
+import type { Faults } from './faults/faults.ts';
+import type { SavedRule } from './faults/types.ts';
+import { type PartitionView, servedHighWatermark } from './force/log-orders.ts';
+import type { NodeParts } from './node-parts.ts';
+
+export interface TopicLayout {
+  readonly name: string;
+  readonly id: string;
+  /** During a reassignment, `replicas` are those after it. */
+  readonly partitions: readonly PartitionView[];
+}
+
+export interface ConfigValue {
+  /** Kafka's number for the type of the resource. */
+  readonly type: number;
+  readonly resource: string;
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface QuotaValue {
+  readonly entity: readonly (readonly [type: string, name: string | null])[];
+  readonly name: string;
+  readonly value: number;
+}
+
+/** A SCRAM credential. `keys` is the stored key followed by the server key. Bytes are in base64. */
+export interface StoredCredential {
+  readonly user: string;
+  readonly mechanism: number;
+  readonly iterations: number;
+  readonly salt: string;
+  readonly keys: string;
+}
+
+export interface GroupOffset {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly leaderEpoch: number;
+  readonly metadata: string;
+}
+
+export interface GroupView {
+  readonly groupId: string;
+  readonly type: string;
+  readonly state: string;
+  /** In the order in which they have joined. */
+  readonly members: readonly { readonly memberId: string; readonly clientId: string }[];
+  /** The existing topics that its members read. */
+  readonly topics: readonly string[];
+  /** Empty for a share group, whose offsets another coordinator keeps. */
+  readonly offsets: readonly GroupOffset[];
+}
+
+/** The offsets of a partition that has had records. */
+export interface LogRange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface ReplicaFolder {
+  readonly brokerId: number;
+  readonly topic: string;
+  readonly partition: number;
+  readonly logDir: string;
+}
+
+/** The part of the view that is the same on all brokers that have read the same metadata. */
+export interface MetadataView {
+  readonly metadataOffset: number;
+  /** The brokers that are not fenced. */
+  readonly activeIds: readonly number[];
+  readonly topics: readonly TopicLayout[];
+  readonly configs: readonly ConfigValue[];
+  readonly acls: readonly Acl[];
+  readonly quotas: readonly QuotaValue[];
+  readonly credentials: readonly StoredCredential[];
+  readonly tokenIds: readonly string[];
+  readonly features: readonly (readonly [name: string, level: number])[];
+}
+
+export interface StateView extends MetadataView {
+  readonly nodeId: number;
+  /** False while a new leader or coordinator on this broker does not serve yet. */
+  readonly isReady: boolean;
+  /** The partitions that this broker leads, without those of the coordinators. */
+  readonly logs: readonly LogRange[];
+  /** The groups and the unfinished transactions that this broker coordinates. */
+  readonly groups: readonly GroupView[];
+  readonly transactionalIds: readonly string[];
+  /** True when a connected application has fetched records. */
+  readonly hasReaders: boolean;
+  readonly loggers: readonly (readonly [name: string, level: string])[];
+  /** Empty when the broker has only one data dir. */
+  readonly folders: readonly ReplicaFolder[];
+  readonly faults: readonly SavedRule[];
+  /** True when all brokers have the same fault rules. */
+  readonly sharesFaults: boolean;
+}
+
+const UNFINISHED: ReadonlySet<string> = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort']);
+
+export function viewState(context: NodeContext, parts: NodeParts, faults: Faults): StateView {
+  const { nodeId, image, loader, loggers } = context;
+  const { runtime } = parts.groups.coordinator;
+  const transactions = parts.transactions.ifBuilt?.coordinator;
+  const { logs, folders, isServed } = viewLogs(context, parts);
+  faults.book.catchUp();
+  return {
+    ...{ ...viewMetadata(image, loader.lastAppliedOffset), nodeId, logs, folders },
+    isReady: isServed && !runtime.isLoading && transactions?.runtime.isLoading !== true,
+    groups: runtime.activeStates.flatMap((shard) =>
+      Array.from(shard.groups.keys(), (groupId) => viewGroup(image, shard, findGroup(shard, groupId))),
+    ),
+    transactionalIds: [...(transactions?.list() ?? [])].flatMap(([id, { state }]) => (UNFINISHED.has(state) ? id : [])),
+    hasReaders: [...parts.listeners.connections()].some(
+      ({ info }) => info.lastFetchMs >= 0 && !isOwnClientId(info.clientId),
+    ),
+    loggers: [...loggers.levels],
+    faults: Array.from(faults.book.rules.values(), ({ saved }) => saved),
+    sharesFaults: faults.isShared,
+  };
+}
+
+function viewMetadata(image: MetadataImage, metadataOffset: number): MetadataView {
+  const { security } = image;
+  return {
+    metadataOffset,
+    activeIds: [...image.brokers.values()].flatMap(({ id, fenced }) => (fenced ? [] : id)),
+    topics: Array.from(image.topics(), ({ name, id, partitions }) => ({
+      ...{ name, id },
+      partitions: partitions.map((registration) => {
+        const { leader, isr, removingReplicas } = registration;
+        const replicas = registration.replicas.filter((id) => !removingReplicas.includes(id));
+        return { leader, replicas, isr, isReassigning: isReassigning(registration) };
+      }),
+    })),
+    configs: [...image.configuredResources()].flatMap(([type, resource]) =>
+      Array.from(image.configs(type, resource), ([name, value]) => ({ type, resource, name, value })),
+    ),
+    acls: Array.from(security.acls.values(), ({ id: _, ...acl }) => acl),
+    quotas: [...security.clientQuotas()].flatMap(({ entity: parts, quotas }) => {
+      const entity = parts.map(({ entityType, entityName }) => [entityType, entityName] as const).sort();
+      return Array.from(quotas, ([name, value]) => ({ entity, name, value }));
+    }),
+    credentials: Array.from(security.scramCredentials(), ({ name: user, mechanism, iterations, ...bytes }) => ({
+      ...{ user, mechanism, iterations, salt: Buffer.from(bytes.salt).toString('base64') },
+      keys: Buffer.concat([bytes.storedKey, bytes.serverKey]).toString('base64'),
+    })),
+    tokenIds: [...security.delegationTokens.keys()],
+    features: [...image.features],
+  };
+}
+
+function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }: NodeParts) {
+  const logs: LogRange[] = [];
+  const folders: ReplicaFolder[] = [];
+  const hasChoice = logManager.directoryIds.size > 1;
+  let isServed = true;
+  for (const { name: topic, partitions } of image.topics()) {
+    for (const [partition, { leader }] of partitions.entries()) {
+      const logDir = hasChoice ? logManager.directoryOf(topic, partition) : undefined;
+      if (logDir !== undefined) folders.push({ brokerId: nodeId, topic, partition, logDir });
+      if (leader !== nodeId) continue;
+      const replica = replicaManager.get(topic, partition);
+      if (servedHighWatermark(replica) === undefined) isServed = false;
+      if (replica?.leadership === undefined || INTERNAL_TOPICS.has(topic)) continue;
+      const { log, leadership } = replica;
+      // Records above the high watermark will be committed, unless too few replicas are in sync.
+      const end = leadership.isr.length < leadership.minInsyncReplicas ? log.highWatermark : log.logEndOffset;
+      if (end > 0) logs.push({ topic, partition, start: log.logStartOffset, end });
+    }
+  }
+  return { logs, folders, isServed };
+}
+
+function viewGroup(image: MetadataImage, { offsets }: GroupShard, group: AnyGroup): GroupView {
+  const { groupId, type, state, isEmpty } = group;
+  return {
+    ...{ groupId, type, state },
+    members: membersOf(group).map(({ memberId, clientId }) => ({ memberId, clientId })),
+    topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
+    offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
+      [...slots].flatMap(([partition, { committed }]) => {
+        if (committed === null) return [];
+        return {
+          topic,
+          partition,
+          offset: committed.offset,
+          leaderEpoch: committed.leaderEpoch,
+          metadata: committed.metadata,
+        };
+      }),
+    ),
+  };
+}

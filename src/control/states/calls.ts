@@ -1,0 +1,40 @@
+import * as v from 'valibot';
+import { defineCall } from '../call.ts';
+import { flag, name, wholeNumber } from '../fields.ts';
+import { remember, restore } from '../seeds/front.ts';
+
+export const RETURN_CALLS = {
+  remember: defineCall({
+    summary: 'Remembers the topics, configs, ACLs, quotas, users, groups, subjects, seeds, faults and nodes.',
+    method: 'POST',
+    path: '/states',
+    // The brokers tell their secrets only to a caller who may change them.
+    disturbs: true,
+    fields: {
+      base: v.optional(name('Remembers this state, plus the changes from the state since to the state until.')),
+      since: v.optional(name('The id of a state; it needs base.')),
+      until: v.optional(name('The id of a state. The default is the present.')),
+    },
+    output: v.object({ state: name('The id of the state.') }),
+    run: async (session, options) => ({ state: await remember(session, options) }),
+  }),
+
+  restore: defineCall({
+    summary: 'Returns to a remembered state. It removes all records, and writes the seeds of the state again.',
+    method: 'POST',
+    path: '/states/:state/restore',
+    disturbs: true,
+    fields: {
+      state: name('The id that remember has returned.'),
+      keepMembers: v.optional(flag('Keeps the members that have joined since, until another one joins their group.')),
+      keepRecords: v.optional(
+        flag('Leaves the records in the topics that stay, unless a later seed has written there.'),
+      ),
+      timeoutMs: v.optional(wholeNumber('The longest wait for work in flight. The default is 10000.')),
+    },
+    output: v.object({
+      notes: v.pipe(v.array(v.string()), v.description('A sentence for each thing that could affect the next test.')),
+    }),
+    run: (session, { state, ...options }) => restore(session, state, options),
+  }),
+};

@@ -1,0 +1,84 @@
+/** Returns the groups without members to a state: which ones exist, and their offsets. */
+import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import type { GroupOffset, GroupView } from '../../broker/steering.ts';
+import { alterConsumerGroupOffsets, deleteConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
+import {
+  alterShareGroupOffsets,
+  deleteShareGroupOffsets,
+  listShareGroupOffsets,
+} from '../../client/admin/groups/share-groups.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import { allSucceeded } from '../../client/results.ts';
+import { deleteEmptyGroups } from '../clear.ts';
+import { changes, keyed, type RememberedGroup, type State } from './state.ts';
+import type { Visit } from './visit.ts';
+
+export async function offsetsOf(visit: Visit, { groupId, type, offsets }: GroupView): Promise<readonly GroupOffset[]> {
+  if (type !== 'share') return offsets;
+  return (await listShareGroupOffsets(await visit.client(), groupId)).flatMap(({ topic, partition, startOffset }) =>
+    startOffset === undefined ? [] : { topic, partition, offset: startOffset, leaderEpoch: -1, metadata: '' },
+  );
+}
+
+/**
+ * A group that has members, or had some in the state, keeps its offsets: they are those of its application.
+ * @param skipped the groups that are as the seeds have left them
+ */
+export async function restoreGroups(visit: Visit, state: State, skipped: ReadonlySet<string>): Promise<void> {
+  const present = new Map(visit.view.groups.map((group) => [group.groupId, group]));
+  const isFree = (groupId: string): boolean =>
+    !skipped.has(groupId) && !present.get(groupId)?.members.length && !state.groups.get(groupId)?.members.length;
+  const isShare = (group: RememberedGroup | undefined): boolean => group?.type === 'share';
+  const deleted = [...present].flatMap(([groupId, group]) =>
+    isFree(groupId) && (!state.groups.has(groupId) || isShare(group) !== isShare(state.groups.get(groupId)))
+      ? groupId
+      : [],
+  );
+  if (deleted.length > 0) await deleteEmptyGroups(await visit.client(), deleted);
+  const topics = new Set(visit.view.topics.map(({ name }) => name));
+  const restoreOne = async ([groupId, then]: [string, RememberedGroup]): Promise<void> => {
+    const group = deleted.includes(groupId) ? undefined : present.get(groupId);
+    const byPartition = (offsets: readonly GroupOffset[]) =>
+      keyed(offsets, ({ topic, partition }) => [topic, partition]);
+    const wanted = then.offsets.filter(({ topic }) => topics.has(topic));
+    const { set, removed } = changes(byPartition(group ? await offsetsOf(visit, group) : []), byPartition(wanted));
+    if (group !== undefined && set.size + removed.size === 0) return;
+    const client = await visit.client();
+    try {
+      if (isShare(then)) await writeShareOffsets(client, groupId, wanted, [...removed.values()]);
+      else await writeOffsets(client, groupId, [...set.values()], [...removed.values()]);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      visit.noteRefusal(`the group ${safeLine(groupId)}`, error);
+    }
+  };
+  await Promise.all([...state.groups].filter(([groupId]) => isFree(groupId)).map(restoreOne));
+}
+
+type Offsets = readonly Pick<GroupOffset, 'topic' | 'partition' | 'offset'>[];
+
+async function writeOffsets(client: KafkaClient, groupId: string, set: Offsets, removed: Offsets): Promise<void> {
+  // Only a commit creates a group. One that had no offsets commits one for a moment, in a topic that exists wherever groups do.
+  const passing = set.length + removed.length === 0 ? [{ topic: OFFSETS_TOPIC, partition: 0, offset: 0 }] : [];
+  for (const [write, offsets] of [
+    [alterConsumerGroupOffsets, [...set, ...passing]],
+    [deleteConsumerGroupOffsets, [...removed, ...passing]],
+  ] as const)
+    if (offsets.length > 0) allSucceeded(await write(client, groupId, offsets));
+}
+
+/** A share group forgets only whole topics. */
+async function writeShareOffsets(
+  client: KafkaClient,
+  groupId: string,
+  wanted: Offsets,
+  removed: Offsets,
+): Promise<void> {
+  const topics = [...new Set(removed.map(({ topic }) => topic))];
+  if (topics.length > 0) allSucceeded(await deleteShareGroupOffsets(client, groupId, topics));
+  if (wanted.length > 0) allSucceeded(await alterShareGroupOffsets(client, groupId, wanted));
+  // A request for a partition that does not exist creates the group without offsets.
+  else await alterShareGroupOffsets(client, groupId, [{ topic: OFFSETS_TOPIC, partition: -1, offset: 0 }]);
+}

@@ -1,0 +1,107 @@
+/**
+ * Returns to a remembered state. It keeps no list of what a test has done: each step compares a part of the state with the present,
+ * and changes what differs. So a return after a test that has changed nothing only looks.
+ */
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { abortTransactions } from '../clear.ts';
+import { startLogsAt } from '../records/removal.ts';
+import type { Session } from '../session.ts';
+import { inTurn } from '../turns.ts';
+import { restoreGroups } from './groups.ts';
+import { restoreOwn } from './guest.ts';
+import { awaitRest, expireNewMembers, letNewMembersYield, readWork } from './members.ts';
+import { breakNodes, repairNodes } from './nodes.ts';
+import { restoreSeedMemory, topicsSeededSince, writeSeeds } from './seeds.ts';
+import { restoreSettings } from './settings.ts';
+import { digestOf, loadState, type RememberedFault, readMemo, type State, writeMemo } from './state.ts';
+import { restoreSubjects } from './subjects.ts';
+import { restoreTopics } from './topics.ts';
+import type { Restored, RestoreOptions } from './types.ts';
+import { type ClusterView, Visit } from './visit.ts';
+
+export function restore(session: Session, id: string, options: RestoreOptions): Promise<Restored> {
+  const state = loadState(session.target, id);
+  return inTurn(session, () =>
+    Visit.during(session, async (visit) => {
+      if (session.target.use === undefined) await restoreCluster(visit, state, options);
+      else await restoreOwn(visit, state, options);
+      return { notes: visit.notes };
+    }),
+  );
+}
+
+async function restoreCluster(visit: Visit, state: State, options: RestoreOptions): Promise<void> {
+  const { keepMembers = false, keepRecords = false, timeoutMs } = options;
+  await repairNodes(visit, state);
+  // The work in flight ends without faults, but with the ACLs and configs under which it began.
+  if (visit.view.brokers.some(({ view }) => view.faults.length > 0)) await setFaults(visit.view, []);
+  if (!keepMembers) await expireNewMembers(visit, state);
+  await awaitRest(visit, (isAgain) => readWork(visit, isAgain), timeoutMs);
+  if (visit.view.transactionalIds.length > 0) {
+    for (const id of await abortTransactions(await visit.client()))
+      visit.notes.push(
+        `the transaction ${safeLine(id)} was still open; ottla has aborted it, which fences its producer`,
+      );
+    await visit.look();
+  }
+  await restoreSettings(visit, state);
+  const { view } = visit;
+  await restoreTopics(visit, state);
+  // A topic that a client has caused in the meantime lacks its configs.
+  if (visit.view !== view) await restoreSettings(visit, state);
+  await restoreSubjects(visit, state);
+  const keptIds = new Set(view.topics.map(({ id }) => id));
+  const created = visit.view.topics.flatMap(({ name, id }) => (keptIds.has(id) ? [] : name));
+  await restoreContent(
+    visit,
+    state,
+    keepRecords ? [...created, ...topicsSeededSince(visit.session.target, state)] : undefined,
+  );
+  if (keepMembers) await letNewMembersYield(visit, state);
+  await setFaults(visit.view, [...state.faults.values()]);
+  await breakNodes(visit.session.target, state);
+}
+
+/** This also forgets the recorded requests and the refused clients. Brokers that share their rules must not write at the same time. */
+async function setFaults({ brokers }: ClusterView, faults: readonly RememberedFault[]): Promise<void> {
+  for (const { steering, view } of brokers)
+    await steering.forget(
+      faults.flatMap(({ brokerId, rule }) => ((brokerId ?? view.nodeId) === view.nodeId ? rule : [])),
+    );
+}
+
+/**
+ * Removes the records, brings back the offsets of groups, and writes the seeds.
+ * @param only the topics to empty and to seed; the default is all
+ */
+async function restoreContent(visit: Visit, state: State, only?: readonly string[]): Promise<void> {
+  const { session } = visit;
+  const { target } = session;
+  const seeds = [...state.seeds.values()];
+  const seededIds = new Set(seeds.flatMap(({ written }) => written?.groups ?? []));
+  const filledIn = ({ logs, topics }: ClusterView) => {
+    const ids = new Map(topics.map(({ name, id }) => [name, id]));
+    return logs.flatMap(({ topic, partition, start, end }) =>
+      end > start && topic !== SCHEMAS_TOPIC && only?.includes(topic) !== false
+        ? { topicId: ids.get(topic) ?? '', partition, start, offset: end }
+        : [],
+    );
+  };
+  const traceOf = (view: ClusterView): string => {
+    const groups = view.groups.filter(({ groupId }) => seededIds.has(groupId));
+    return digestOf(JSON.stringify([seeds, [...state.topics.keys()].sort(), filledIn(view), groups]));
+  };
+  restoreSeedMemory(target, state);
+  // A connected consumer gets the seeds again in each test, whatever the last test has done.
+  const hasReaders = visit.view.brokers.some(({ view }) => view.hasReaders);
+  if (seeds.length > 0 && only === undefined && !hasReaders && readMemo(target, 'seeded', traceOf(visit.view)) === true)
+    return restoreGroups(visit, state, seededIds);
+  const filled = filledIn(visit.view);
+  if (filled.length > 0) await startLogsAt(session, filled);
+  await restoreGroups(visit, state, only === undefined ? new Set() : seededIds);
+  if (seeds.length === 0) return;
+  const liveIds = visit.view.groups.flatMap(({ groupId, members }) => (members.length > 0 ? groupId : []));
+  await writeSeeds(visit, state, liveIds, only);
+  if (only === undefined) writeMemo(target, 'seeded', traceOf(await visit.look()), true);
+}

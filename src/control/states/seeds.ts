@@ -1,0 +1,57 @@
+/** Writes the seeds of a state again, into topics that have their shapes and no records. */
+import { safeLine } from '../../base/text/escape.ts';
+import { changeMemory, readMemory } from '../seeds/memory.ts';
+import { digestOf, parseSource } from '../seeds/reading/load.ts';
+import { carryOut, planSeed } from '../seeds/writing/plan.ts';
+import type { Target } from '../target.ts';
+import { changes, isSame, keyed, type State } from './state.ts';
+import type { Visit } from './visit.ts';
+
+export function seedsOf(target: Target): Pick<State, 'seeds' | 'seedShapes'> {
+  const { seeds, shapes } = readMemory(target);
+  return {
+    seeds: keyed(seeds, ({ origin, source }) => [origin, source.path ?? digestOf(source)]),
+    seedShapes: keyed(shapes, ({ name }) => name),
+  };
+}
+
+/** The topics of the seeds that came since. They are read before {@link restoreSeedMemory}. */
+export function topicsSeededSince(target: Target, state: State): string[] {
+  const { set } = changes(state.seeds, seedsOf(target).seeds);
+  return [...set.values()].flatMap(({ written, unfinished }) => (written ?? unfinished)?.topics ?? []);
+}
+
+/** Forgets the seeds that came since, so that no reseed brings them back. */
+export function restoreSeedMemory(target: Target, state: State): void {
+  const memory = { seeds: [...state.seeds.values()], shapes: [...state.seedShapes.values()] };
+  if (!isSame(readMemory(target), memory)) changeMemory(target, () => memory);
+}
+
+/**
+ * A topic that the state does not have was deleted after its seed, so it is left out.
+ * @param only the topics to write; the default is all
+ */
+export async function writeSeeds(
+  visit: Visit,
+  state: State,
+  liveGroupIds: readonly string[],
+  only?: readonly string[],
+): Promise<void> {
+  const { session } = visit;
+  const exists = (name: string): boolean =>
+    (state.topics.has(name) || state.ownTopics.has(name)) && only?.includes(name) !== false;
+  for (const { source } of state.seeds.values()) {
+    const parsed = await parseSource(source);
+    const groups = parsed.groups.flatMap((group) => {
+      const offsets = group.offsets.filter(({ topic }) => exists(topic));
+      if (offsets.length === 0) return [];
+      if (!liveGroupIds.includes(group.id)) return { ...group, offsets };
+      const cause = 'it has members, and Kafka lets only them commit';
+      visit.notes.push(`the group ${safeLine(group.id)} does not get the offsets of its seed, because ${cause}`);
+      return [];
+    });
+    const seed = { ...parsed, topics: parsed.topics.filter(({ name }) => exists(name)), groups };
+    const client = await visit.client();
+    await carryOut(session, client, await planSeed(session, client, seed, { trustsShapes: true }));
+  }
+}

@@ -1,0 +1,170 @@
+/** Returns feature levels, configs, ACLs, quotas, users and tokens to a state, by the requests that change them. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import type { ConfigValue } from '../../broker/steering.ts';
+import { FeatureUpgradeType, updateFeatures } from '../../client/admin/cluster/features.ts';
+import {
+  type AlterConfigOp,
+  AlterConfigOpType,
+  type ConfigResource,
+  ConfigResourceType,
+  incrementalAlterConfigs,
+} from '../../client/admin/configs.ts';
+import { createAcls, deleteAcls } from '../../client/admin/security/acls.ts';
+import { describeDelegationTokens, expireDelegationToken } from '../../client/admin/security/delegation-tokens.ts';
+import { alterClientQuotas } from '../../client/admin/security/quotas.ts';
+import { alterUserScramCredentials } from '../../client/admin/security/scram.ts';
+import { ifAnswered } from '../../client/results.ts';
+import { type Changes, changes, keyed, type State } from './state.ts';
+import type { ClusterView, Visit } from './visit.ts';
+
+type Settings = Pick<
+  State,
+  'features' | 'configs' | 'loggers' | 'acls' | 'quotas' | 'credentials' | 'tokens' | 'folders'
+>;
+
+export function settingsOf(view: ClusterView): Settings {
+  return {
+    features: new Map(view.features),
+    configs: keyed(view.configs, ({ type, resource, name }) => [type, resource, name]),
+    loggers: new Map(view.brokers.map(({ view: { nodeId, loggers } }) => [String(nodeId), loggers])),
+    acls: keyed(view.acls, (acl) => Object.values(acl)),
+    quotas: keyed(view.quotas, ({ entity, name }) => [entity, name]),
+    credentials: keyed(view.credentials, ({ user, mechanism }) => [user, mechanism]),
+    tokens: new Map(view.tokenIds.map((id) => [id, true])),
+    folders: keyed(
+      view.brokers.flatMap(({ view: { folders } }) => folders),
+      ({ brokerId, topic, partition }) => [brokerId, topic, partition],
+    ),
+  };
+}
+
+/** The levels of loggers are configs, too. Those of a broker that one side does not know are left out. */
+function loggerConfigs(loggers: State['loggers'], other: State['loggers']): [string, ConfigValue][] {
+  const values = [...loggers].flatMap(([resource, levels]) =>
+    other.has(resource)
+      ? levels.map(([name, value]) => ({ type: ConfigResourceType.BROKER_LOGGER, resource, name, value }))
+      : [],
+  );
+  return [...keyed(values, ({ type, resource, name }) => [type, resource, name])];
+}
+
+export async function restoreSettings(visit: Visit, state: State): Promise<void> {
+  const apply = async <Value>(
+    partOf: (own: Settings, other: Settings) => ReadonlyMap<string, Value>,
+    write: (visit: Visit, found: Changes<Value>) => Promise<void>,
+  ): Promise<void> => {
+    const found = changes(partOf(present, state), partOf(state, present));
+    if (found.set.size + found.removed.size === 0) return;
+    await write(visit, found);
+    present = settingsOf(await visit.look());
+  };
+  let present = settingsOf(visit.view);
+  // A topic that only one side has is created or deleted with its configs, or stays as it is.
+  const topics = new Set(visit.view.topics.flatMap(({ name }) => (state.topics.has(name) ? name : [])));
+  const isShared = ([, { type, resource }]: [string, ConfigValue]): boolean =>
+    type !== ConfigResourceType.TOPIC || topics.has(resource);
+  // Quotas go first, because they slow down these requests, too. Some configs depend on the feature levels.
+  await apply(({ quotas }) => quotas, writeQuotas);
+  await apply(
+    ({ features }) => features,
+    (_, found) => writeFeatures(visit, found, present.features),
+  );
+  await apply(
+    (own, other) => new Map([...[...own.configs].filter(isShared), ...loggerConfigs(own.loggers, other.loggers)]),
+    writeConfigs,
+  );
+  await apply(({ acls }) => acls, writeAcls);
+  await apply(({ credentials }) => credentials, writeCredentials);
+  await apply(({ tokens }) => tokens, writeTokens);
+}
+
+type ChangesOf<Part extends keyof Settings> =
+  Settings[Part] extends ReadonlyMap<string, infer Value> ? Changes<Value> : never;
+
+async function writeFeatures(
+  visit: Visit,
+  { set, removed }: Changes<number>,
+  present: State['features'],
+): Promise<void> {
+  const levels = [...set, ...Array.from(removed.keys(), (name) => [name, 0] as const)];
+  // A level may depend on another one, so a refused change gets a second attempt after the others.
+  const refused: (readonly [string, number])[] = [];
+  for (const round of [levels, refused]) {
+    for (const [name, maxVersionLevel] of round) {
+      const { UPGRADE, SAFE_DOWNGRADE } = FeatureUpgradeType;
+      const upgradeType = maxVersionLevel > (present.get(name) ?? 0) ? UPGRADE : SAFE_DOWNGRADE;
+      const error = (
+        await updateFeatures(await visit.client(), new Map([[name, { maxVersionLevel, upgradeType }]]))
+      ).get(name);
+      if (round === refused) visit.noteRefusal(`the level ${maxVersionLevel} of the feature ${name}`, error);
+      else if (error !== undefined) refused.push([name, maxVersionLevel]);
+    }
+  }
+}
+
+async function writeConfigs(visit: Visit, { set, removed }: ChangesOf<'configs'>): Promise<void> {
+  const alterations = new Map<string, { resource: ConfigResource; ops: AlterConfigOp[] }>();
+  const add = ({ type, resource: name }: ConfigValue, op: AlterConfigOp): void =>
+    void getOrInsert(alterations, `${type} ${name}`, () => ({ resource: { type, name }, ops: [] })).ops.push(op);
+  for (const config of set.values()) add(config, { name: config.name, op: AlterConfigOpType.SET, value: config.value });
+  for (const config of removed.values()) add(config, { name: config.name, op: AlterConfigOpType.DELETE, value: null });
+  const all = [...alterations.values()];
+  const client = await visit.client();
+  const errors = await incrementalAlterConfigs(client, all);
+  // A resource gets all of its changes or none, and one config that Kafka refuses must not keep the others.
+  for (const { resource, ops } of all.filter((_, i) => errors[i] !== undefined)) {
+    for (const op of ops) {
+      const [error] = await incrementalAlterConfigs(client, [{ resource, ops: [op] }]);
+      visit.noteRefusal(`the config ${op.name} of ${safeLine(resource.name) || 'the cluster'}`, error);
+    }
+  }
+}
+
+async function writeAcls(visit: Visit, { set, removed }: ChangesOf<'acls'>): Promise<void> {
+  const client = await visit.client();
+  const created = set.size === 0 ? [] : await createAcls(client, [...set.values()]);
+  const deleted = removed.size === 0 ? [] : await deleteAcls(client, [...removed.values()]);
+  for (const result of [...created, ...deleted]) if (result instanceof KafkaError) visit.noteRefusal('an ACL', result);
+}
+
+async function writeQuotas(visit: Visit, { set, removed }: ChangesOf<'quotas'>): Promise<void> {
+  const alterations = new Map<string, { entity: Map<string, string | null>; ops: Map<string, number | null> }>();
+  for (const [key, { entity, name, value }] of [...set, ...removed]) {
+    const { ops } = getOrInsert(alterations, JSON.stringify(entity), () => ({
+      entity: new Map(entity),
+      ops: new Map(),
+    }));
+    ops.set(name, set.has(key) ? value : null);
+  }
+  for (const error of await alterClientQuotas(await visit.client(), [...alterations.values()]))
+    visit.noteRefusal('a quota', error);
+}
+
+/** A request may name a user only once, so each mechanism has its own. */
+async function writeCredentials(visit: Visit, { set, removed }: ChangesOf<'credentials'>): Promise<void> {
+  for (const mechanism of new Set(Array.from([...set.values(), ...removed.values()], (it) => it.mechanism))) {
+    const upsertions = [...set.values()].flatMap(({ salt, keys, ...credential }) =>
+      credential.mechanism === mechanism
+        ? { ...credential, salt: Buffer.from(salt, 'base64'), storedKeys: Buffer.from(keys, 'base64') }
+        : [],
+    );
+    const deletions = [...removed.values()].filter((credential) => credential.mechanism === mechanism);
+    for (const [user, error] of await alterUserScramCredentials(await visit.client(), upsertions, deletions))
+      visit.noteRefusal(`the password of the user ${safeLine(user)}`, error);
+  }
+}
+
+/** Only the owner and the renewers of a token may expire it, and nobody can make a token again. */
+async function writeTokens(visit: Visit, { set, removed }: ChangesOf<'tokens'>): Promise<void> {
+  const client = await visit.client();
+  for (const tokenId of set.keys())
+    visit.notes.push(`the delegation token ${tokenId} has expired, and cannot be brought back`);
+  const tokens = removed.size === 0 ? [] : await ifAnswered(describeDelegationTokens(client));
+  for (const tokenId of removed.keys()) {
+    const hmac = tokens?.find((token) => token.tokenId === tokenId)?.hmac;
+    if (hmac === undefined || (await ifAnswered(expireDelegationToken(client, hmac))) === undefined)
+      visit.notes.push(`the delegation token ${tokenId} stays, because only its owner and its renewers may expire it`);
+  }
+}

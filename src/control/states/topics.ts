@@ -1,0 +1,144 @@
+/** Returns the topics to a state: which ones exist, their partitions, their replicas, their leaders and their data dirs. */
+import { INTERNAL_TOPICS, isNamedLikeStreamsTopic, SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import type { GroupView, TopicLayout } from '../../broker/steering.ts';
+import { alterReplicaLogDirs } from '../../client/admin/cluster/log-dirs.ts';
+import { ConfigResourceType } from '../../client/admin/configs.ts';
+import { alterPartitionReassignments, ElectionType, electLeaders } from '../../client/admin/topics/partitions.ts';
+import { createPartitions, createTopics, deleteTopics } from '../../client/admin/topics/topic-changes.ts';
+import { allSucceeded } from '../../client/results.ts';
+import type { TopicPartition } from '../../client/types.ts';
+import { outOfSync } from './nodes.ts';
+import { settingsOf } from './settings.ts';
+import { changes, isSame, type Placement, type State } from './state.ts';
+import type { ClusterView, Visit } from './visit.ts';
+
+/** A connected client can cause a topic between its deletion and its creation. The next round then gives that one its shape. */
+const MAX_ROUNDS = 5;
+
+const isOfTests = (name: string): boolean => !INTERNAL_TOPICS.has(name) && name !== SCHEMAS_TOPIC;
+
+/**
+ * True when a topic that came during a test must stay, because deleting it would break a group with members. Kafka Streams creates
+ * its own topics only when it has joined.
+ */
+export function isNeeded(
+  name: string,
+  groups: readonly Pick<GroupView, 'groupId' | 'topics'>[],
+  notes: string[],
+): boolean {
+  if (groups.some(({ groupId }) => name.startsWith(`${groupId}-`)) && isNamedLikeStreamsTopic(name)) return true;
+  const reader = groups.find(({ topics }) => topics.includes(name));
+  const advice = 'create it where that consumer is started, or close the consumer';
+  if (reader !== undefined)
+    notes.push(
+      `the new topic ${name} is emptied but stays, because the group ${safeLine(reader.groupId)} reads it; ${advice}`,
+    );
+  return reader !== undefined;
+}
+
+export async function restoreTopics(visit: Visit, state: State): Promise<void> {
+  const groups = visit.view.groups.filter(({ members }) => members.length > 0);
+  let added = visit.view.topics.filter(
+    ({ name }) => isOfTests(name) && !state.topics.has(name) && !isNeeded(name, groups, visit.notes),
+  );
+  for (let round = 1; await restorePartitionCounts(visit, state, added); round++) {
+    if (round > MAX_ROUNDS) throw new KafkaError('TOPIC_ALREADY_EXISTS', 'a client keeps changing the topics');
+    added = [];
+  }
+  await restorePlacements(visit, state);
+  await restoreFolders(visit, state);
+}
+
+/** Deletes the added topics, too. Returns false when there was nothing to do. */
+async function restorePartitionCounts(visit: Visit, state: State, added: readonly TopicLayout[]): Promise<boolean> {
+  const present = new Map(visit.view.topics.map((topic) => [topic.name, topic]));
+  const wanted = [...state.topics].filter(([name]) => isOfTests(name));
+  const countOf = (name: string): number => present.get(name)?.partitions.length ?? 0;
+  // Kafka cannot take partitions away, so a topic that has grown is created again.
+  const created = wanted.filter(([name, { length }]) => countOf(name) === 0 || countOf(name) > length);
+  const grown = wanted.filter(([name, { length }]) => countOf(name) > 0 && countOf(name) < length);
+  const deleted = [...added, ...created.flatMap(([name]) => present.get(name) ?? [])];
+  if (deleted.length + created.length + grown.length === 0) return false;
+  for (const { groupId, topics } of visit.view.groups) {
+    for (const [name] of created.filter(([name]) => topics.includes(name)))
+      visit.notes.push(
+        `the topic ${name} had grown and is created again; the group ${safeLine(groupId)} may miss its next records`,
+      );
+  }
+  const client = await visit.client();
+  const topicIds = new Map(deleted.map(({ name, id }) => [name, id]));
+  const errors: unknown[] = [];
+  if (deleted.length > 0) errors.push(...(await deleteTopics(client, [...topicIds.keys()], { topicIds })).values());
+  const configs = [...state.configs.values()].filter(({ type }) => type === ConfigResourceType.TOPIC);
+  const topics = created.map(([name, partitions]) => ({
+    name,
+    replicaAssignments: new Map(partitions.map(({ replicas }, partition) => [partition, replicas])),
+    configs: new Map(configs.flatMap((config) => (config.resource === name ? [[config.name, config.value]] : []))),
+  }));
+  // All partitions of a new topic need the same number of replicas. The others get theirs by a reassignment.
+  for (const { replicaAssignments } of topics)
+    for (const [partition, replicas] of replicaAssignments)
+      replicaAssignments.set(partition, sized(replicas, replicaAssignments.get(0) ?? []));
+  if (topics.length > 0) errors.push(...(await createTopics(client, topics)).values());
+  const counts = new Map(grown.map(([name, { length }]) => [name, { totalCount: length }]));
+  if (counts.size > 0) errors.push(...(await createPartitions(client, counts)).values());
+  for (const error of errors)
+    if (error instanceof KafkaError && !['UNKNOWN_TOPIC_ID', 'TOPIC_ALREADY_EXISTS'].includes(error.errorName))
+      throw error;
+  await visit.look();
+  return true;
+}
+
+function sized(replicas: readonly number[], first: readonly number[]): readonly number[] {
+  return replicas.length === first.length ? replicas : first;
+}
+
+type Move = TopicPartition & Placement;
+
+/** The partitions that are not placed as in the state. One that the state does not know gets its preferred leader. */
+function movesOf({ topics, activeIds }: ClusterView, state: State): (Move & { readonly now: Placement })[] {
+  return topics.flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap((now, partition) => {
+      const { replicas, leader: then = replicas[0] ?? -1 }: Partial<Placement> & Pick<Placement, 'replicas'> =
+        state.topics.get(topic)?.[partition] ?? { replicas: now.replicas };
+      const leader = activeIds.includes(then) ? then : now.leader;
+      const isInPlace = leader === now.leader && isSame(replicas, now.replicas) && !now.isReassigning;
+      return isInPlace ? [] : { topic, partition, replicas, leader, now };
+    }),
+  );
+}
+
+/** Kafka elects only the first replica. So a leader that is not the first one is put there for a moment. */
+async function restorePlacements(visit: Visit, state: State): Promise<void> {
+  const reassign = async (moves: readonly Move[]): Promise<void> => {
+    if (moves.length === 0) return;
+    allSucceeded(await alterPartitionReassignments(await visit.client(), moves));
+    await visit.look((view) => outOfSync(view, true));
+  };
+  const leaderFirst = ({ replicas, leader }: Placement): number[] =>
+    [...replicas].sort((one, other) => Number(other === leader) - Number(one === leader));
+  await reassign(movesOf(visit.view, state).map((move) => ({ ...move, replicas: leaderFirst(move) })));
+  const elections = movesOf(visit.view, state).filter(({ leader, now }) => leader !== now.leader);
+  if (elections.length > 0) {
+    for (const [name, error] of await electLeaders(await visit.client(), ElectionType.PREFERRED, elections))
+      if (error?.errorName !== 'ELECTION_NOT_NEEDED') visit.noteRefusal(`the leader of ${name}`, error);
+    await visit.look();
+  }
+  await reassign(movesOf(visit.view, state).filter(({ replicas, now }) => !isSame(replicas, now.replicas)));
+}
+
+async function restoreFolders(visit: Visit, state: State): Promise<void> {
+  const movesIn = (view: ClusterView) => {
+    const { folders } = settingsOf(view);
+    return [...changes(folders, state.folders).set].flatMap(([key, move]) => (folders.has(key) ? move : []));
+  };
+  if (state.folders.size === 0 || movesIn(visit.view).length === 0) return;
+  const results = await alterReplicaLogDirs(await visit.client(), movesIn(visit.view));
+  for (const [name, error] of results) visit.noteRefusal(`the data dir of ${name}`, error);
+  await visit.look((view) => {
+    const late = movesIn(view).find((it) => results.get(`${it.topic}-${it.partition}-${it.brokerId}`) === undefined);
+    return late && `${late.topic}-${late.partition} has not arrived in ${late.logDir}`;
+  });
+}

@@ -1,0 +1,27 @@
+/** The public types of `remember` and `restore`. */
+
+/** Options of `remember`, for scopes that do not nest in time. It then returns the state `base` plus the changes from `since` to `until`. */
+export interface RememberOptions {
+  readonly base?: string | undefined;
+  readonly since?: string | undefined;
+  /** The default is the present. */
+  readonly until?: string | undefined;
+}
+
+/** Options of `restore`. */
+export interface RestoreOptions {
+  /**
+   * True to keep the members that have joined since, until another member joins their group. Use it when a consumer of a wider
+   * scope may have joined late. The default is false: they are expired.
+   */
+  readonly keepMembers?: boolean | undefined;
+  /** True to leave the records in the topics that stay. Only a topic with a seed that the state does not have is emptied. */
+  readonly keepRecords?: boolean | undefined;
+  /** The longest wait for the work in flight of the remaining members. The default is 10,000. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export interface Restored {
+  /** A sentence for each thing that could affect the next test, such as a group that was still busy. */
+  readonly notes: string[];
+}

@@ -1,0 +1,86 @@
+/** A call's access to a broker or cluster of ottla: its newest view, and a Kafka client for the changes. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import type { GroupView, LogRange, MetadataView, StateView } from '../../broker/steering.ts';
+import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
+import { KafkaClient } from '../../client/index.ts';
+import { askActiveBrokers, patiently } from '../force/brokers.ts';
+import type { Session } from '../session.ts';
+import type { Steering } from '../target.ts';
+
+/** Nodes that were killed need this long on a busy machine until they lead again. */
+const TIMEOUT_MS = 60_000;
+
+/** The views of all active brokers together. */
+export interface ClusterView extends MetadataView {
+  readonly brokers: readonly { readonly steering: Steering; readonly view: StateView }[];
+  readonly logs: readonly LogRange[];
+  readonly groups: readonly GroupView[];
+  readonly transactionalIds: readonly string[];
+}
+
+/** Names the thing that is not as it should be yet; undefined when there is none. */
+type Obstacle = (view: ClusterView) => string | undefined;
+
+export class Visit {
+  readonly session: Session;
+  readonly notes: string[] = [];
+  #view: ClusterView | undefined;
+  #client: Promise<KafkaClient> | undefined;
+
+  constructor(session: Session) {
+    this.session = session;
+  }
+
+  /** Runs work, and closes the client afterwards. */
+  static async during<T>(session: Session, work: (visit: Visit) => Promise<T>): Promise<T> {
+    const visit = new Visit(session);
+    const close = (): void => void visit.#client?.then((client) => client.close()).catch(() => {});
+    return session.using({ close }, () => work(visit)).finally(close);
+  }
+
+  /** A return after a test that has changed nothing needs no client. */
+  client(): Promise<KafkaClient> {
+    this.#client ??= KafkaClient.create('admin', this.session.clientProperties, this.session.clientEnvironment);
+    return this.#client;
+  }
+
+  /** The view of the last {@link look}. */
+  get view(): ClusterView {
+    if (this.#view === undefined) throw new RangeError('look must have resolved before the view is read');
+    return this.#view;
+  }
+
+  /** Gets a view that has all changes so far, as soon as nothing is in its way. Throws KafkaError with the last obstacle. */
+  async look(obstacle: Obstacle = () => undefined): Promise<ClusterView> {
+    const committedOffset = await this.#committedOffset();
+    const attempt = async (): Promise<ClusterView> => {
+      const { newest, brokers } = await askActiveBrokers(this.session, (steering) => steering.viewState());
+      const all = <Item>(of: (view: StateView) => readonly Item[]): Item[] => brokers.flatMap(({ view }) => of(view));
+      const view = {
+        ...{ ...newest, brokers, logs: all(({ logs }) => logs), groups: all(({ groups }) => groups) },
+        transactionalIds: all(({ transactionalIds }) => transactionalIds),
+      };
+      const late = brokers.find(({ view }) => !view.isReady || view.metadataOffset < committedOffset);
+      const problem =
+        late === undefined ? obstacle(view) : `broker ${late.view.nodeId} does not serve its partitions yet`;
+      if (problem === undefined) return view;
+      throw new KafkaError('BROKER_NOT_AVAILABLE', problem);
+    };
+    this.#view = await patiently(this.session, attempt, TIMEOUT_MS);
+    return this.#view;
+  }
+
+  /** The active controller confirms a change before the brokers know it, unless it is a broker itself. */
+  async #committedOffset(): Promise<number> {
+    const { kind, nodes } = this.session.target;
+    if (nodes?.nodes.every(({ roles }) => roles.includes('broker')) ?? kind === 'broker') return -1;
+    return (await describeMetadataQuorum(await this.client(), { timeoutMs: TIMEOUT_MS })).highWatermark - 1;
+  }
+
+  /** Notes a change that Kafka refuses. Throws an error after which the change may still work. */
+  noteRefusal(what: string, error: KafkaError | undefined): void {
+    if (error?.errorName === 'REQUEST_TIMED_OUT') throw error;
+    const note = error && `${what} cannot be brought back: ${error.message}`;
+    if (note !== undefined && !this.notes.includes(note)) this.notes.push(note);
+  }
+}

@@ -1,0 +1,53 @@
+/** The option `restore` of vitest and jest: hooks that give back all that a test or a file has changed. */
+import { warnProcess } from '../options.ts';
+import type { SuiteHelpers } from '../suite-helpers.ts';
+
+/** A return waits for work in flight, so it may take longer than a runner allows its hooks. */
+const HOOK_TIMEOUT_MS = 120_000;
+
+/** The part of vitest's test that the hooks read. jest tells them nothing about a test. */
+interface Task {
+  readonly name: string;
+  readonly concurrent?: boolean;
+  readonly result?: { readonly state: string };
+}
+
+type Hook = (run: () => Promise<void>, timeoutMs: number) => void;
+
+export interface Runner {
+  readonly beforeAll: Hook;
+  readonly afterAll: Hook;
+  readonly beforeEach: Hook;
+  readonly afterEach: Hook;
+  currentTest(): Task | undefined;
+}
+
+/** These hooks are the first of a file, so they run before the user's own, and after these. */
+export function addReturns(broker: SuiteHelpers, runner: Runner): void {
+  const shown = new Set<string>();
+  const restore = async (state: string | undefined, keepMembers: boolean, when: string): Promise<void> => {
+    for (const note of state === undefined ? [] : (await broker.restore(state, { keepMembers })).notes) {
+      if (!shown.has(note)) warnProcess(`${when}: ${note}`);
+      shown.add(note);
+    }
+  };
+  let ofFile: string | undefined;
+  let ofTest: string | undefined;
+  runner.beforeAll(async () => {
+    ofFile = await broker.remember();
+  }, HOOK_TIMEOUT_MS);
+  runner.beforeEach(async () => {
+    const test = runner.currentTest();
+    if (test?.concurrent === true)
+      throw new Error('ottla({ restore: true }) empties the broker for each test, so tests cannot be concurrent');
+    ofTest = await broker.remember();
+    // A beforeAll may have written records. Each test begins without them, not only the second one.
+    await restore(ofTest, true, `before the test "${test?.name}"`);
+  }, HOOK_TIMEOUT_MS);
+  runner.afterEach(async () => {
+    const [state, test] = [ofTest, runner.currentTest()];
+    ofTest = undefined;
+    await restore(state, test?.result?.state !== 'fail', `after the test "${test?.name}"`);
+  }, HOOK_TIMEOUT_MS);
+  runner.afterAll(() => restore(ofFile, false, 'after a test file'), HOOK_TIMEOUT_MS);
+}
