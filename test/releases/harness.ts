@@ -40,6 +40,8 @@ export class Machine {
       ...Object.fromEntries(inherited.map((name) => [name, undefined])),
       HOME: home,
       TMPDIR: temporary,
+      // With this variable, each of the many starts of Node reads all root certificates.
+      NODE_EXTRA_CA_CERTS: undefined,
       // All machines share the compiled code, or each would compile and store every command again.
       XDG_CACHE_HOME: join(repository, 'node_modules/.cache'),
     };

@@ -64,9 +64,14 @@ export async function run(command: string, args: readonly string[], options: Run
   });
 }
 
+/** With NODE_EXTRA_CA_CERTS, each start of Node reads all root certificates, which takes longer than most tools do. */
+function withoutExtraCertificates(options: RunOptions): RunOptions {
+  return { ...options, env: { NODE_EXTRA_CA_CERTS: undefined, ...options.env } };
+}
+
 /** Runs one of ottla's own tools as a process. */
 export function ottla(tool: string, args: readonly string[], options: RunOptions = {}): Promise<Finished> {
-  return run(process.execPath, [join(repository, 'bin', tool), ...args], options);
+  return run(process.execPath, [join(repository, 'bin', tool), ...args], withoutExtraCertificates(options));
 }
 
 /** All background processes that still run. */
@@ -161,7 +166,7 @@ export async function serve(
   const where = options.dataDir === undefined ? ['--ephemeral'] : ['--data-dir', options.dataDir];
   const port = args.includes('--port') ? [] : ['--port', '0'];
   const all = [join(repository, 'bin/ottla'), 'serve', '--output', 'json', ...port, ...where, ...args];
-  const broker = new BackgroundProcess(process.execPath, all, options);
+  const broker = new BackgroundProcess(process.execPath, all, withoutExtraCertificates(options));
   const [line] = await broker.untilPrinted(/\{.*"event":"ready".*\}/);
   const ready = JSON.parse(line) as ServeReady;
   return { process: broker, ready, bootstrap: ready.bootstrapServers, stop: (signal) => broker.stop(signal) };
