@@ -16,6 +16,7 @@ import type { NodeConfig } from './config/node-config.ts';
 import type { ClientProblem } from './listeners/client-problems.ts';
 import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.ts';
 import type { RequestObserver } from './listeners/listeners.ts';
+import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
 import type { Written } from './partitions/writer-history.ts';
 import type { RecentView } from './recent-view.ts';
@@ -24,7 +25,7 @@ import type { SharePartitionView } from './share/partition-view.ts';
 
 export type { ClientProblemKind, Denied } from './listeners/client-problems.ts';
 export type { Changing, RecentLogs, RecentPositions, RecentTopic, Steps } from './recent-view.ts';
-export type { ClientProblem, ListenerInfo, QuorumStatus, Quota, ReportingClient, RequestObserver };
+export type { ClientProblem, ListenerInfo, QuorumStatus, Quota, ReplicaLoss, ReportingClient, RequestObserver };
 
 export interface BrokerView {
   readonly node: NodeConfig;
@@ -56,6 +57,8 @@ export interface BrokerView {
   onlineDataDirs(): string[];
   replicas(): Iterable<ReplicaView>;
   replica(topic: string, partition: number): ReplicaView | undefined;
+  /** The replicas that this process has found without records that they had. */
+  lostReplicas(): ReplicaLoss[];
   readonly traffic: Pick<TopicTraffic, 'topics' | 'total'>;
   /** The last 15 minutes. */
   readonly recent: RecentView;

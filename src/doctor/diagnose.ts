@@ -15,6 +15,7 @@ import { CLIENT_RULES, clientFindings, kindnessFindings } from './rules/clients.
 import * as clusterRules from './rules/cluster.ts';
 import { faultFindings } from './rules/faults.ts';
 import * as groupRules from './rules/groups.ts';
+import { lostRecords, NO_RECORDS_LOST, RECORDS_LOST } from './rules/lost-records.ts';
 import { crashingMembers, membersThatDoNotFetch, slowGroups } from './rules/progress.ts';
 import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rules/share-groups.ts';
 import { notReady } from './rules/streams.ts';
@@ -32,6 +33,7 @@ const CLUSTER_RULES: readonly (readonly [string, ClusterRule, 'metadata'?])[] = 
   ['producers with acks=all can write', clusterRules.tooFewInSync, 'metadata'],
   ['all copies of partitions are in sync', clusterRules.replicasOutOfSync, 'metadata'],
   ['disks have space', clusterRules.disks],
+  [NO_RECORDS_LOST, lostRecords],
   ['all controllers follow', clusterRules.missingControllers],
 ];
 
@@ -71,6 +73,7 @@ const GROUP_RULES: readonly (readonly [string, GroupRule, GroupRuleTraits?])[] =
 /** The names of the rules that only a broker itself can check. */
 export const INSIDE_RULES: ReadonlySet<string> = new Set([
   ...Object.keys(CLIENT_RULES),
+  RECORDS_LOST,
   'member-does-not-fetch',
   'member-crashes',
   groupRules.READS_WITH_ASSIGN,
@@ -81,6 +84,7 @@ export const INSIDE_RULES: ReadonlySet<string> = new Set([
 /** The healthy states that only a broker itself can check. */
 export const INSIDE_STATES: ReadonlySet<string> = new Set([
   ...Object.values(CLIENT_RULES),
+  NO_RECORDS_LOST,
   ...GROUP_RULES.flatMap(([healthy, , traits]) => (traits?.isInside ? healthy : [])),
 ]);
 
@@ -250,6 +254,7 @@ function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>, 
   const { quorum, logDirs, silent } = cluster;
   const seesTopics = hidden === undefined || (!hidden.isCluster && hidden.topicCount === 0);
   const isKnown = (rule: ClusterRule, source: 'metadata' | undefined): boolean => {
+    if (rule === lostRecords) return true;
     if (rule === clusterRules.disks) return logDirs !== undefined;
     if (rule === clusterRules.tooFewInSync && hidden?.hasConfigs === true) return false;
     if (source === 'metadata') return seesTopics && (quorum === undefined || quorum.leader !== undefined);

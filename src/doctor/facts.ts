@@ -1,4 +1,4 @@
-import type { ClientProblem } from '../broker/broker-view.ts';
+import type { ClientProblem, ReplicaLoss } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
 import type { GroupMember } from '../client/admin/groups/describe-groups.ts';
 import type { TopicPartition } from '../client/index.ts';
@@ -109,6 +109,8 @@ export interface InsideFacts {
   lostMembers(groupId: string): ReadonlyMap<string, LossFacts>;
   /** The problems of clients that the broker remembers and that may still last. */
   clientProblems(): readonly ClientProblem[];
+  /** The replicas that the broker has found without records that they had. */
+  lostReplicas(): readonly ReplicaLoss[];
   /** The rules that hurt requests on purpose. */
   faults(): readonly FaultState[];
   /** The records that a share group has in flight in the partitions that this broker leads. */

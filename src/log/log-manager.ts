@@ -9,6 +9,7 @@ import { LogCleaner } from './cleaning/log-cleaner.ts';
 import { DataDirectories } from './directories/data-directories.ts';
 import type { DataDirectory } from './directories/data-directory.ts';
 import { isDiskFailure } from './directories/disk-watch.ts';
+import { LostLogs } from './directories/lost-logs.ts';
 import { removeLater, removeLeftover } from './directories/retired-directory.ts';
 import { SyncQueue } from './directories/sync-queue.ts';
 import { guarded } from './log-core.ts';
@@ -36,6 +37,7 @@ export class LogManager {
   /** Compacts logs in the background after {@link LogManager.start}. */
   readonly cleaner: LogCleaner;
   readonly futures: FutureLogs;
+  readonly lost: LostLogs;
 
   /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */
   static open(options: LogManagerOptions): LogManager {
@@ -45,6 +47,8 @@ export class LogManager {
       for (const path of options.directories) directories.open(path);
       manager.cleaner.adopt(directories.online.flatMap((directory) => [...directory.found.cleanerOffsets]));
       for (const directory of [...directories.online]) manager.#openAllOrNone(directory);
+      manager.lost.find(directories.online, (name) => manager.#logs.get(name)?.log);
+      manager.#writeLosses();
       return manager;
     } catch (error) {
       for (const directory of directories.online) directory.closeUncleanly();
@@ -57,6 +61,7 @@ export class LogManager {
     this.#directories = new DataDirectories(options, (...failure) => this.#directoryFailed(...failure));
     this.#environment = this.#directories.environment;
     const { clock, logger } = this.#environment;
+    this.lost = new LostLogs(this.#environment, options.directories[0] ?? '');
     this.#syncs = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
     this.#upkeep = new LogUpkeep(options, {
       attempt: (action, run) => this.#attempt(action, run),
@@ -122,6 +127,7 @@ export class LogManager {
       const recoveredName = this.futures.recover(directory, name);
       const path = `${directory.path}/${recoveredName ?? name}`;
       if (isDeleteDirectory(name)) {
+        directory.deletedLogs.add(name.slice(0, name.lastIndexOf('.')));
         removeLater(environment, path, this.#options.configOf('').fileDeleteDelayMs);
         continue;
       }
@@ -143,21 +149,7 @@ export class LogManager {
       this.#adopt(directory, log);
     }
     logger.info(`Loaded ${directory.logs.size} logs from ${directory.path}`);
-    if (!directory.hadCleanShutdown) this.#keepRecovered(directory);
-  }
-
-  // Syncs the recovered logs, so they are not scanned again if the next stop is unclean too.
-  #keepRecovered(directory: DataDirectory): void {
-    for (const log of directory.logs.values()) {
-      if (log.recoveryPoint >= log.logEndOffset) continue;
-      this.#syncs.add((done) => {
-        if (log.recoveryPoint >= log.logEndOffset) return done();
-        log.flushInBackground((error) => {
-          if (error !== undefined) this.#environment.logger.error(`${log.topicPartition} cannot be flushed`, error);
-          done();
-        });
-      });
-    }
+    if (!directory.hadCleanShutdown) this.#syncs.addRecovered(directory.logs.values());
   }
 
   #openLog(
@@ -221,8 +213,20 @@ export class LogManager {
     this.#environment.clock.schedule(0, () => {
       this.#mustCheckpoint.delete(home);
       if (this.#isClosed || home.hasFailed) return;
+      this.#writeLosses();
       this.#attempt(`checkpoint of ${home.path}`, () => home.checkpointAll(this.cleaner.checkpointOf));
     });
+  }
+
+  /** Called when a log that has lost records may lead again, or is no longer needed. */
+  forgetLoss(name: string): void {
+    if (!this.lost.forget(name)) return;
+    // The old offsets would show the same loss to the next start.
+    for (const directory of this.#directories.online) this.#checkpointSoon(directory);
+  }
+
+  #writeLosses(): void {
+    this.#attempt('noting the lost logs', () => this.lost.write());
   }
 
   #forget(log: PartitionLog): void {
@@ -304,6 +308,7 @@ export class LogManager {
    * INCONSISTENT_TOPIC_ID when the existing log has another topic id, and KAFKA_STORAGE_ERROR when it cannot get a folder.
    */
   getOrCreate(topic: string, partition: number, topicId: Uuid, directory?: string): PartitionLog {
+    this.lost.tell(`${topic}-${partition}`);
     const known = this.get(topic, partition);
     if (known !== undefined) {
       known.assignTopicId(topicId);
@@ -313,7 +318,6 @@ export class LogManager {
       throw new KafkaError('KAFKA_STORAGE_ERROR', `the former folder of ${topic}-${partition} is still in use`);
     }
     const home = this.#homeFor(topic, partition, directory);
-    for (const dataDirectory of this.#directories.online) dataDirectory.tellIfLost(`${topic}-${partition}`);
     const isInUse = (id: Uuid): boolean => [...this.logs()].some((log) => log.topicId === id);
     guarded(`opening ${topic}-${partition}`, () =>
       removeLeftover(this.#environment, home.path, { topic, partition, topicId }, isInUse),
@@ -340,6 +344,7 @@ export class LogManager {
   delete(topic: string, partition: number): boolean {
     const log = this.get(topic, partition);
     if (log !== undefined) this.#retire(log, 'delete');
+    this.forgetLoss(`${topic}-${partition}`);
     return log !== undefined;
   }
 
@@ -407,6 +412,7 @@ export class LogManager {
   /** Stops cleanly: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
   close(brokerEpoch: number): void {
     this.#stopTimers();
+    this.#writeLosses();
     for (const directory of this.#directories.online) {
       try {
         for (const log of directory.logs.values()) log.close(!directory.hasFailed);

@@ -190,6 +190,7 @@ function insideFacts(broker: BrokerView, context: PageContext): InsideFacts {
       return lost;
     },
     clientProblems,
+    lostReplicas: broker.lostReplicas,
     faults: () => context.own?.steering.faults() ?? [],
     deliveries: broker.shareDeliveries,
   };

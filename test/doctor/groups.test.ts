@@ -196,6 +196,7 @@ test('an application that crashed until it was mended', async () => {
     committersOutside: () => [],
     lostMembers: () => new Map([['billing', { count: 4, lastMs: facts.nowMs }]]),
     clientProblems: () => [],
+    lostReplicas: () => [],
     deliveries: () => [],
     faults: () => [],
   };

@@ -273,6 +273,30 @@ describe('creating and deleting', () => {
     manager.close(2);
   });
 
+  test('after a kill a loss is known at every start until it is forgotten, and a deletion is no loss', () => {
+    const folder = formatted();
+    const first = open([folder]).manager;
+    for (const topic of ['removed', 'deleted', 'kept']) {
+      const log = first.getOrCreate(topic, 0, TOPIC_ID);
+      log.appendAsLeader(keyedBatchOf(['a', 'b']), 0);
+      log.updateHighWatermark(2);
+    }
+    first.checkpoint();
+    first.delete('deleted', 0);
+    first.abandon();
+    rmSync(join(folder, 'removed-0'), { recursive: true });
+    for (const start of [2, 3]) {
+      const { manager } = open([folder]);
+      expect([manager.lost.names, manager.lost.endOffsetOf('removed-0')]).toEqual([['removed-0'], 2]);
+      manager.getOrCreate('removed', 0, TOPIC_ID);
+      if (start === 3) manager.forgetLoss('removed-0');
+      manager.close(start);
+    }
+    const { manager } = open([folder]);
+    expect(manager.lost.names).toEqual([]);
+    manager.close(4);
+  });
+
   // Found by the simulation: the high watermark of the deleted log was in the middle of a batch of the new one.
   test('after a kill a new log does not get the offsets of a deleted log with the same name', async () => {
     const folder = formatted();

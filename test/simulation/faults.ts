@@ -1,6 +1,7 @@
 import type { PartitionRegistration } from '../../src/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
 import { flipBitOf } from './flipped-bit.ts';
+import { loseFolder } from './lost-folder.ts';
 import type { SimulatedCluster, SimulatedNode } from './simulated-cluster.ts';
 import { CALM_LINKS } from './simulated-internet.ts';
 
@@ -17,6 +18,7 @@ const TRUNCATIONS_A_LOSS = 2;
 const MAX_LOSS_DELAY_MS = 600;
 const ELECTION_MS = 300;
 const ELECTION_RESTARTS = 4;
+const MAX_START_DELAY_MS = 2500;
 
 export interface FaultsOptions {
   readonly cluster: SimulatedCluster;
@@ -38,6 +40,8 @@ export class Faults {
   readonly #kinds: readonly (() => boolean)[];
   /** A node whose disk lost data. Until it has all records again, no other node may fail. */
   #forgetful: { readonly node: SimulatedNode; readonly life: number } | undefined;
+  /** Happens when the process of the forgetful node has ended. */
+  #afterEnd: (() => void) | undefined;
   #isOver = false;
   #maxSkewMs = 0;
   /** The number of faults that happened. */
@@ -47,6 +51,7 @@ export class Faults {
   fullDiskCount = 0;
   failedDiskCount = 0;
   flippedBitCount = 0;
+  lostFolderCount = 0;
 
   constructor(options: FaultsOptions) {
     this.#options = options;
@@ -88,6 +93,8 @@ export class Faults {
       () => this.#end(this.#any(), (node) => this.#flipBit(node)),
       () => this.#end(this.#any(), (node) => this.#flipBit(node)),
       () => this.#end(this.#leader(), (node) => this.#flipBit(node)),
+      () => this.#end(this.#any(), (node) => this.#loseFolder(node)),
+      () => this.#end(this.#leader(), (node) => this.#loseFolder(node)),
     ];
   }
 
@@ -134,7 +141,13 @@ export class Faults {
   check(): void {
     if (this.#forgetful === undefined) return;
     const { node, life } = this.#forgetful;
+    if (node.life !== life || !node.isRunning) {
+      if (node.life === life) this.#afterEnd?.();
+      this.#afterEnd = undefined;
+    }
     if (node.life === life || !node.isReady) return;
+    // Such a replica is in the ISR for a moment, to hand the partition over.
+    if (node.server?.view.lostReplicas().some(({ state }) => state === 'waiting' || state === 'copying')) return;
     const replicated = newestPartitions(this.#cluster).filter(({ replicas }) => replicas.includes(node.id));
     if (replicated.every(({ isr }) => isr.includes(node.id)) && !this.#options.oracle.hasDamage) {
       this.#forgetful = undefined;
@@ -362,6 +375,35 @@ export class Faults {
       );
     }
     if (random.int(4) > 0) this.#cluster.start(node);
+    return true;
+  }
+
+  // The node stops, alone or with all others, and loses the records of a partition. It may restart once more before it has them back.
+  #loseFolder(node: SimulatedNode): boolean {
+    const { random, clock, nodes } = this.#cluster;
+    const { oracle } = this.#options;
+    const partitions = [...(node.server?.internals.replicaManager.partitions() ?? [])];
+    const partition = this.#pick(partitions.filter(({ log }) => log.highWatermark > log.logStartOffset));
+    if (partition === undefined || !this.#canBeReplaced(node) || oracle.hasDamage) return false;
+    // A node that has no checkpoint of the first records waits for the other replicas only for a while.
+    node.server?.internals.logManager.checkpoint();
+    const { directory } = partition.log;
+    const stopped = random.int(3) === 0 ? [node] : nodes;
+    const end = (one: SimulatedNode): boolean => (random.int(2) === 0 ? this.#kill(one) : this.#close(one));
+    const soon = (run: () => void): void =>
+      void clock.schedule(random.int(MAX_START_DELAY_MS), () => !this.#isOver && run());
+    const forgetful = { node, life: node.life };
+    this.#forgetful = forgetful;
+    this.#afterEnd = () => {
+      if (!node.disk.isDirectory(directory)) return;
+      this.#cluster.trace(loseFolder(node.disk, directory, random));
+      oracle.lost(node, partition);
+      this.lostFolderCount++;
+      for (const one of stopped) soon(() => this.#cluster.start(one));
+      if (random.int(2) === 0) soon(() => this.#forgetful === forgetful && node.isRunning && end(node));
+    };
+    for (const one of stopped) end(one);
+    this.check();
     return true;
   }
 

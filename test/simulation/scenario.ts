@@ -185,6 +185,7 @@ class Scenario {
       fullDisks: this.#faults.fullDiskCount,
       failedDisks: this.#faults.failedDiskCount,
       flippedBits: this.#faults.flippedBitCount,
+      lostFolders: this.#faults.lostFolderCount,
       starts: this.#cluster.startCount,
       ...this.#partitions.counts,
       ...this.#partitions.transactions.counts,

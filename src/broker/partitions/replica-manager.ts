@@ -4,6 +4,7 @@ import { UNASSIGNED_DIRECTORY, type Uuid } from '../../base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory } from '../../log/log-manager-options.ts';
 import type { AppendOptions, AppendResult } from '../../log/partition-log-types.ts';
+import { topicPartitionOfDirectory } from '../../log/segments/log-files.ts';
 import type { MetadataChanges } from '../../metadata/metadata-changes.ts';
 import type { TopicImage } from '../../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
@@ -64,6 +65,7 @@ export class ReplicaManager {
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
   #creationTimer: Timer | undefined;
   #isShutDown = false;
+  #isStarting = true;
   #admissionEpoch = 0;
 
   constructor(options: ReplicaManagerOptions) {
@@ -82,6 +84,7 @@ export class ReplicaManager {
     this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.refused(error));
     this.purgatory = new Purgatory(clock, logger);
     this.replication = options.replication;
+    this.replication.lost.onReleased = ({ topicId, partition }) => this.#applyCurrent(topicId, partition);
     this.#environment = {
       nodeId,
       clock,
@@ -284,6 +287,12 @@ export class ReplicaManager {
         this.#applyPartition(topic, index, registration);
       }
     }
+    this.#isStarting = false;
+    const { image, logManager, nodeId } = this.#options;
+    for (const name of logManager.lost.names) {
+      const { topic = '', partition = -1 } = topicPartitionOfDirectory(name) ?? {};
+      if (image.topic(topic)?.partitions[partition]?.replicas.includes(nodeId) !== true) logManager.forgetLoss(name);
+    }
     this.replication.startShrinking(this.#options.replicaLagTimeMaxMs / 2);
   }
 
@@ -320,13 +329,15 @@ export class ReplicaManager {
       }
     }
     try {
-      if (registration.leader === nodeId) this.#lead(partition, registration);
+      const mayLead = !this.replication.lost.holdsBack(partition);
+      if (registration.leader === nodeId && mayLead) this.#lead(partition, registration);
       else this.#follow(partition, registration);
     } catch (error) {
       logger.error(`${partition} could not change its leader`, error);
     }
     this.replication.moves.report(partition);
     this.replication.repair.consider(partition);
+    this.replication.lost.consider(partition);
   }
 
   #lead(partition: Partition, registration: PartitionRegistration): void {
@@ -342,7 +353,8 @@ export class ReplicaManager {
     if (wasLeader && !partition.isLeader) this.#leadershipChanged(partition, false);
     const isLeaving = image.brokers.get(nodeId)?.inControlledShutdown === true;
     // During a controlled shutdown, a replica outside the ISR stops fetching. Otherwise it would join the ISR again.
-    if (isLeaving && !registration.isr.includes(nodeId)) fetchers.unfollow(partition);
+    if (registration.leader === nodeId || (isLeaving && !registration.isr.includes(nodeId)))
+      fetchers.unfollow(partition);
     else fetchers.follow(partition);
   }
 
@@ -353,7 +365,8 @@ export class ReplicaManager {
     const assignedDirectory = this.replication.moves.pathForNewLog(`${topic}-${index}`, assigned);
     const found = logManager.get(topic, index);
     const hasOtherLeader = registration.leader >= 0 && registration.leader !== nodeId;
-    if (found !== undefined && hasOtherLeader && found.isOf(topicId) !== true) {
+    const isEmptied = found?.sizeBytes === 0 && logManager.lost.endOffsetOf(found.topicPartition) !== undefined;
+    if (found !== undefined && (hasOtherLeader || isEmptied) && found.isOf(topicId) !== true) {
       // These records may belong to an older topic with the same name, and the leader has the correct ones.
       const path = logManager.setAside(found);
       logger.warn(
@@ -368,6 +381,7 @@ export class ReplicaManager {
     this.#partitions.set(topic, topicPartitions);
     while (topicPartitions.length <= index) topicPartitions.push(undefined);
     topicPartitions[index] = partition;
+    this.replication.lost.examine(partition, found === undefined, this.#isStarting);
     this.replication.moves.resume(partition);
     return partition;
   }
@@ -375,6 +389,7 @@ export class ReplicaManager {
   #stop(partition: Partition, deleteLog: boolean): void {
     this.replication.fetchers.unfollow(partition);
     this.replication.repair.forget(partition);
+    this.replication.lost.forget(partition);
     this.replication.moves.forget(partition);
     this.#resign(partition);
     this.#highWatermarkListeners.delete(partition);

@@ -46,6 +46,8 @@ export class DataDirectory {
   readonly found: FoundOffsets;
   /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
   hasFailed = false;
+  /** The names of the logs whose folders were found renamed for deletion. */
+  readonly deletedLogs = new Set<string>();
   readonly #logs = new Map<string, PartitionLog>();
   readonly #blocks = new Map<PartitionLog, LogBlock>();
   #newestBlock: LogBlock = new Set();
@@ -140,12 +142,15 @@ export class DataDirectory {
     return Object.values(this.found).some((offsets: OffsetsByPartition) => offsets.has(name));
   }
 
-  /** Logs an error if the log `name` was here at the last clean stop: its folder was removed, or the disk lost it. */
-  tellIfLost(name: string): void {
-    const endOffset = this.found.highWatermarks.get(name) ?? 0;
-    if (!this.hadCleanShutdown || endOffset === 0) return;
-    const message = `${this.path}/${name} is missing, though it had records up to offset ${endOffset - 1}`;
-    this.#environment.logger.error(`${message}: the partition starts empty here`);
+  /** The offset up to which the checkpoints say that the log `name` had records. `log` is what was found of it. */
+  formerEndOffset(name: string, log: PartitionLog | undefined): number {
+    if (name === `${METADATA_TOPIC}-0`) return 0;
+    // A kill can come between the deletion of a log and the next checkpoint.
+    const isEmpty = (log?.sizeBytes ?? 0) === 0;
+    if (isEmpty && !this.hadCleanShutdown && this.deletedLogs.has(name)) return 0;
+    // It can also come after a truncation, which may go below the recovery point, but not below the high watermark.
+    const recoveryPoint = isEmpty ? (this.found.recoveryPoints.get(name) ?? 0) : 0;
+    return Math.max(recoveryPoint, this.found.highWatermarks.get(name) ?? 0);
   }
 
   /** The logs in this directory by `topic-partition`. */

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { PartitionLog } from '../partition-log.ts';
 
 /** The queue waits until no job was added for this time: logs are created in bursts, and syncs would slow them down. */
 const QUIET_MS = 5000;
@@ -34,6 +35,20 @@ export class SyncQueue {
       },
       true,
     );
+  }
+
+  /** Syncs recovered logs, so they are not scanned again if the next stop is unclean too. */
+  addRecovered(logs: Iterable<PartitionLog>): void {
+    for (const log of logs) {
+      if (log.recoveryPoint >= log.logEndOffset) continue;
+      this.add((done) => {
+        if (log.recoveryPoint >= log.logEndOffset) return done();
+        log.flushInBackground((error) => {
+          if (error !== undefined) this.#logger.error(`${log.topicPartition} cannot be flushed`, error);
+          done();
+        });
+      });
+    }
   }
 
   #next(): void {

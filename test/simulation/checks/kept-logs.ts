@@ -34,6 +34,10 @@ export class KeptLogs {
     this.#nodes.get(node.id)?.set(`${topicId}/${log.partition}`, log);
   }
 
+  remove(node: SimulatedNode, topicId: string, partition: number): void {
+    this.#nodes.get(node.id)?.delete(`${topicId}/${partition}`);
+  }
+
   /** Notes that the node lost its unsynced data. */
   loseUnsynced(node: SimulatedNode): void {
     for (const log of this.#nodes.get(node.id)?.values() ?? []) log.end = Math.min(log.end, log.syncedEnd);

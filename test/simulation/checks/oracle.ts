@@ -377,6 +377,11 @@ export class PartitionOracle implements ClusterObserver {
     this.committed(partition.topicId, partition.partition).damage = damage;
   }
 
+  /** Notes that a stopped node has lost all records of a replica. Other replicas must restore them. */
+  lost(node: SimulatedNode, { topicId, partition }: Partition): void {
+    this.#keptLogs.remove(node, topicId, partition);
+  }
+
   /** Lets the oracle read all damaged logs from now on. */
   revealDamage(): void {
     for (const committed of this.#partitions.values()) committed.reveal();

@@ -49,7 +49,7 @@ const FILES_BESIDE_LOCK: OwnFiles = [
   [/^__cluster_metadata-0$/, PARTITION_FILES],
   [/^meta\.properties(\.tmp)?$/],
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES],
-  [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint(\.tmp)?$/],
+  [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint(\.tmp)?$/],
   ...SECURITY_FILES,
   ...SEEDS_FILES,
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],

@@ -13,6 +13,8 @@ import { ReplicationQuota } from './replication-quota.ts';
 export interface DirectoryMovesOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'config' | 'image'> {
   readonly logManager: LogManager;
   readonly assignments: Pick<DirectoryAssignments, 'assign' | 'forget'>;
+  /** True while a replica lacks records that it had. The controller must not learn its data dir then. */
+  isLost(partition: Partition): boolean;
 }
 
 interface Move {
@@ -134,6 +136,7 @@ export class DirectoryMoves {
   report(partition: Partition): boolean {
     const { nodeId, logManager, image, assignments } = this.#options;
     if (!supportsDirectoryAssignment(image.metadataVersion)) return true;
+    if (this.#options.isLost(partition)) return false;
     const move = this.#moves.get(partition);
     const directoryId = logManager.directoryIds.get(move?.phase === 'announced' ? move.path : this.#pathOf(partition));
     if (directoryId === undefined) return false;

@@ -10,6 +10,7 @@ import { AlterPartitionSender } from './alter-partition-sender.ts';
 import { DamageRepair } from './damage-repair.ts';
 import { DirectoryAssignments } from './directory-assignments.ts';
 import { DirectoryMoves } from './directory-moves.ts';
+import { LostReplicas } from './lost-replicas.ts';
 import { ReplicaFetchers } from './replica-fetchers.ts';
 import { type ReplicaSelector, replicaSelector } from './replica-selector.ts';
 import { ReplicationQuota, throttledPartitions } from './replication-quota.ts';
@@ -32,6 +33,7 @@ export class Replication {
   readonly directories: DirectoryAssignments;
   readonly moves: DirectoryMoves;
   readonly repair: DamageRepair;
+  readonly lost: LostReplicas;
   readonly leaderQuota: ReplicationQuota;
   readonly followerQuota: ReplicationQuota;
   /** Selects replicas for consumers with a rack; undefined = consumers read from the leader. */
@@ -50,6 +52,17 @@ export class Replication {
     this.selector = replicaSelector(config.stringOrNull('replica.selector.class'));
     this.alterPartitions = new AlterPartitionSender({ nodeId, clock, logger, channel, brokerEpoch });
     this.directories = new DirectoryAssignments({ nodeId, clock, logger, channel, brokerEpoch });
+    this.lost = new LostReplicas({
+      nodeId,
+      clock,
+      logger,
+      image,
+      logManager,
+      brokerEpoch,
+      assignments: this.directories,
+      timeoutMs: config.number('broker.session.timeout.ms'),
+      link: (clientId, brokerId) => network.link(clientId, () => addressOf(brokerId)),
+    });
     this.moves = new DirectoryMoves({
       nodeId,
       clock,
@@ -58,6 +71,7 @@ export class Replication {
       image,
       logManager,
       assignments: this.directories,
+      isLost: (partition) => this.lost.decidesDirectory(partition),
     });
     this.repair = new DamageRepair({
       nodeId,
@@ -129,5 +143,6 @@ export class Replication {
     this.directories.close();
     this.moves.close();
     this.repair.close();
+    this.lost.close();
   }
 }

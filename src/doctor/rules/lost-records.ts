@@ -1,0 +1,46 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { plural } from '../../base/text/counts.ts';
+import type { ReplicaLoss } from '../../broker/broker-view.ts';
+import type { Facts } from '../facts.ts';
+import type { Finding } from '../types.ts';
+import { listed } from '../words.ts';
+
+export const RECORDS_LOST = 'records-lost';
+export const NO_RECORDS_LOST = 'no broker has lost records from its disk';
+const MAX_EVIDENCE = 5;
+
+/** Replicas that a broker has found without records that they had. Only that broker knows. */
+export function* lostRecords({ inside }: Facts): Generator<Finding> {
+  if (inside === undefined) return;
+  const groups = new Map<string, ReplicaLoss[]>();
+  // Each topic gets its own findings, so that the question about one topic shows them.
+  for (const loss of inside.lostReplicas()) getOrInsert(groups, `${loss.topic} ${loss.state}`, () => []).push(loss);
+  for (const losses of groups.values()) {
+    const [first] = losses.sort((a, b) => a.partition - b.partition);
+    if (first === undefined) continue;
+    const { topic, partition, state } = first;
+    const names = listed(losses, (loss) => `${topic}-${loss.partition}`);
+    yield {
+      rule: RECORDS_LOST,
+      severity: state === 'waiting' || state === 'gone' ? 'problem' : 'warning',
+      about: { topic, ...(losses.length === 1 && { partition }), node: inside.nodeId },
+      sentence: `Broker ${inside.nodeId} has lost records of ${names}: files were removed from its data folder, or its disk lost them. ${outcome(state, losses)}`,
+      evidence: losses.slice(0, MAX_EVIDENCE).flatMap(({ partition, formerEndOffset }) => {
+        return formerEndOffset === undefined
+          ? []
+          : `${topic}-${partition} had records up to offset ${formerEndOffset - 1}`;
+      }),
+      command: null,
+    };
+  }
+}
+
+function outcome(state: ReplicaLoss['state'], losses: readonly ReplicaLoss[]): string {
+  if (state === 'copying') return 'It copies them from another broker.';
+  if (state === 'restored') return 'It is in sync with the other brokers again.';
+  if (state === 'gone') return 'No other broker has them, so they are gone, and new records get their offsets.';
+  const awaited = [...new Set(losses.flatMap((loss) => loss.awaited))].sort((a, b) => a - b);
+  if (awaited.length === 0) return 'It does not lead while another broker may have them.';
+  const brokers = `${plural(awaited.length, 'broker')} ${listed(awaited)}`;
+  return `Nobody leads until ${brokers}, which may have them, ${plural(awaited.length, 'is', 'are')} back.`;
+}

@@ -1,0 +1,87 @@
+import type { PartitionLog } from '../partition-log.ts';
+import type { LogEnvironment } from '../partition-log-types.ts';
+import { readOffsetCheckpoint } from './checkpoint-files.ts';
+import type { DataDirectory } from './data-directory.ts';
+
+/** It has the format of Kafka's checkpoints, and exists only while it has a line. Apache Kafka ignores it. */
+const LOST_OFFSET_CHECKPOINT = 'lost-offset-checkpoint';
+
+/**
+ * The logs that were found with fewer records than their checkpoints name: a folder or its segments were removed, or the disk lost
+ * them. The next checkpoint has the offsets of the short log, so a file of its own remembers the loss until the replica has caught up.
+ */
+export class LostLogs {
+  readonly #environment: LogEnvironment;
+  readonly #path: string;
+  /** The offsets at which the logs ended before, by `topic-partition`. */
+  readonly #endOffsets = new Map<string, number>();
+  /** The lines for the broker's log. They wait for the metadata, because a topic may be deleted. */
+  readonly #untold = new Map<string, string>();
+  #isChanged = false;
+
+  /** @param path the data directory for the file */
+  constructor(environment: LogEnvironment, path: string) {
+    this.#environment = environment;
+    this.#path = `${path}/${LOST_OFFSET_CHECKPOINT}`;
+  }
+
+  /** Compares the logs that were just opened with the checkpoints. A log may be in another directory than before. */
+  find(directories: readonly DataDirectory[], logOf: (name: string) => PartitionLog | undefined): void {
+    const { fileSystem, logger } = this.#environment;
+    for (const [name, endOffset] of readOffsetCheckpoint(fileSystem, this.#path, logger)) {
+      this.#note(name, endOffset, `${name} has not caught up since it was found without all`);
+    }
+    for (const directory of directories) {
+      const { highWatermarks, recoveryPoints } = directory.found;
+      for (const name of new Set([...highWatermarks.keys(), ...recoveryPoints.keys()])) {
+        const log = logOf(name);
+        const endOffset = directory.formerEndOffset(name, log);
+        if (endOffset <= Math.max(log?.logEndOffset ?? 0, this.#endOffsets.get(name) ?? 0)) continue;
+        const state = log === undefined ? 'is missing' : `ends before offset ${log.logEndOffset}`;
+        this.#note(name, endOffset, `${log?.directory ?? `${directory.path}/${name}`} ${state}, though it had`);
+        this.#isChanged = true;
+      }
+    }
+  }
+
+  #note(name: string, endOffset: number, subject: string): void {
+    this.#endOffsets.set(name, endOffset);
+    const effect = 'only another replica can bring them back';
+    this.#untold.set(name, `${subject} records up to offset ${endOffset - 1}: ${effect}`);
+  }
+
+  get names(): string[] {
+    return [...this.#endOffsets.keys()];
+  }
+
+  /** The offset at which a log ended before its loss; undefined when it has lost nothing. */
+  endOffsetOf(name: string): number | undefined {
+    return this.#endOffsets.get(name);
+  }
+
+  /** Logs the loss of a log, once. */
+  tell(name: string): void {
+    const line = this.#untold.get(name);
+    if (line === undefined) return;
+    this.#untold.delete(name);
+    this.#environment.logger.error(line);
+  }
+
+  /** Returns false when the log has lost nothing. */
+  forget(name: string): boolean {
+    this.#untold.delete(name);
+    if (!this.#endOffsets.delete(name)) return false;
+    this.#isChanged = true;
+    return true;
+  }
+
+  /** Writes the file if it has changed. Throws the errors of the disk. */
+  write(): void {
+    if (!this.#isChanged) return;
+    const { fileSystem } = this.#environment;
+    const lines = [...this.#endOffsets].map(([name, offset]) => `${name.replace(/-(\d+)$/, ' $1')} ${offset}\n`);
+    if (lines.length === 0) fileSystem.remove(this.#path);
+    else fileSystem.writeFileAtomically(this.#path, `0\n${lines.length}\n${lines.join('')}`);
+    this.#isChanged = false;
+  }
+}

@@ -1,0 +1,47 @@
+/** Goal: the doctor names the partitions whose records a broker has lost, and says what became of them. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import type { ReplicaLoss } from '../../src/broker/broker-view.ts';
+import type { Facts } from '../../src/doctor/facts.ts';
+import { lostRecords } from '../../src/doctor/rules/lost-records.ts';
+import { startBroker } from '../../src/index.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
+
+test('a single broker whose folder was removed, until the topic is deleted', async () => {
+  const dataDir = temporaryFolder();
+  const first = await startBroker({ dataDir, topics: ['orders', 'kept'] });
+  for (const topic of ['orders', 'kept']) await first.produce(topic, [{ value: 'a' }, { value: 'b' }]);
+  await first.close();
+  rmSync(join(dataDir, 'orders-0'), { recursive: true });
+  const broker = await startBroker({ dataDir });
+  onTestFinished(() => broker.close().then(() => removeFolder(dataDir)));
+  expect(await broker.doctor()).toEqual([
+    {
+      rule: 'records-lost',
+      severity: 'problem',
+      about: { topic: 'orders', partition: 0, node: 1 },
+      sentence:
+        'Broker 1 has lost records of orders-0: files were removed from its data folder, or its disk lost them. No other broker has them, so they are gone, and new records get their offsets.',
+      evidence: ['orders-0 had records up to offset 1'],
+      command: null,
+    },
+  ]);
+  await broker.deleteTopic('orders');
+  expect(await broker.doctor()).toEqual([]);
+});
+
+test.each<[ReplicaLoss['state'], number[], string, string]>([
+  ['waiting', [3, 1], 'problem', 'Nobody leads until brokers 1 and 3, which may have them, are back.'],
+  ['waiting', [], 'problem', 'It does not lead while another broker may have them.'],
+  ['copying', [], 'warning', 'It copies them from another broker.'],
+  ['restored', [], 'warning', 'It is in sync with the other brokers again.'],
+])('in a cluster: %s, for the brokers %j', (state, awaited, severity, outcome) => {
+  const losses = [4, 0].map((partition) => ({ topic: 't', partition, formerEndOffset: undefined, state, awaited }));
+  const facts = { inside: { nodeId: 2, lostReplicas: () => losses } } as unknown as Facts;
+  const [finding, ...others] = lostRecords(facts);
+  expect(others).toEqual([]);
+  expect(finding).toMatchObject({ severity, about: { topic: 't', node: 2 }, evidence: [] });
+  expect(finding?.sentence).toMatch(/^Broker 2 has lost records of t-0 and t-4: /);
+  expect(finding?.sentence).toContain(outcome);
+});
