@@ -16,6 +16,7 @@ import type { Listeners } from './listeners/listeners.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import { AutoTopics } from './partitions/auto-topics.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
+import { InternalReplicas } from './partitions/internal-replicas.ts';
 import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
 import { Replication } from './partitions/replication/replication.ts';
@@ -79,7 +80,7 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
   });
   const replicaManager = buildReplicaManager(context, logManager, network, kraft);
   const features = buildFeatures(context, listeners, network, kraft, replicaManager);
-  const { groups, shareState, shareDelivery } = features;
+  const { groups, shareState, shareDelivery, internalReplicas } = features;
   const publisher = new MetadataPublisher({
     nodeId,
     logger: loggers.of('topics'),
@@ -92,7 +93,10 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
   loader.addPublisher((_, changes) => shareDelivery.ifBuilt?.metadataChanged(changes));
 
   addressesOfNode.bind((id) => addressesOf(id, raft, image));
-  startPartitions.bind(() => publisher.start(image));
+  startPartitions.bind(() => {
+    publisher.start(image);
+    internalReplicas.start();
+  });
   directoryFailed.bind((directory) => {
     const { isFirst, path, directoryId, error } = directory;
     const isLast = logManager.directoryIds.size === 1;
@@ -165,6 +169,8 @@ function buildFeatures(
     () => new Transactions(context, { coordinators, replicaManager, producerIds, ...ofTransactions }),
   );
   const autoTopics = new AutoTopics({ clock, logger, config, image, purgatory, channel });
+  const internalReplicas = new InternalReplicas({ nodeId, clock, logger, config, image, channel });
+  context.loader.addPublisher((_, changes) => internalReplicas.metadataChanged(changes));
   const stateChannel = brokers.open('share-state');
   const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
   const persister = persisterOf(shareState);
@@ -189,10 +195,12 @@ function buildFeatures(
     shareState.whenBuilt((state) => state.persister.close());
     shareDelivery.ifBuilt?.clear();
     coordinators.shutdown();
+    internalReplicas.close();
     brokers.close();
   };
   const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
-  return { transactions, producerIds, autoTopics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
+  const topics = { autoTopics, internalReplicas };
+  return { transactions, producerIds, ...topics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
 }
 
 function persisterOf(state: Lazy<ShareState>): Persister {

@@ -6,6 +6,7 @@ import { SECURITY_CONFIGS } from './broker-configs-security.ts';
 import { CLIENT_METRICS_CONFIGS } from './client-metrics-configs.ts';
 import { type ConfigTable, configTable } from './config-definition.ts';
 import { GROUP_CONFIGS, IN_MEMORY_DESCRIPTION_PLUGIN } from './group-configs.ts';
+import { internalTopicProperties } from './internal-replication.ts';
 
 /** All broker configs of Kafka 4.4.0, by name. */
 export const BROKER_TABLE: ConfigTable = configTable(
@@ -27,11 +28,8 @@ export const LOCAL_BROKER_PROPERTIES: ReadonlyMap<string, string> = new Map([
   ['node.id', '1'],
   ['process.roles', 'broker,controller'],
   ['controller.listener.names', 'CONTROLLER'],
-  ['offsets.topic.replication.factor', '1'],
-  ['transaction.state.log.replication.factor', '1'],
-  ['transaction.state.log.min.isr', '1'],
-  ['share.coordinator.state.topic.replication.factor', '1'],
-  ['share.coordinator.state.topic.min.isr', '1'],
+  // These follow the number of brokers, see `BrokerConfig.updateBrokerCount`.
+  ...Object.entries(internalTopicProperties(1)),
   ['group.initial.rebalance.delay.ms', '0'],
   ['group.streams.topology.description.plugin.class', IN_MEMORY_DESCRIPTION_PLUGIN],
   // A single event loop accepts connections and serves requests. When a test suite opens many connections at once, they

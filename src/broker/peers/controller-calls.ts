@@ -4,11 +4,15 @@ import type { ControllerApi } from '../../metadata/controller/controller-api.ts'
 import type { NodeLink } from '../../network/node-network.ts';
 import type { PeerResult } from '../../network/peer-connection.ts';
 import { ErrorCode, errorNameOf } from '../../protocol/error-codes.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts';
 import {
-  type CreateTopicsResponseInput,
-  createTopicsRequest,
-  createTopicsResponse,
-} from '../../protocol/messages/19-create-topics.ts';
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from '../../protocol/messages/44-incremental-alter-configs.ts';
+import {
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+} from '../../protocol/messages/45-alter-partition-reassignments.ts';
 import { alterPartitionRequest, alterPartitionResponse } from '../../protocol/messages/56-alter-partition.ts';
 import {
   brokerRegistrationRequest,
@@ -69,9 +73,10 @@ function topLevelErrorCode(response: object): number {
   return 'errorCode' in response && typeof response.errorCode === 'number' ? response.errorCode : ErrorCode.NONE;
 }
 
-// CreateTopics has no error code for the whole request: an inactive controller returns NOT_CONTROLLER for each topic.
-function errorCodeOfTopics({ topics = [] }: CreateTopicsResponseInput): number {
-  const isNotController = topics.length > 0 && topics.every(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER);
+// Some responses have no error code for the whole request: an inactive controller returns NOT_CONTROLLER for each element.
+function errorCodeOfAll(results: readonly { readonly errorCode?: number | undefined }[] = []): number {
+  const isNotController =
+    results.length > 0 && results.every(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER);
   return isNotController ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
 }
 
@@ -107,5 +112,19 @@ export const createTopics = controllerCall(
   createTopicsRequest,
   createTopicsResponse,
   (controller, request, reply) => controller.createTopics(request, { isForwarded: false }, reply),
-  errorCodeOfTopics,
+  ({ topics }) => errorCodeOfAll(topics),
+);
+export const alterPartitionReassignments = controllerCall(
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+  (controller, ...call) => controller.alterPartitionReassignments(...call),
+);
+export const incrementalAlterConfigs = controllerCall(
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+  (controller, request, reply) =>
+    controller.incrementalAlterConfigs(request, { isForwarded: false }, (responses) =>
+      reply(responses instanceof KafkaError ? responses : { responses }),
+    ),
+  ({ responses }) => errorCodeOfAll(responses),
 );

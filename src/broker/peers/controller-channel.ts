@@ -58,6 +58,8 @@ export class ControllerChannel {
   readonly assignReplicasToDirs: ControllerMethod<typeof calls.assignReplicasToDirs>;
   /** Creates internal topics, and topics that clients create with a metadata request. */
   readonly createTopics: ControllerMethod<typeof calls.createTopics>;
+  readonly alterPartitionReassignments: ControllerMethod<typeof calls.alterPartitionReassignments>;
+  readonly incrementalAlterConfigs: ControllerMethod<typeof calls.incrementalAlterConfigs>;
 
   constructor(options: ControllerChannelOptions) {
     this.#options = options;
@@ -68,6 +70,8 @@ export class ControllerChannel {
     this.allocateProducerIds = this.#method(calls.allocateProducerIds);
     this.assignReplicasToDirs = this.#method(calls.assignReplicasToDirs);
     this.createTopics = this.#method(calls.createTopics);
+    this.alterPartitionReassignments = this.#method(calls.alterPartitionReassignments);
+    this.incrementalAlterConfigs = this.#method(calls.incrementalAlterConfigs);
   }
 
   #method<Q, P extends object>(call: calls.ControllerCall<Q, P>) {

@@ -1,4 +1,5 @@
 import { brokerListenersOf, withContainerListener } from '../../configs/container-listener.ts';
+import { internalTopicProperties } from '../../configs/internal-replication.ts';
 import { defaultsWith, kindnessesOf } from '../../configs/kindnesses.ts';
 import { quickGroupDefaults } from '../../configs/quick-groups.ts';
 import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
@@ -44,19 +45,6 @@ const QUICK: Readonly<Record<string, string>> = {
   'broker.session.timeout.ms': '3000',
   'broker.heartbeat.interval.ms': '500',
 };
-
-/** The replication of Kafka's internal topics. One replica may be missing, if there are several. */
-export function internalTopicProperties(replicationFactor: number): Record<string, string> {
-  const factor = String(replicationFactor);
-  const minIsr = String(Math.max(1, replicationFactor - 1));
-  return {
-    'offsets.topic.replication.factor': factor,
-    'transaction.state.log.replication.factor': factor,
-    'transaction.state.log.min.isr': minIsr,
-    'share.coordinator.state.topic.replication.factor': factor,
-    'share.coordinator.state.topic.min.isr': minIsr,
-  };
-}
 
 /** Builds a node's properties; the user's own settings win. Apache Kafka can be started with the same file. */
 export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: string): Record<string, string> {

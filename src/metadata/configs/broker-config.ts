@@ -1,6 +1,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type ConfigDefinition, type ConfigValue, readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE, brokerConfigNames, inTopicUnits, LOCAL_BROKER_PROPERTIES } from '../../configs/config-tables.ts';
+import { INTERNAL_REPLICATION, internalMinIsr, internalReplicationFactor } from '../../configs/internal-replication.ts';
 
 /** Sources of a config value, with the numbers of DescribeConfigs. */
 export const SOURCE_TOPIC = 1;
@@ -29,7 +30,8 @@ const NOTHING: Properties = new Map();
  * Getters throw RangeError for a name that Kafka does not have, because that is a mistake in the code.
  */
 export class BrokerConfig {
-  readonly #static: Properties;
+  readonly #static: Map<string, string>;
+  readonly #localDefaults: ReadonlySet<string>;
   #dynamicDefault: Properties = NOTHING;
   #dynamicBroker: Properties = NOTHING;
   readonly #values = new Map<string, ConfigValue | null>();
@@ -50,6 +52,7 @@ export class BrokerConfig {
     const listeners = all.get('listeners');
     if (listeners !== undefined && !all.has('advertised.listeners')) all.set('advertised.listeners', listeners);
     this.#static = all;
+    this.#localDefaults = new Set([...defaults.keys()].filter((name) => !properties.has(name)));
     refusePlaceholders(all);
     for (const [name, value] of all) {
       const definition = BROKER_TABLE.get(name);
@@ -65,6 +68,25 @@ export class BrokerConfig {
     this.#dynamicDefault = new Map([...dynamicDefault].filter(isUsable));
     this.#dynamicBroker = new Map([...dynamicBroker].filter(isUsable));
     this.#values.clear();
+  }
+
+  /** True when server.properties leaves a config to one of ottla's defaults. */
+  hasLocalDefault(name: string): boolean {
+    return this.#localDefaults.has(name);
+  }
+
+  /** Fits the defaults for the replication of the internal topics to a cluster. With three brokers they are Kafka's own. */
+  updateBrokerCount(brokerCount: number): void {
+    const setDefault = (name: string, value: number): void => {
+      if (!this.hasLocalDefault(name)) return;
+      if (value >= Number(definitionOf(name).defaultValue)) this.#static.delete(name);
+      else this.#static.set(name, String(value));
+      this.#values.delete(name);
+    };
+    for (const { factor, minIsr } of INTERNAL_REPLICATION.values()) {
+      setDefault(factor, internalReplicationFactor(brokerCount));
+      if (minIsr !== undefined) setDefault(minIsr, internalMinIsr(this.number(factor)));
+    }
   }
 
   /** A copy of these configs with other dynamic configs. */

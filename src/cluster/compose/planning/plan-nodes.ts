@@ -3,10 +3,10 @@
 import type { Random } from '../../../base/random.ts';
 import { randomUuid } from '../../../base/random.ts';
 import { isUuid } from '../../../base/uuid.ts';
+import { internalReplicationFactor, internalTopicProperties } from '../../../configs/internal-replication.ts';
 import { makeNodePassword } from '../../../security/setup/choice.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../../layout.ts';
 import { makeNode } from '../../spec/plan.ts';
-import { internalTopicProperties } from '../../spec/server-properties.ts';
 import type { Container } from '../container/container.ts';
 import { keepsData, nodeIdOf } from '../container/images.ts';
 import { authorizerOf, isProtected, SECURITY_PROPERTY } from '../container/protection.ts';
@@ -87,7 +87,7 @@ export async function planCluster<F extends FormerCluster>(
       nodes,
       replicationFactor: 1,
       // Kafka's defaults also replicate the internal topics when a cluster has several brokers.
-      overrides: internalTopicProperties(Math.min(3, brokerCount)),
+      overrides: internalTopicProperties(internalReplicationFactor(brokerCount)),
       ...(security && { security }),
     },
     serviceNames,

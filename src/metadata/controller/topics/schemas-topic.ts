@@ -1,6 +1,7 @@
 /** The rules for the topic of the schema registry. It is always compacted, because retention would delete schemas that records need. */
 import { SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { internalReplicationFactor } from '../../../configs/internal-replication.ts';
 import type { CreateTopicsRequest } from '../../../protocol/messages/19-create-topics.ts';
 import { RESOURCE_TOPIC } from '../../metadata-image.ts';
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
@@ -12,7 +13,6 @@ type CreatableTopic = CreateTopicsRequest['topics'][number];
 const POLICY = 'cleanup.policy';
 const COMPACT = 'compact';
 const BROKER_DEFAULT = -1;
-const REPLICATION_FACTOR = 3;
 /** An id that was answered must survive a power failure and an election, or the next schema would get it, too. */
 const DEFAULT_CONFIGS = [
   { name: POLICY, value: COMPACT },
@@ -30,7 +30,7 @@ export function withSchemasDefaults(state: ControllerState, topic: CreatableTopi
   const configured = { ...topic, configs: [...topic.configs, ...missing] };
   if (topic.assignments.length > 0) return configured;
   const brokers = usableBrokers(state.image.brokers.values(), (id) => state.sessions.isShuttingDown(id));
-  const replicas = Math.max(1, Math.min(REPLICATION_FACTOR, brokers.length));
+  const replicas = internalReplicationFactor(brokers.length);
   return {
     ...configured,
     numPartitions: topic.numPartitions === BROKER_DEFAULT ? 1 : topic.numPartitions,
