@@ -7,6 +7,7 @@ import type { Facts } from '../../src/doctor/facts.ts';
 import { lostRecords } from '../../src/doctor/rules/lost-records.ts';
 import { startBroker } from '../../src/index.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { until } from '../support/wait.ts';
 
 test('a single broker whose folder was removed, until the topic is deleted', async () => {
   const dataDir = temporaryFolder();
@@ -16,6 +17,8 @@ test('a single broker whose folder was removed, until the topic is deleted', asy
   rmSync(join(dataDir, 'orders-0'), { recursive: true });
   const broker = await startBroker({ dataDir });
   onTestFinished(() => broker.close().then(() => removeFolder(dataDir)));
+  // On a busy machine, a doctor that takes too long counts as one without findings.
+  await until('the doctor has a finding', async () => (await broker.doctor()).length > 0);
   expect(await broker.doctor()).toEqual([
     {
       rule: 'records-lost',

@@ -132,6 +132,11 @@ export class Faults {
     if (this.#end(this.#leader(), (node) => this.#flipBit(node, true))) this.count++;
   }
 
+  /** Lets a leader lose a folder. That needs all nodes to be well, too. */
+  loseLeaderFolder(): void {
+    if (this.#end(this.#leader(), (node) => this.#loseFolder(node))) this.count++;
+  }
+
   /** True while no process may be stopped, because other nodes must still restore the data that a disk lost. */
   get isRecovering(): boolean {
     return this.#forgetful !== undefined;

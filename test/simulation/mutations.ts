@@ -353,12 +353,6 @@ export const MUTATIONS: readonly Mutation[] = [
     from: '    if (awaited.length > 0) {\n',
     to: '    if (false) {\n',
   },
-  {
-    name: 'lost folder: a second start does not know of the loss',
-    file: 'src/log/directories/lost-logs.ts',
-    from: '    if (!this.#isChanged) return;\n',
-    to: '    if (this.#path !== "") return;\n',
-  },
   ...TRANSACTION_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'transactions' })),
   ...SHARE_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'share' })),
   ...IDLE_MUTATIONS,

@@ -18,6 +18,8 @@ const SETTLE_LIMIT_MS = 60_000;
 const IMAGE_CHECK_INTERVAL_MS = 500;
 const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
+/** One in this many seeds begins its faults with a lost folder. */
+const SEEDS_A_LOST_FOLDER = 6;
 
 /** The options of one run. Everything that is left out follows from the seed. */
 export interface ScenarioOptions {
@@ -248,6 +250,7 @@ class Scenario {
     const pauseMs = [100, 400, 1400][random.int(3)] ?? 400;
     await this.#time.runFor(random.int(800));
     if (this.#loads.length > 0 && random.int(3) === 0) this.#faults.damageLeader();
+    else if (this.#options.seed % SEEDS_A_LOST_FOLDER === 0) this.#faults.loseLeaderFolder();
     for (let i = 0; i < actionCount; i++) {
       if (random.int(3) === 0) this.#administrator.act();
       else this.#faults.happen();
