@@ -87,6 +87,21 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     expect([hasStoppedCleanly('one'), leftovers()]).toEqual([true, []]);
   });
 
+  test('the port of a program on all addresses is in use, and free again after it', async () => {
+    const program = `
+      import { once } from 'node:events';
+      import { createServer } from 'node:net';
+      import { startBroker } from 'ottla';
+      const port = ${await freePort()};
+      const other = createServer((socket) => socket.destroy()).listen(port, '0.0.0.0');
+      await once(other, 'listening');
+      const refusal = await startBroker({ port }).then((broker) => broker.close(), (error) => error.message);
+      await once(other.close(), 'close');
+      await (await startBroker({ port })).close();
+      console.log(refusal);`;
+    expect(await outputOf(script('port.mjs', program))).toMatch(/the port is in use/);
+  });
+
   test('the name of a device is refused, and the longest name works although its path has over 260 characters', async () => {
     const program = `
       import { startBroker } from 'ottla';
