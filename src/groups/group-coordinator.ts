@@ -335,7 +335,10 @@ export class GroupCoordinator {
     _context: GroupRequestContext,
     reply: Reply<DeleteGroupsResponseInput>,
   ): void {
-    const groupIds = [...new Set(request.groupsNames)];
+    this.deleteByIds([...new Set(request.groupsNames)], reply);
+  }
+
+  deleteByIds(groupIds: readonly string[], reply: Reply<DeleteGroupsResponseInput>): void {
     const byPartition = new Map<number, string[]>();
     for (const groupId of groupIds) {
       const partition = this.runtime.partitionFor(groupId);

@@ -26,12 +26,14 @@ interface PartitionId {
   readonly partition: number;
 }
 
-/** All orders but `expireLocks` are for the coordinator; other brokers throw NOT_COORDINATOR. */
+/** All orders but `expireLocks` and `deleteGroups` are for the coordinator; other brokers throw NOT_COORDINATOR. */
 export interface CoordinatorOrders {
   groupType(groupId: string): string;
   /** Returns the members. */
   rebalance(groupId: string): Promise<Member[]>;
   expireMember(order: { readonly groupId: string; readonly choice: Choice }): Promise<Member>;
+  /** Deletes groups without members, and resolves with the ids of those that it could not delete. */
+  deleteGroups(groupIds: readonly string[]): Promise<string[]>;
   /** Resolves with the partitions of the transaction when they have their markers. */
   expireTransaction(transactionalId: string): Promise<PartitionId[]>;
   /** Ends the locks in the partitions that this broker leads. Resolves when the records have their next state. */
@@ -58,6 +60,12 @@ export function coordinatorOrders(
         forceExpiry(shard, group, member.memberId, done);
         return member;
       }),
+    deleteGroups: (groupIds) =>
+      new Promise((resolve) =>
+        groups.deleteByIds(groupIds, ({ results = [] }) =>
+          resolve(results.flatMap(({ groupId = '', errorCode }) => (errorCode ? groupId : []))),
+        ),
+      ),
     async expireTransaction(transactionalId) {
       const shard = () => transactions.get().coordinator.runtime.stateFor(transactionalId);
       const { topics } = await new Promise<ReturnType<TransactionCoordinator['describe']>>((resolve, reject) =>

@@ -12,6 +12,7 @@ import {
 import type { KafkaClient } from '../../client/index.ts';
 import { allSucceeded } from '../../client/results.ts';
 import { deleteEmptyGroups } from '../clear.ts';
+import { answerOf } from '../force/brokers.ts';
 import { changes, keyed, type RememberedGroup, type State } from './state.ts';
 import type { Visit } from './visit.ts';
 
@@ -36,7 +37,7 @@ export async function restoreGroups(visit: Visit, state: State, skipped: Readonl
       ? groupId
       : [],
   );
-  if (deleted.length > 0) await deleteEmptyGroups(await visit.client(), deleted);
+  await deleteAtCoordinators(visit, deleted);
   const topics = new Set(visit.view.topics.map(({ name }) => name));
   const restoreOne = async ([groupId, then]: [string, RememberedGroup]): Promise<void> => {
     const group = deleted.includes(groupId) ? undefined : present.get(groupId);
@@ -55,6 +56,16 @@ export async function restoreGroups(visit: Visit, state: State, skipped: Readonl
     }
   };
   await Promise.all([...state.groups].filter(([groupId]) => isFree(groupId)).map(restoreOne));
+}
+
+/** Most tests leave a group, and a new client would cost more than the rest of the return. A client follows a coordinator that has moved. */
+async function deleteAtCoordinators(visit: Visit, groupIds: readonly string[]): Promise<void> {
+  for (const { steering, view } of visit.view.brokers) {
+    const own = view.groups.flatMap(({ groupId }) => (groupIds.includes(groupId) ? groupId : []));
+    if (own.length === 0) continue;
+    const left = await answerOf(visit.session, () => steering.deleteGroups(own)).catch(() => own);
+    if (left.length > 0) await deleteEmptyGroups(await visit.client(), left);
+  }
 }
 
 type Offsets = readonly Pick<GroupOffset, 'topic' | 'partition' | 'offset'>[];
