@@ -2,7 +2,7 @@
 // --node PLATFORM also makes the artifact with Node for a platform. --install puts all into Maven's local repository.
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import spawn from 'cross-spawn';
 import { manifest, root } from './build/project.mjs';
@@ -41,7 +41,7 @@ function run(command, args) {
 }
 
 /**
- * Packs files as the resources NAME.zip and NAME.id, which Unpacked.java reads.
+ * Packs files as the resources NAME.zip, NAME.id and NAME.sizes, which Unpacked.java reads.
  * @param {string} name
  * @param {[from: string, to: string][]} files
  * @param {string} resources the folder that becomes the content of a jar
@@ -51,11 +51,17 @@ function pack(name, files, resources) {
   const filter = (/** @type {string} */ path) => !/\.(map|d\.[cm]?ts)$/.test(path);
   for (const [from, to] of files) cpSync(from, join(content, to), { recursive: true, dereference: true, filter });
   const hash = createHash('sha256');
-  for (const path of readdirSync(content, { recursive: true, encoding: 'utf8' }).sort())
-    if (statSync(join(content, path)).isFile()) hash.update(`${path}\0`).update(readFileSync(join(content, path)));
+  const sizes = [];
+  for (const path of readdirSync(content, { recursive: true, encoding: 'utf8' }).sort()) {
+    if (!statSync(join(content, path)).isFile()) continue;
+    const bytes = readFileSync(join(content, path));
+    hash.update(`${path}\0`).update(bytes);
+    sizes.push(`${bytes.length} ${path.replaceAll(sep, '/')}\n`);
+  }
   const base = join(resources, 'dev/ottla', name);
   mkdirSync(dirname(base), { recursive: true });
   writeFileSync(`${base}.id`, hash.digest('hex').slice(0, 16));
+  writeFileSync(`${base}.sizes`, sizes.join(''));
   // The jar around it is compressed.
   run('jar', ['--create', '--no-manifest', '--no-compress', '--file', `${base}.zip`, '-C', content, '.']);
   rmSync(content, { recursive: true });

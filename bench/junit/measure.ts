@@ -61,6 +61,6 @@ export async function junitTimes(runs: number): Promise<Row[]> {
       ...row("the broker's share of the first test", 'first', middle(found.RunningTest, 'first')),
       goal: { atMost: 0.1 },
     },
-    row('each further test', 'further'),
+    { ...row('each further test', 'further'), goal: { atMost: 1 } },
   ];
 }

@@ -1,8 +1,18 @@
 /**
  * Goal: a Java project adds the built jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
- * PATH, and with JUnit 6 and Spring Boot. The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
+ * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. OTTLA_WHOLE=1 also runs the
+ * sample with Gradle, Boot 3 and Spring Cloud Stream. The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
  */
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../src/index.ts';
@@ -16,11 +26,13 @@ import {
   temporaryFolder,
 } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
+import { IS_WHOLE } from '../support/whole.ts';
 
 const WAIT_MS = 600_000;
 /** Short runs need neither the second compiler nor a parallel collector. */
 const FAST_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
 const PLATFORM = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
+const SEED = process.env['OTTLA_JAVA_SEED'] ?? '1';
 const samples = join(repository, 'bindings/java/samples');
 
 function isRunning(pid: string): boolean {
@@ -37,6 +49,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   const withoutNode = join(folder, 'without-node');
   const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(folder, 'cache') };
   let jar = '';
+  let nodeJar = '';
 
   async function succeed(
     command: string,
@@ -53,9 +66,20 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   async function mavenTest(sample: string, args: string[], more: NodeJS.ProcessEnv = {}): Promise<string[]> {
     const project = join(samples, sample);
     removeFolder(join(project, 'target'));
-    const output = await succeed('mvn', ['-B', 'test', `-DargLine=${env.MAVEN_OPTS}`, ...args], more, project);
+    console.log(`the order of the sample ${sample} has the seed OTTLA_JAVA_SEED=${SEED}`);
+    const order = [
+      `-Djunit.jupiter.execution.order.random.seed=${SEED}`,
+      '-Dsurefire.runOrder=random',
+      `-Dsurefire.runOrder.random.seed=${SEED}`,
+    ];
+    const output = await succeed(
+      'mvn',
+      ['-B', 'test', `-DargLine=${env.MAVEN_OPTS}`, ...order, ...args],
+      more,
+      project,
+    );
     expect(output).toMatch(/Tests run: [1-9]\d*, Failures: 0, Errors: 0, Skipped: 0$/m);
-    return [...new Set(output.match(/(?<=Running example\.)\w+/g))].sort();
+    return [...new Set(output.match(/(?<=Running [a-z]+\.)\w+/g))].sort();
   }
 
   /** The arguments for a program that has only the jar. */
@@ -69,9 +93,15 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   const runMain = (more: NodeJS.ProcessEnv, ...flags: string[]): Promise<Finished> =>
     run('java', main(...flags), { env: { ...env, ...more }, timeoutMs: WAIT_MS });
 
+  function unpacked(prefix: string): string {
+    const cache = join(env.XDG_CACHE_HOME, 'ottla-java');
+    return join(cache, readdirSync(cache).find((name) => name.startsWith(prefix)) ?? prefix);
+  }
+
   beforeAll(async () => {
     const built = await succeed(process.execPath, ['scripts/build-java.mjs', '--install', '--node', PLATFORM]);
     jar = /\/.*ottla-[\d.]+\.jar/.exec(built)?.[0] ?? '';
+    nodeJar = /\/.*ottla-node-.*\.jar/.exec(built)?.[0] ?? '';
     const source = join(samples, 'junit/src/test/java/example/Main.java');
     await succeed('javac', [...FAST_JVM.map((flag) => `-J${flag}`), '-cp', jar, '-d', classes, source]);
     mkdirSync(withoutNode);
@@ -87,11 +117,61 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
 
   test('passes its tests and the scenarios with JUnit 5, in parallel forks, with Node from its artifact', async () => {
     const ran = await mavenTest('junit', [`-Dnode=${PLATFORM}`], { PATH: withoutNode });
-    expect(ran).toEqual(['CallsTest', 'ExtensionTest', 'OrdersTest', 'ScenariosTest']);
+    expect(ran).toEqual(['CallsTest', 'ExtensionTest', 'LeaksTest', 'OrdersTest', 'ScenariosTest']);
   });
 
   test('serves Spring Boot with JUnit 6, with Node from PATH', async () => {
-    expect(await mavenTest('spring', [])).toEqual(['BillingTest', 'ContextsTest']);
+    expect(await mavenTest('spring', [])).toEqual([
+      'BillingTest',
+      'ContextsTest',
+      'RedirectTest',
+      'SharingTest',
+      'WordCountTest',
+    ]);
+  });
+
+  // Gradle and its own copies of the libraries take minutes to download.
+  if (IS_WHOLE) {
+    test('serves Gradle, with Spring Boot 3 and the binders of Spring Cloud Stream', async () => {
+      const GRADLE_USER_HOME = join(repository, 'node_modules/.cache/ottla-gradle');
+      const output = await succeed(
+        'gradle',
+        ['--no-daemon', '--console=plain', 'clean', 'test'],
+        { GRADLE_USER_HOME },
+        join(samples, 'gradle'),
+      );
+      expect(output.match(/ PASSED$/gm)).toHaveLength(4);
+    });
+  }
+
+  test('takes Node from its artifact on the module path, and from PATH when that one cannot run', async () => {
+    const args = [
+      ...FAST_JVM,
+      '-p',
+      `${jar}${delimiter}${nodeJar}`,
+      '--add-modules=dev.ottla',
+      '-cp',
+      classes,
+      'example.Main',
+    ];
+    const runWith = (PATH?: string): Promise<Finished> =>
+      run('java', args, { env: { ...env, PATH }, timeoutMs: WAIT_MS });
+    const passed = { stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 };
+    expect(await runWith(withoutNode)).toMatchObject(passed);
+    const packed = join(unpacked('node-'), 'node');
+    chmodSync(packed, 0o600);
+    onTestFinished(() => chmodSync(packed, 0o700));
+    expect(await runWith(process.env['PATH'])).toMatchObject(passed);
+    expect((await runWith(withoutNode)).stderr).toMatch(
+      /PATH has none, and \S+ cannot be run\. .*noexec.*XDG_CACHE_HOME.*musl/,
+    );
+  });
+
+  test('brings back unpacked files that were removed or cut', async () => {
+    await runMain({});
+    rmSync(join(unpacked('ottla-'), 'bin'), { recursive: true });
+    writeFileSync(join(unpacked('ottla-'), 'dist/http.cjs'), '');
+    expect(await runMain({})).toMatchObject({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 });
   });
 
   test('is unpacked once by JVMs that start together, also after one was killed at this work', async () => {

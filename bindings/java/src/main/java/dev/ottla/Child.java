@@ -2,6 +2,7 @@ package dev.ottla;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,13 +21,53 @@ final class Child {
     private final CompletableFuture<String> ready = new CompletableFuture<>();
     private final StringBuffer output = new StringBuffer();
 
-    Child(List<String> arguments, Map<String, String> variables) {
-        List<String> command;
+    /** Runs ottla until it says "ready" or ends well. Throws {@link OttlaException} with the reason of any other end. */
+    static Child start(List<String> arguments, Map<String, String> variables) {
+        String named = System.getenv().getOrDefault("OTTLA_NODE", "");
         try {
-            command = new ArrayList<>(List.of(node(), Unpacked.folder("ottla").resolve("start.cjs").toString()));
+            Unpacked ottla = Unpacked.find("ottla");
+            Unpacked packed = named.isEmpty() ? Unpacked.find("node-" + platform()) : null;
+            if (packed == null) return start(named.isEmpty() ? "node" : named, ottla, arguments, variables, null);
+            packed.repair();
+            String node = packed.folder().resolve(Unpacked.IS_WINDOWS ? "node.exe" : "node").toString();
+            try {
+                return start(node, ottla, arguments, variables, null);
+            } catch (OttlaException failure) {
+                if (Thread.currentThread().isInterrupted() || runs(node)) throw failure;
+                return start("node", ottla, arguments, variables, node);
+            }
         } catch (IOException e) {
             throw OttlaException.unavailable("ottla cannot unpack its files: " + e, e);
         }
+    }
+
+    private static Child start(String node, Unpacked ottla, List<String> arguments, Map<String, String> variables, String unusable) throws IOException {
+        Child child = new Child(node, ottla.folder(), arguments, variables, unusable);
+        // The check of the files takes no time while Node starts.
+        try {
+            if (ottla.repair()) {
+                child.close();
+                child = new Child(node, ottla.folder(), arguments, variables, unusable);
+            }
+        } catch (IOException e) {
+            child.close();
+            throw e;
+        }
+        child.await();
+        return child;
+    }
+
+    private static boolean runs(String node) {
+        try {
+            return new ProcessBuilder(node, "--version").redirectErrorStream(true).redirectOutput(Redirect.DISCARD).start().onExit().join().exitValue() == 0;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** @param unusable the packed Node that has failed before, or null */
+    private Child(String node, Path ottla, List<String> arguments, Map<String, String> variables, String unusable) {
+        List<String> command = new ArrayList<>(List.of(node, ottla.resolve("start.cjs").toString()));
         arguments.forEach(argument -> command.add(Http.encode(argument)));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         // These variables are meant for the user's own programs, but the broker would take them as its settings.
@@ -36,8 +77,11 @@ final class Child {
         try {
             process = builder.start();
         } catch (IOException e) {
-            String problem = command.get(0).equals("node") ? "PATH has none" : command.get(0) + " cannot be run";
-            throw OttlaException.unavailable("ottla needs Node 20 or newer, but " + problem + ": add the test dependency dev.ottla:ottla-node-"
+            if (unusable != null)
+                throw OttlaException.unavailable("ottla needs Node 20 or newer, but PATH has none, and " + unusable + " cannot be run. If its folder is"
+                        + " mounted noexec, set XDG_CACHE_HOME to another one. With musl, as on Alpine, or an old glibc, install Node.", e);
+            if (!node.equals("node")) throw OttlaException.unavailable("OTTLA_NODE names " + node + ", which cannot be run.", e);
+            throw OttlaException.unavailable("ottla needs Node 20 or newer, but PATH has none: add the test dependency dev.ottla:ottla-node-"
                     + platform() + ", install Node, or set OTTLA_NODE to its path.", e);
         }
         Thread reader = new Thread(this::readOutput, "ottla-output");
@@ -50,13 +94,6 @@ final class Child {
     private static String platform() {
         String system = System.getProperty("os.name").startsWith("Mac") ? "macos" : Unpacked.IS_WINDOWS ? "windows" : "linux";
         return system + "-" + System.getProperty("os.arch").replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
-    }
-
-    private static String node() throws IOException {
-        String named = System.getenv().getOrDefault("OTTLA_NODE", "");
-        if (!named.isEmpty()) return named;
-        Path packed = Unpacked.folder("node-" + platform());
-        return packed == null ? "node" : packed.resolve(Unpacked.IS_WINDOWS ? "node.exe" : "node").toString();
     }
 
     private void readOutput() {
@@ -73,11 +110,12 @@ final class Child {
         ready.complete(null);
     }
 
-    /** Waits for the line that says "ready". Returns null when the process has ended well without it. */
-    String await() {
+    /** Returns the line that says "ready", or null when the process has ended well without it. */
+    String readyLine() { return ready.join(); }
+
+    private void await() {
         try {
-            String line = ready.get(5, TimeUnit.MINUTES);
-            if (line != null || process.waitFor() == 0) return line;
+            if (ready.get(5, TimeUnit.MINUTES) != null || process.waitFor() == 0) return;
             throw OttlaException.unavailable(output.isEmpty() ? "ottla has ended with code " + process.exitValue() : output(), null);
         } catch (InterruptedException | ExecutionException | TimeoutException e) {
             process.destroy();

@@ -26,11 +26,13 @@ import javax.net.ssl.TrustManagerFactory;
  */
 final class Http {
     private final URI url;
+    private final String host;
     private final String authorization;
     private final String caFile;
     private SSLContext tls;
 
-    Http(String url, String login, String caFile) {
+    Http(String url, String host, String login, String caFile) {
+        this.host = host;
         this.url = URI.create(url);
         this.caFile = caFile;
         authorization = login == null ? "" : "Authorization: Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)) + "\r\n";
@@ -46,8 +48,7 @@ final class Http {
         // With version 1.0, the answer is not in chunks, and ends with the connection.
         String head = method + " /ottla/v1" + path + query + " HTTP/1.0\r\nHost: " + url.getAuthority() + "\r\n" + authorization
                 + "Content-Type: application/json\r\nContent-Length: " + body.length + "\r\n\r\n";
-        // The broker listens only for IPv4, whatever this JVM prefers for "localhost".
-        try (SocketChannel channel = SocketChannel.open(new InetSocketAddress("127.0.0.1", url.getPort()))) {
+        try (SocketChannel channel = SocketChannel.open(new InetSocketAddress(host, url.getPort()))) {
             Socket socket = channel.socket();
             socket.setTcpNoDelay(true);
             long waitMs = fields.get("timeoutMs") instanceof Long timeoutMs ? timeoutMs : 0;

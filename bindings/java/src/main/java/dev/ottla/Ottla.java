@@ -22,7 +22,6 @@ public final class Ottla {
     public static final class Builder {
         private final List<String> arguments = new ArrayList<>();
         private int brokers = 1;
-        private String firstLogin;
 
         private Builder() {}
 
@@ -32,10 +31,16 @@ public final class Ottla {
             return this;
         }
 
+        /** Topics to create, in the form that {@link OttlaBroker#createTopic(TopicDefinition)} takes. */
+        public Builder topics(TopicDefinition first, TopicDefinition... more) {
+            topics(first.spec());
+            for (TopicDefinition topic : more) topics(topic.spec());
+            return this;
+        }
+
         /** Lets this user in, and nobody without a login. The calls use the first user. */
         public Builder user(String name, String password) {
             if (name.contains(":")) throw new IllegalArgumentException("the name of a user cannot have a colon: " + name);
-            if (firstLogin == null) firstLogin = name + ":" + password;
             return arguments("--user=" + name + ":" + password);
         }
 
@@ -56,20 +61,13 @@ public final class Ottla {
 
         /** Starts the brokers, and returns when clients can use them. Throws {@link OttlaException} with the reason. */
         public OttlaBroker start() {
-            List<String> command = new ArrayList<>(List.of("exec", "--until-stdin-ends", "--brokers=" + brokers));
-            if (brokers == 1 && !Child.usesOtherKafka()) {
-                command = new ArrayList<>(List.of("serve", "--until-stdin-ends", "--ephemeral", "--port=0", "--output=json"));
-                // The first group or transaction would wait for 50 partitions.
-                for (String topic : List.of("offsets.topic", "transaction.state.log", "share.coordinator.state.topic"))
-                    command.add("--override=" + topic + ".num.partitions=1");
-            }
-            command.addAll(arguments);
-            Child child = new Child(command, Map.of());
-            String ready = child.await();
+            Arguments given = new Arguments(List.copyOf(arguments));
+            Child child = Child.start(given.command(brokers), Map.of());
+            String ready = child.readyLine();
             if (ready == null) throw OttlaException.unavailable("ottla has ended before it was ready\n" + child.output(), null);
             // Warnings, such as that of a misspelled property.
             child.output().lines().forEach(System.err::println);
-            return new OttlaBroker(child, Json.parse(ready), firstLogin);
+            return new OttlaBroker(child, Json.parse(ready), given.firstLogin());
         }
     }
 }

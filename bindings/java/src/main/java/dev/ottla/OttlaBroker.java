@@ -25,7 +25,9 @@ public final class OttlaBroker implements AutoCloseable {
         // The login for a Kafka of OTTLA_USE comes from its settings.
         String user = variable("OTTLA_SASL_USERNAME");
         String login = user == null ? firstLogin : user + ":" + variable("OTTLA_SASL_PASSWORD");
-        http = new Http(url(), login, url().startsWith("https:") ? setting("caFile", "OTTLA_CA_FILE") : null);
+        // A single broker serves the calls at its listener. "localhost" stands for IPv4, whatever this JVM prefers.
+        String listener = ready.containsKey("variables") ? "" : bootstrapServers().replaceFirst(":\\d+(,.*)?$", "");
+        http = new Http(url(), listener.matches("127\\.[\\d.]+|\\[::1]") ? listener : "127.0.0.1", login, url().startsWith("https:") ? setting("caFile", "OTTLA_CA_FILE") : null);
     }
 
     /** The value for {@code bootstrap.servers}. */
@@ -41,7 +43,7 @@ public final class OttlaBroker implements AutoCloseable {
     /** A new map with those settings for a Java client, to which you add your own. */
     public Map<String, Object> clientProperties() { return new HashMap<>(clientOptions().properties()); }
 
-    /** Creates a topic with the broker's defaults. Returns false when it exists already. */
+    /** Creates a topic, written as {@code name[:partitions[:replication-factor[:key=value,...]]]}. Returns false when it exists already. */
     public boolean createTopic(String name) { return createTopic(new TopicDefinition(name)); }
     /** Creates a topic, and returns when every broker knows it. Returns false when it exists in this shape. */
     public boolean createTopic(TopicDefinition topic) { return (Boolean) send("POST", "/topics", topic.fields).get("created"); }
@@ -73,6 +75,24 @@ public final class OttlaBroker implements AutoCloseable {
     public void clear() { clear(new ClearOptions()); }
     /** Clears with further work. */
     public void clear(ClearOptions options) { send("POST", "/clear", options.fields); }
+    /** Remembers topics, configs, ACLs, quotas, users, groups, subjects, seeds, faults and nodes. Records are no part of a state. */
+    public State remember() { return call(State.class, "POST", "/states", NONE); }
+    /** Returns the state {@code base} with all that has changed between {@code since} and now, for scopes that do not nest. */
+    public State remember(State base, State since) { return call(State.class, "POST", "/states", Map.of("base", base.state(), "since", since.state())); }
+
+    /** Returns the state {@code base} with all that has changed between {@code since} and {@code until}. */
+    public State remember(State base, State since, State until) {
+        return call(State.class, "POST", "/states", Map.of("base", base.state(), "since", since.state(), "until", until.state()));
+    }
+
+    /** Returns to a state, removes all records, and writes the state's seeds. Returns a sentence for each thing that had to stay. */
+    public List<String> restore(State state) { return restore(state, new RestoreOptions()); }
+
+    /** Returns to a state with options. */
+    public List<String> restore(State state, RestoreOptions options) {
+        return list(String.class, "notes", "POST", "/states/" + Http.encode(state.state()) + "/restore", options.fields);
+    }
+
     /** Returns the findings of the doctor. */
     public List<Finding> doctor() { return list(Finding.class, "findings", "GET", "/doctor", NONE); }
     /** Returns a sentence for each refused client. */
@@ -84,8 +104,7 @@ public final class OttlaBroker implements AutoCloseable {
     public Seeded seed(Path file) {
         String settings = setting("commandConfig", "OTTLA_COMMAND_CONFIG");
         Map<String, String> variables = Map.of("OTTLA_URL", url(), "OTTLA_COMMAND_CONFIG", settings == null ? "" : settings);
-        Child command = new Child(List.of("seed", "--output=json", "--", file.toString()), variables);
-        command.await();
+        Child command = Child.start(List.of("seed", "--output=json", "--", file.toString()), variables);
         return (Seeded) Json.convert(Json.parse(command.output().substring(command.output().indexOf('{'))), Seeded.class);
     }
 
@@ -148,6 +167,9 @@ public final class OttlaBroker implements AutoCloseable {
     /** Stops the brokers and deletes their data. It may be called again. */
     @Override
     public void close() { isClosed = true; child.close(); }
+
+    /** Tells whether {@link #close()} has been called. */
+    public boolean isClosed() { return isClosed; }
 
     /** A value of the ready line. {@code serve} has it in "security", and {@code exec} in "variables". */
     private String setting(String ofServe, String ofExec) {

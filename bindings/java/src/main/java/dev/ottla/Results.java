@@ -9,6 +9,8 @@ public final class Results {
 
     /** The settings of Java clients and of librdkafka; with TLS also the authority to trust in PEM, and its file. */
     public record ClientOptions(Map<String, String> properties, Map<String, String> librdkafka, String ca, String caFile) {}
+    /** A state that the broker has remembered, by its id. */
+    public record State(String state) {}
     /** A group's state by Kafka's name, and the number of its members. */
     public record GroupStatus(String state, int members) {}
     /** A finding of the doctor. The severity is {@code problem}, {@code warning} or {@code note}; the command mends it. */

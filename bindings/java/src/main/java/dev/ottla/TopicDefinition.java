@@ -2,6 +2,7 @@ package dev.ottla;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.StringJoiner;
 
 /** A topic to create: {@code new TopicDefinition("prices").partitions(3).config("cleanup.policy", "compact")}. */
 public final class TopicDefinition extends Fields<TopicDefinition> {
@@ -15,4 +16,14 @@ public final class TopicDefinition extends Fields<TopicDefinition> {
     public TopicDefinition replicationFactor(int count) { return set("replicationFactor", count); }
     /** A topic config by Kafka's name. */
     public TopicDefinition config(String name, Object value) { configs.put(name, value.toString()); return this; }
+
+    /** Writes the topic as the option --topic takes it. */
+    String spec() {
+        String name = String.valueOf(fields.get("name"));
+        if (fields.size() == 2 && configs.isEmpty()) return name;
+        if (name.contains(":")) throw new IllegalArgumentException("give the shape of a topic either in its name or by methods, received " + name);
+        StringJoiner pairs = new StringJoiner(",");
+        configs.forEach((key, value) -> pairs.add(key + "=" + value));
+        return name + ":" + fields.getOrDefault("partitions", "") + ":" + fields.getOrDefault("replicationFactor", "") + ":" + pairs;
+    }
 }

@@ -1,5 +1,6 @@
 package dev.ottla;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
@@ -7,42 +8,87 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /** Unpacks ottla and Node from their jars into the user's cache, once for each content. */
-final class Unpacked {
+record Unpacked(String name, Path folder) {
     static final boolean IS_WINDOWS = System.getProperty("os.name").startsWith("Windows");
 
-    private Unpacked() {}
-
-    /** Returns the folder with the files of the resource NAME.zip, or null when no jar has it. */
-    static Path folder(String name) throws IOException {
-        Path folder;
-        try (InputStream id = Unpacked.class.getResourceAsStream(name + ".id")) {
+    /** Returns the files of the resource NAME.zip, or null when no jar has it. */
+    static Unpacked find(String name) throws IOException {
+        Unpacked found;
+        try (InputStream id = resource(name + ".id")) {
             if (id == null) return null;
-            folder = cache().resolve(name + "-" + new String(id.readAllBytes(), StandardCharsets.UTF_8));
+            found = new Unpacked(name, cache().resolve(name + "-" + new String(id.readAllBytes(), StandardCharsets.UTF_8)));
         }
-        if (Files.exists(folder)) return folder;
+        if (!Files.exists(found.folder)) found.repair();
+        return found;
+    }
+
+    /** Brings back the files that are missing or cut, as cleaners of temporary folders leave them. Returns false when all were there. */
+    boolean repair() throws IOException {
+        if (damagedFiles().isEmpty()) return false;
         // A file lock keeps only other processes out. A constant string is the same object for all class loaders.
         synchronized ("dev.ottla.Unpacked") {
             try (FileChannel lock = FileChannel.open(folder.resolveSibling("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
                 lock.lock();
-                if (!Files.exists(folder)) Files.move(unpack(name, folder.resolveSibling("unfinished")), folder);
+                List<String> damaged = damagedFiles();
+                if (damaged.isEmpty()) return true;
+                Path fresh = unpack(name, folder.resolveSibling("unfinished"));
+                if (!Files.exists(folder)) {
+                    Files.move(fresh, folder);
+                    return true;
+                }
+                // Other brokers may run from this folder, so the good files stay in their place.
+                for (String file : damaged) {
+                    Files.createDirectories(folder.resolve(file).getParent());
+                    Files.move(fresh.resolve(file), folder.resolve(file), StandardCopyOption.ATOMIC_MOVE);
+                }
+                remove(fresh);
             }
         }
-        return folder;
+        return true;
+    }
+
+    /** NAME.sizes has a line with the size and the path of each file. Node's artifact of an earlier release lacks it. */
+    private List<String> damagedFiles() throws IOException {
+        try (InputStream sizes = resource(name + ".sizes")) {
+            if (sizes == null) return Files.exists(folder) ? List.of() : List.of(".");
+            List<String> damaged = new ArrayList<>();
+            for (String line : new String(sizes.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
+                String[] parts = line.split(" ", 2);
+                File file = folder.resolve(parts[1]).toFile();
+                if (!file.isFile() || file.length() != Long.parseLong(parts[0])) damaged.add(parts[1]);
+            }
+            return damaged;
+        }
+    }
+
+    /** On the module path, the loader looks for this package only in its own module and on the class path. Node's artifact may be another module. */
+    private static InputStream resource(String file) throws IOException {
+        InputStream found = Unpacked.class.getClassLoader().getResourceAsStream("dev/ottla/" + file);
+        ModuleLayer layer = Unpacked.class.getModule().getLayer();
+        if (layer != null) for (Module module : layer.modules()) if (found == null) found = module.getResourceAsStream("dev/ottla/" + file);
+        return found;
+    }
+
+    private static void remove(Path folder) throws IOException {
+        try (Stream<Path> content = Files.walk(folder)) {
+            for (Path path : content.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
+        }
     }
 
     private static Path unpack(String name, Path folder) throws IOException {
-        try (Stream<Path> leftovers = Files.walk(Files.createDirectories(folder))) {
-            for (Path path : leftovers.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
-        }
-        try (ZipInputStream zip = new ZipInputStream(Unpacked.class.getResourceAsStream(name + ".zip"))) {
+        remove(Files.createDirectories(folder));
+        try (ZipInputStream zip = new ZipInputStream(resource(name + ".zip"))) {
             for (ZipEntry entry; (entry = zip.getNextEntry()) != null; ) {
                 if (entry.isDirectory()) continue;
                 Path file = folder.resolve(entry.getName());

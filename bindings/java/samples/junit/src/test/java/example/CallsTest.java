@@ -14,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -123,6 +125,32 @@ class CallsTest {
     @Test
     void aFailedStartSaysWhy() {
         assertFails("BROKER_NOT_AVAILABLE", "num.partitions", () -> Ottla.builder().config("num.partitions", "many").start());
+    }
+
+    @Test
+    void refusesOptionsWithoutEffect() {
+        assertFails("BROKER_NOT_AVAILABLE", "log.dirs cannot be set", () -> Ottla.builder().config("log.dirs", "data").start());
+        assertFails("BROKER_NOT_AVAILABLE", "one seed file", () -> Ottla.builder().seed(Path.of("a.yaml")).seed(Path.of("b.yaml")).start());
+        assertFails("BROKER_NOT_AVAILABLE", "--output cannot", () -> Ottla.builder().arguments("--output", "text").start());
+        assertFails("BROKER_NOT_AVAILABLE", "--no-page would", () -> Ottla.builder().arguments("--no-page").start());
+        Ottla.Builder listening = Ottla.builder().config("listeners", "PLAINTEXT://127.0.0.1:0");
+        assertFails("BROKER_NOT_AVAILABLE", "listeners differs from node to node", listening.brokers(2)::start);
+        assertFails("BROKER_NOT_AVAILABLE", "either listeners, or --port", listening.brokers(1).arguments("--port=0")::start);
+    }
+
+    @Test
+    void obeysListenersAndTakesAllFormsOfATopic() throws Exception {
+        var prices = new TopicDefinition("prices").partitions(2).config("cleanup.policy", "compact,delete");
+        Ottla.Builder builder = Ottla.builder().topics(prices).topics("audit:3").arguments("--user", "alice:secret")
+                .config("listeners", "FIRST://127.0.0.1:0,SECOND://127.0.0.1:0").config("inter.broker.listener.name", "FIRST")
+                .config("listener.security.protocol.map", "FIRST:PLAINTEXT,SECOND:PLAINTEXT,CONTROLLER:PLAINTEXT");
+        try (OttlaBroker kafka = builder.start(); Admin admin = Admin.create(kafka.clientProperties())) {
+            var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+            assertTrue(admin.describeConfigs(List.of(broker)).all().get().get(broker).get("listeners").value().contains("SECOND://"));
+            assertFalse(kafka.createTopic(prices));
+            assertFalse(kafka.createTopic("prices:2::cleanup.policy=compact,delete"));
+            assertFalse(kafka.createTopic(new TopicDefinition("audit").partitions(3)));
+        }
     }
 
     @ParameterizedTest

@@ -9,15 +9,17 @@ import dev.ottla.OttlaException;
 import dev.ottla.StoredRecord;
 import dev.ottla.junit.Ottla;
 import java.util.List;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.Test;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /** Goal: the annotation injects its broker everywhere, clears it for each test, also for parallel ones, and explains failures. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -77,7 +79,7 @@ class ExtensionTest {
         static OttlaBroker inherited;
     }
 
-    /** Only the next test runs this class. */
+    /** Only the tests below run these classes. */
     static class Failing extends Base {
         @Test
         void fails() {
@@ -88,12 +90,84 @@ class ExtensionTest {
 
     @Test
     void aFailureHasTheWordsOfTheDoctor() {
-        var listener = new SummaryGeneratingListener();
-        LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(Failing.class)).build(), listener);
-        Throwable failure = listener.getSummary().getFailures().get(0).getException();
+        Throwable failure = run(Failing.class).getFailures().get(0).getException();
         assertEquals("no order", failure.getMessage());
         String words = failure.getSuppressed()[0].toString();
         assertTrue(words.startsWith("ottla doctor: ") && words.contains("NOT_ENOUGH_REPLICAS"), words);
         assertEquals("the broker is closed", assertThrows(OttlaException.class, Base.inherited::topics).getMessage());
+    }
+
+    private static TestExecutionSummary run(Class<?> testClass) {
+        var listener = new SummaryGeneratingListener();
+        LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(testClass)).build(), listener);
+        return listener.getSummary();
+    }
+
+    @Ottla
+    @Execution(ExecutionMode.CONCURRENT)
+    @ParameterizedClass
+    @ValueSource(strings = {"tea", "cake", "milk"})
+    static class Parameterized {
+        static final Set<OttlaBroker> BROKERS = ConcurrentHashMap.newKeySet();
+        private final String goods;
+
+        Parameterized(String goods, OttlaBroker kafka) {
+            this.goods = goods;
+            BROKERS.add(kafka);
+            assertTrue(kafka.createTopic(goods));
+        }
+
+        @BeforeAll
+        static void createTopic(OttlaBroker kafka) {
+            kafka.createTopic("orders");
+        }
+
+        @Test
+        void seesTheTopicOfItsClass(OttlaBroker kafka) {
+            assertEquals(Set.of("orders", goods), Set.copyOf(kafka.topics()));
+        }
+
+        @Test
+        @Disabled("JUnit builds an instance also for this test")
+        void isSkipped() {}
+    }
+
+    @Test
+    void aParameterizedClassHasOneBrokerWhichEnds() {
+        TestExecutionSummary summary = run(Parameterized.class);
+        assertEquals(List.of(), summary.getFailures().stream().map(TestExecutionSummary.Failure::getException).toList());
+        assertEquals(3, summary.getTestsSucceededCount());
+        assertEquals(List.of(true), Parameterized.BROKERS.stream().map(OttlaBroker::isClosed).toList());
+    }
+
+    @Ottla
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    static class Broken {
+        static OttlaBroker started;
+
+        Broken(OttlaBroker kafka) {
+            started = kafka;
+            throw new IllegalStateException("no instance");
+        }
+
+        @Test
+        void neverRuns() {}
+    }
+
+    @Test
+    void theBrokerOfAFailedConstructorEnds() {
+        assertEquals("no instance", run(Broken.class).getFailures().get(0).getException().getMessage());
+        assertTrue(Broken.started.isClosed());
+    }
+
+    @Ottla(untouched = "mirror")
+    static class WithoutSpring {
+        @Test
+        void neverRuns() {}
+    }
+
+    @Test
+    void refusesAnOptionOfSpring() {
+        assertEquals("untouched of @Ottla has an effect only in a Spring test", run(WithoutSpring.class).getFailures().get(0).getException().getMessage());
     }
 }

@@ -5,6 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.reflect.TypeToken;
 import dev.ottla.*;
+import dev.ottla.Results.State;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Base64;
@@ -43,6 +44,9 @@ final class Front {
         return switch (operation) {
             case "records" -> Map.of("records", input.has("count")
                     ? kafka.waitForRecords(text("topic"), number("count"), millis("timeoutMs")) : kafka.records(text("topic")));
+            case "remember" -> input.has("until") ? kafka.remember(state("base"), state("since"), state("until"))
+                    : input.has("base") ? kafka.remember(state("base"), state("since")) : kafka.remember();
+            case "restore" -> Map.of("notes", kafka.restore(state("state"), fill(new RestoreOptions(), input)));
             case "topics" -> Map.of("topics", kafka.topics());
             case "deleteTopic" -> Map.of("deleted", kafka.deleteTopic(text("topic")));
             case "waitForGroup" -> kafka.waitForGroup(text("group"), fill(new GroupExpectation(), input));
@@ -68,6 +72,10 @@ final class Front {
 
     private String text(String name) {
         return input.remove(name).getAsString();
+    }
+
+    private State state(String name) {
+        return new State(text(name));
     }
 
     private int number(String name) {

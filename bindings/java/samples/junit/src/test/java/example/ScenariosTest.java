@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.Node;
 import org.junit.jupiter.api.*;
 
 /** Goal: the jar passes the scenarios that all fronts share, on one broker and on three. */
@@ -34,19 +36,33 @@ class ScenariosTest {
     }
 
     @Nested
-    @Ottla(brokers = 3, config = {"broker.session.timeout.ms=6000", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3"})
-    @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+    @Ottla(brokers = 3, topics = "led:3:3", config = {"broker.session.timeout.ms=6000", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3"})
     class ThreeBrokers {
+        private static List<List<Integer>> atStart;
+
+        @BeforeAll
+        static void describe(OttlaBroker kafka) throws Exception {
+            atStart = leadersAndReplicas(kafka);
+        }
+
+        private static List<List<Integer>> leadersAndReplicas(OttlaBroker kafka) throws Exception {
+            try (Admin admin = Admin.create(kafka.clientProperties())) {
+                return admin.describeTopics(List.of("led")).allTopicNames().get().get("led").partitions().stream()
+                        .map(partition -> Stream.concat(Stream.of(partition.leader()), partition.replicas().stream()).map(Node::id).toList()).toList();
+            }
+        }
+
         @TestFactory
-        @Order(1)
         Stream<DynamicTest> onThreeBrokers(OttlaBroker kafka) throws IOException {
             return scenariosFor(kafka, 3);
         }
 
         @RepeatedTest(2)
-        void eachTestStartsWithAllNodes(OttlaBroker kafka, RepetitionInfo repetition) {
+        void eachTestStartsWithAllNodesAndLeaders(OttlaBroker kafka, RepetitionInfo repetition) throws Exception {
             assertEquals(List.of("running", "running", "running"), kafka.nodes().stream().map(ClusterNode::state).toList());
+            assertEquals(atStart, leadersAndReplicas(kafka));
             if (repetition.getCurrentRepetition() == 2) return;
+            kafka.moveLeader("led", 0);
             kafka.pause(1);
             kafka.kill(2);
             kafka.kill(3);

@@ -6,15 +6,19 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Gives a test class a Kafka broker, in its parameters and fields of the type {@link dev.ottla.OttlaBroker}. It also holds for subclasses
- * and nested classes. In a Spring test, each context gets a broker, and its address in {@code spring.kafka.bootstrap-servers}.
+ * and nested classes. In a Spring test, each context gets a broker, and all its clients are led to that broker.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
 @ExtendWith(OttlaExtension.class)
+// JUnit before 5.12 ignores the provider, and needs a value. A lock for reading keeps no other class out.
+@ResourceLock(value = "dev.ottla", mode = ResourceAccessMode.READ, providers = Turns.class)
 public @interface Ottla {
     /** Topics to create, each as {@code name[:partitions[:replication-factor[:key=value,...]]]}. */
     String[] topics() default {};
@@ -34,6 +38,8 @@ public @interface Ottla {
     boolean likeKafka() default false;
     /** Further options of {@code ottla serve}, or of {@code ottla exec} for a cluster. */
     String[] arguments() default {};
-    /** Clears the broker before each test. Parallel tests of one broker then take turns. */
+    /** Undoes the work of each test and class at its end. Parallel tests of one broker then take turns. */
     boolean clear() default true;
+    /** In a Spring test: names of beans, and beginnings of names of properties, that keep their own Kafka or registry. */
+    String[] untouched() default {};
 }

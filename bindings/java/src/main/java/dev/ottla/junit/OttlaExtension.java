@@ -3,66 +3,111 @@ package dev.ottla.junit;
 import dev.ottla.OttlaBroker;
 import dev.ottla.OttlaException;
 import dev.ottla.Results.Finding;
+import dev.ottla.junit.Scopes.Scope;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.extension.*;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 import org.opentest4j.TestAbortedException;
 
-/** The work of {@link Ottla}. It uses only the parts of JUnit that versions 5 and 6 share. */
-final class OttlaExtension implements BeforeAllCallback, TestInstancePostProcessor, BeforeEachCallback, AfterTestExecutionCallback,
-        AfterEachCallback, AfterAllCallback, ParameterResolver {
+/**
+ * The work of {@link Ottla}. It uses only the parts of JUnit that versions 5 and 6 share. Brokers and scopes end when JUnit closes the store
+ * of their context: that comes after all clean-up of the user, and also after a failed constructor.
+ */
+final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, TestInstancePostProcessor, BeforeEachCallback,
+        BeforeTestExecutionCallback, AfterTestExecutionCallback, TestInstancePreDestroyCallback, InvocationInterceptor, ParameterResolver {
     private static final String SPRING_EXTENSION = "org.springframework.test.context.junit.jupiter.SpringExtension";
+    /** A real Kafka has no doctor. */
+    private static final boolean IS_OTTLA = System.getenv().getOrDefault("OTTLA_USE", "").isEmpty();
+    private static final ClassValue<Boolean> IS_ANNOTATED = perClass(type -> AnnotationSupport.isAnnotated(type, Ottla.class));
+    /** It compares names, because Spring may be missing. */
+    private static final ClassValue<Boolean> IS_SPRING = perClass(type -> AnnotationSupport.findRepeatableAnnotations(type, ExtendWith.class).stream()
+            .flatMap(extensions -> Stream.of(extensions.value())).anyMatch(extension -> extension.getName().equals(SPRING_EXTENSION)));
+    private static final ClassValue<List<Field>> BROKER_FIELDS = perClass(type -> ReflectionSupport.findFields(type,
+            field -> field.getType() == OttlaBroker.class && !Modifier.isFinal(field.getModifiers()), HierarchyTraversalMode.TOP_DOWN));
+
+    /** Begins the scope of a class. No other callback comes before the constructor of a class with one instance. */
+    @Override
+    public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+        SharedBroker shared = context.getTestMethod().isEmpty() ? withScopes(context) : null;
+        if (shared != null) {
+            shared.scopes.enter(scopeOfClass(shared, context));
+            shared.scopes.leaveToClass();
+        }
+        return ConditionEvaluationResult.enabled("@Ottla skips nothing");
+    }
 
     @Override
-    public void beforeAll(ExtensionContext context) throws IllegalAccessException { inject(context.getRequiredTestClass(), null, context); }
+    public void beforeAll(ExtensionContext context) throws IllegalAccessException {
+        if (inject(context.getRequiredTestClass(), null, context)) handToClass(context);
+    }
 
     @Override
     public void postProcessTestInstance(Object test, ExtensionContext context) throws IllegalAccessException {
-        inject(test.getClass(), test, context);
+        if (inject(test.getClass(), test, context) && isPerClass(context)) handToClass(context);
     }
 
     @Override
-    public void beforeEach(ExtensionContext context) throws IllegalAccessException, InterruptedException {
-        // Spring may have replaced its context, and a nested class may have another broker than the classes around it.
-        inject(context.getRequiredTestClass(), null, context);
-        for (Object test : context.getRequiredTestInstances().getAllInstances()) inject(test.getClass(), test, context);
-        SharedBroker shared = sharedBroker(context);
-        if (!shared.options().clear()) return;
-        shared.turn().lockInterruptibly();
-        store(context).put("turn", shared);
-        shared.reset();
+    public <T> T interceptTestClassConstructor(Invocation<T> invocation, ReflectiveInvocationContext<Constructor<T>> call, ExtensionContext context)
+            throws Throwable {
+        return inTurn(invocation, context, !isPerClass(context));
     }
 
-    /** Adds the doctor's words to a failure. This runs before the test's own clean-up closes its clients. */
     @Override
-    public void afterTestExecution(ExtensionContext context) {
-        Throwable failure = context.getExecutionException().orElse(null);
-        if (failure == null || failure instanceof TestAbortedException || !SharedBroker.IS_OTTLA) return;
-        List<String> lines = new ArrayList<>();
+    public void interceptBeforeAllMethod(Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        inTurn(invocation, context, false);
+    }
+
+    @Override
+    public void interceptAfterAllMethod(Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        inTurn(invocation, context, false);
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) throws IllegalAccessException { beginTest(context); }
+
+    /** Spring may have replaced its context after {@link #beforeEach}. */
+    @Override
+    public void interceptBeforeEachMethod(Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        beginTest(context);
+        invocation.proceed();
+    }
+
+    @Override
+    public void beforeTestExecution(ExtensionContext context) throws IllegalAccessException { beginTest(context); }
+
+    /** This runs before the test's own clean-up closes its clients. */
+    @Override
+    public void afterTestExecution(ExtensionContext context) { context.getExecutionException().ifPresent(failure -> explain(failure, context)); }
+
+    @Override
+    public void interceptDynamicTest(Invocation<Void> invocation, DynamicTestInvocationContext call, ExtensionContext context) throws Throwable {
         try {
-            OttlaBroker broker = sharedBroker(context).broker();
-            for (Finding finding : broker.doctor()) lines.add(finding.sentence());
-            lines.addAll(broker.refusals());
-        } catch (OttlaException e) {
-            lines.add(e.getMessage());
+            invocation.proceed();
+        } catch (Throwable failure) {
+            explain(failure, context);
+            throw failure;
         }
-        if (!lines.isEmpty()) failure.addSuppressed(new Doctor(String.join("\n", lines)));
     }
 
     @Override
-    public void afterEach(ExtensionContext context) {
-        if (store(context).remove("turn") instanceof SharedBroker shared) shared.turn().unlock();
-    }
-
-    @Override
-    public void afterAll(ExtensionContext context) {
-        if (store(context).remove("broker") instanceof SharedBroker shared) shared.broker().close();
+    public void preDestroyTestInstance(ExtensionContext context) {
+        SharedBroker shared = store(context).get("test") == null ? withScopes(context) : null;
+        if (shared != null) shared.scopes.dropInstance(nameOf(context));
     }
 
     @Override
@@ -72,30 +117,139 @@ final class OttlaExtension implements BeforeAllCallback, TestInstancePostProcess
     }
 
     @Override
-    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) { return sharedBroker(context).broker(); }
+    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        boolean isForTest = parameter.getDeclaringExecutable() instanceof Constructor ? !isPerClass(context) : store(context).get("test") != null;
+        if (!isForTest) handToClass(context);
+        return sharedBroker(context).broker;
+    }
 
-    /** Sets the fields of a test, or the static ones of its class when the test is null. */
-    private static void inject(Class<?> type, Object test, ExtensionContext context) throws IllegalAccessException {
-        for (Field field : ReflectionSupport.findFields(type, found -> found.getType() == OttlaBroker.class, HierarchyTraversalMode.TOP_DOWN)) {
-            if (Modifier.isFinal(field.getModifiers()) || Modifier.isStatic(field.getModifiers()) != (test == null)) continue;
-            field.setAccessible(true);
-            if (field.get(test) == null || SharedBroker.STARTED.contains(field.get(test))) field.set(test, sharedBroker(context).broker());
+    private static void beginTest(ExtensionContext context) throws IllegalAccessException {
+        if (store(context).get("test") instanceof SharedBroker begun && !begun.broker.isClosed()) return;
+        SharedBroker shared = sharedBroker(context);
+        if (store(context).get("test") == shared) return;
+        store(context).put("test", shared);
+        // Spring may have replaced its context, and a nested class may have another broker than the classes around it.
+        inject(context.getRequiredTestClass(), null, context);
+        for (Object test : context.getRequiredTestInstances().getAllInstances()) inject(test.getClass(), test, context);
+        if (!shared.options.clear()) return;
+        Scope test = shared.scopes.enterTest(scopeOfClass(shared, context));
+        store(context).put(test, new Held<>(test, () -> {
+            try {
+                shared.scopes.end(test, context.getExecutionException().isEmpty(), nameOf(context));
+            } finally {
+                shared.scopes.leave();
+            }
+        }));
+    }
+
+    private static <T> T inTurn(Invocation<T> invocation, ExtensionContext context, boolean isConstructorOfTest) throws Throwable {
+        SharedBroker shared = withScopes(context);
+        if (shared == null) return invocation.proceed();
+        if (isConstructorOfTest) shared.scopes.enterConstructor(scopeOfClass(shared, context));
+        else shared.scopes.enter(scopeOfClass(shared, context));
+        try {
+            return invocation.proceed();
+        } finally {
+            if (isConstructorOfTest) shared.scopes.leave();
+            else shared.scopes.leaveToClass();
         }
     }
 
-    /** Returns the broker of the Spring context, or else of the nearest class with the annotation. The first use starts it. */
-    @SuppressWarnings("deprecation") // JUnit 5 lacks the method that replaces getOrComputeIfAbsent.
-    private static SharedBroker sharedBroker(ExtensionContext context) {
-        if (isSpringTest(context)) return SpringBrokers.of(context);
-        ExtensionContext owner = classes(context).filter(c -> AnnotationSupport.isAnnotated(c.getElement(), Ottla.class)).findFirst().orElseThrow();
-        Ottla options = AnnotationSupport.findAnnotation(owner.getElement(), Ottla.class).orElseThrow();
-        return store(owner).getOrComputeIfAbsent("broker", key -> SharedBroker.start(options), SharedBroker.class);
+    private static void handToClass(ExtensionContext context) {
+        SharedBroker shared = sharedBroker(context);
+        if (shared.options.clear()) shared.scopes.handTo(scopeOfClass(shared, context));
     }
 
-    /** Compares names, because Spring may be missing. */
-    private static boolean isSpringTest(ExtensionContext context) {
-        return classes(context).flatMap(c -> AnnotationSupport.findRepeatableAnnotations(c.getElement(), ExtendWith.class).stream())
-                .flatMap(extensions -> Stream.of(extensions.value())).anyMatch(type -> type.getName().equals(SPRING_EXTENSION));
+    /** Returns the scope of the innermost class, or of its invocation. The class that owns a broker needs no return at its end. */
+    private static Scope scopeOfClass(SharedBroker shared, ExtensionContext context) {
+        ExtensionContext type = classes(context).findFirst().orElse(null);
+        if (type == null) return shared.scopes.root;
+        Scope parent = stored(type, "broker") == shared ? null : scopeOfClass(shared, type.getParent().orElseThrow());
+        return (Scope) storeOnce(type, shared, () -> {
+            Scope scope = parent == null ? shared.scopes.root : new Scope(parent);
+            scope.setsUpInvocations = !isInvocation(type) && hasSetUpOfInvocations(type.getRequiredTestClass());
+            return new Held<>(scope, () -> {
+                if (parent != null) shared.scopes.end(scope, type.getExecutionException().isEmpty(), nameOf(type));
+            });
+        });
+    }
+
+    /** The callback for the start of an invocation exists only since JUnit 5.13, so the extension cannot have it. */
+    private static boolean hasSetUpOfInvocations(Class<?> testClass) {
+        return !ReflectionSupport.findMethods(testClass, method -> Stream.of(method.getAnnotations()).anyMatch(annotation ->
+                annotation.annotationType().getSimpleName().equals("BeforeParameterizedClassInvocation")), HierarchyTraversalMode.TOP_DOWN).isEmpty();
+    }
+
+    /** Adds the doctor's words to a failure, and the notes of the return before this test. */
+    private static void explain(Throwable failure, ExtensionContext context) {
+        while (store(context).get("test") == null && context.getParent().isPresent()) context = context.getParent().get();
+        if (failure instanceof TestAbortedException || !(store(context).get("test") instanceof SharedBroker shared)) return;
+        List<String> lines = new ArrayList<>(shared.scopes.lastNotes());
+        try {
+            if (IS_OTTLA) for (Finding finding : shared.broker.doctor()) lines.add(finding.sentence());
+            if (IS_OTTLA) lines.addAll(shared.broker.refusals());
+        } catch (OttlaException e) {
+            lines.add(e.getMessage());
+        }
+        if (!lines.isEmpty()) failure.addSuppressed(new Doctor(String.join("\n", lines)));
+    }
+
+    /** Sets the fields of a test, or the static ones of its class when the test is null. Returns true when there are any. */
+    private static boolean inject(Class<?> type, Object test, ExtensionContext context) throws IllegalAccessException {
+        boolean hasAny = false;
+        for (Field field : BROKER_FIELDS.get(type)) {
+            if (Modifier.isStatic(field.getModifiers()) != (test == null)) continue;
+            field.setAccessible(true);
+            if (field.get(test) == null || SharedBroker.STARTED.contains(field.get(test))) field.set(test, sharedBroker(context).broker);
+            hasAny = true;
+        }
+        return hasAny;
+    }
+
+    /** Returns the broker of the Spring context, or else of the nearest class with the annotation. The first use starts it. */
+    private static SharedBroker sharedBroker(ExtensionContext context) {
+        if (isSpringTest(context)) return SpringBrokers.of(context);
+        ExtensionContext owner = owner(context);
+        return (SharedBroker) storeOnce(owner, "broker", () -> {
+            Ottla options = AnnotationSupport.findAnnotation(owner.getElement(), Ottla.class).orElseThrow();
+            if (options.untouched().length > 0) throw new IllegalArgumentException("untouched of @Ottla has an effect only in a Spring test");
+            SharedBroker shared = new SharedBroker(options);
+            return new Held<>(shared, shared.broker::close);
+        });
+    }
+
+    /** Returns the broker if it runs already and is given back after tests, or else null. A class may have work to do before Spring starts. */
+    private static SharedBroker withScopes(ExtensionContext context) {
+        SharedBroker shared = null;
+        if (!isSpringTest(context)) {
+            shared = (SharedBroker) stored(owner(context), "broker");
+        } else if (!SharedBroker.STARTED.isEmpty()) {
+            ExtensionContext type = classes(context).findFirst().orElseThrow();
+            var hasContext = (BooleanSupplier) storeOnce(type, "context", () -> new Held<>(SpringBrokers.hasContext(type.getRequiredTestClass()), () -> {}));
+            if (hasContext.getAsBoolean()) shared = SpringBrokers.find(context);
+        }
+        return shared != null && shared.options.clear() && !shared.broker.isClosed() ? shared : null;
+    }
+
+    private static ExtensionContext owner(ExtensionContext context) {
+        return classes(context).filter(c -> !isInvocation(c) && IS_ANNOTATED.get(c.getRequiredTestClass())).findFirst().orElseThrow();
+    }
+
+    /** Each invocation of a parameterized class has a context of its own, below that of its class. */
+    private static boolean isInvocation(ExtensionContext type) { return type.getTestClass().equals(type.getParent().orElseThrow().getTestClass()); }
+
+    private static boolean isPerClass(ExtensionContext context) { return context.getTestInstanceLifecycle().orElse(null) == Lifecycle.PER_CLASS; }
+
+    private static boolean isSpringTest(ExtensionContext context) { return classes(context).anyMatch(c -> isSpringClass(c.getRequiredTestClass())); }
+
+    static boolean isSpringClass(Class<?> testClass) { return IS_SPRING.get(testClass); }
+
+    /** Each test asks for these facts several times. */
+    private static <T> ClassValue<T> perClass(Function<Class<?>, T> compute) {
+        return new ClassValue<>() {
+            @Override
+            protected T computeValue(Class<?> type) { return compute.apply(type); }
+        };
     }
 
     /** Returns the contexts of the test's class and of the classes around it, the innermost first. */
@@ -103,9 +257,30 @@ final class OttlaExtension implements BeforeAllCallback, TestInstancePostProcess
         return Stream.iterate(context, c -> c.getTestClass().isPresent(), c -> c.getParent().orElseThrow()).filter(c -> c.getTestMethod().isEmpty());
     }
 
+    private static String nameOf(ExtensionContext context) {
+        return context.getRequiredTestClass().getSimpleName() + context.getTestMethod().map(method -> "." + method.getName()).orElse("");
+    }
+
     /** Returns a store that does not show the values of outer contexts. */
     private static ExtensionContext.Store store(ExtensionContext context) {
         return context.getStore(ExtensionContext.Namespace.create(OttlaExtension.class, context.getUniqueId()));
+    }
+
+    private static Object stored(ExtensionContext context, Object key) { return store(context).get(key) instanceof Held<?> held ? held.value() : null; }
+
+    /** A failure is not stored: JUnit would throw it again at each look, and when it closes the store. */
+    private static Object storeOnce(ExtensionContext context, Object key, Supplier<Held<?>> create) {
+        synchronized (context) {
+            if (store(context).get(key) == null) store(context).put(key, create.get());
+            return stored(context, key);
+        }
+    }
+
+    /** A value in a store, and the work at the end of its context. JUnit before 5.13 knows only the first interface. */
+    @SuppressWarnings("deprecation")
+    private record Held<T>(T value, Runnable end) implements ExtensionContext.Store.CloseableResource, AutoCloseable {
+        @Override
+        public void close() { end.run(); }
     }
 
     /** Carries the doctor's words into the report of a test. */
