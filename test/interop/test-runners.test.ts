@@ -92,6 +92,50 @@ test('a suite in vitest can use a broker', async () => {
   expect(code).toBe(0);
 });
 
+/** Each test finds the state of its file, and changes all of it. */
+const CHANGING = `
+beforeAll(async () => {
+  await broker.seed({ topics: [{ name: 'of-file', records: ['seeded'] }] });
+  await broker.produce('of-file', ['not a seed']);
+});
+test.each([1, 2])('test %i starts clean', async (partitions) => {
+  expect(await broker.topics()).toEqual(['of-file', 'seeded']);
+  expect(await broker.records('of-file')).toMatchObject([{ value: 'seeded' }]);
+  expect(await broker.records('seeded')).toMatchObject([{ value: 'one' }]);
+  expect([await broker.faults(), await (await fetch(broker.url + '/subjects')).json()]).toEqual([[], []]);
+  await broker.createTopic({ name: 'of-test', partitions });
+  await broker.seed({ schemas: [{ subject: 'of-test-value', schema: '"string"' }], topics: [{ name: 'seeded', records: ['two'] }] });
+  await broker.fault({ api: 'Produce', error: 'INVALID_RECORD' });
+});
+`;
+
+test('with the option restore, each test and each file of jest and vitest starts clean', async () => {
+  const options = `{ ...${SEEDED}, per: 'run', restore: true }`;
+  mkdirSync(join(project, 'restore'));
+  for (const name of ['a', 'b']) {
+    const own = CHANGING.replaceAll('of-file', `of-${name}`);
+    write(`restore/${name}.jest.js`, `const { broker } = require('ottla/jest');${own}`);
+    write(
+      `restore/${name}.test.mjs`,
+      `import { broker } from 'ottla/vitest';\nimport { beforeAll, expect, test } from 'vitest';${own}`,
+    );
+  }
+  write(
+    'restore.jest.cjs',
+    `module.exports = require('ottla/jest').ottla(${options}, { testRegex: 'restore/.*jest.js', testTimeout: 60000, transform: {} });`,
+  );
+  write(
+    'restore.vitest.mjs',
+    `import { ottla } from 'ottla/vitest';
+    export default { plugins: [ottla(${options})], test: { dir: 'restore', testTimeout: 60000, hookTimeout: 60000 } };`,
+  );
+  const jest = await inProject('npx', 'jest', '--config', 'restore.jest.cjs');
+  expect(jest.stderr).toContain('Tests:       4 passed, 4 total');
+  const vitest = await inProject('npx', 'vitest', 'run', '--config', 'restore.vitest.mjs');
+  expect(vitest.stdout, vitest.stderr).toMatch(/Tests .*4 passed/);
+  expect([jest.code, vitest.code]).toEqual([0, 0]);
+});
+
 test('a suite in node:test can use a broker', async () => {
   write(
     'node.test.mjs',

@@ -9,7 +9,7 @@ import { waitUntilTopicsKnown } from '../../client/admin/topics/known-topics.ts'
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { type CreatedTopic, createTopics, type NewTopic } from '../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
+import { ifAnswered, succeeded } from '../../client/results.ts';
 import type { Results } from '../../client/types.ts';
 import type { RealKafka, Target } from '../target.ts';
 import { deleteByIds, deleteEverywhere, type TopicIds, topicIdsOf } from '../topic-changes.ts';
@@ -17,6 +17,7 @@ import { MARK, note, otherRuns, RunNotes, removeRunFolder } from './run-notes.ts
 
 /** Both configs are "never" by default, and a mark means the same: it is more than 200,000 years. */
 const MARK_CONFIGS = ['max.compaction.lag.ms', 'flush.ms'];
+const KNOWN_TIMEOUT_MS = 5000;
 
 /** The configs for a new topic. */
 export function withRunMark({ use }: Target, configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
@@ -73,8 +74,22 @@ export async function createOwnTopics(
     );
   }
   note(use.folder, 'topic-id', ids);
-  // A request that was sent twice is refused because of its own topic, so a refusal leaves the question to the mark.
-  note(use.folder, 'answered', [...succeeded(results).keys()]);
+  note(use.folder, 'created', [...succeeded(results).keys()]);
+  const namesWith = (errorName: string): string[] =>
+    [...results].flatMap(([name, result]) =>
+      result instanceof KafkaError && result.errorName === errorName ? name : [],
+    );
+  // A request that was sent twice is refused because of its own topic. The mark tells, as soon as the brokers know that topic.
+  for (const name of namesWith('TOPIC_ALREADY_EXISTS')) {
+    await ifAnswered(waitUntilTopicsKnown(client, [name], { timeoutMs: KNOWN_TIMEOUT_MS }));
+    await ifAnswered(claimTopics(client, target, [name]));
+  }
+  const unanswered = namesWith('REQUEST_TIMED_OUT');
+  note(
+    use.folder,
+    'answered',
+    names.filter((name) => !unanswered.includes(name)),
+  );
   return results;
 }
 

@@ -94,7 +94,7 @@ async function removeOwn(target: Target, use: RealKafka): Promise<void> {
     } finally {
       await deleteByIds(client, (await ownTopics(client, target)) ?? new Map());
     }
-    for (const name of (await topicIdsOf(client, notes.all('answered'))).keys())
+    for (const name of (await topicIdsOf(client, notes.all('created'))).keys())
       use.warn(
         `the topic ${name} stays in the Kafka of OTTLA_USE, because it is not the one that this run has created`,
       );

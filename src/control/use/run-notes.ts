@@ -21,9 +21,10 @@ export const MARK = /^80[78]\d{13}$/;
 type Kind =
   | 'mark'
   | 'address'
-  /** The name of a topic whose creation has begun, or has ended. */
+  /** The name of a topic whose creation has begun, has ended, or has succeeded. */
   | 'creating'
   | 'answered'
+  | 'created'
   | 'topic-id'
   /** A group that did not exist before the run's seed committed its offsets. */
   | 'group';
