@@ -63,9 +63,9 @@ const SETUP_FILES = {
   'run-end.js': "module.exports = () => require('./suite.js').endLastRun();",
   'jest-file.js': "module.exports = () => require('./suite.js').prepareFile();",
   'vitest-file.mjs': "import { prepareFile } from './suite.js';\nawait prepareFile();",
-  'jest-restore.js': `const jest = require('@jest/globals');
-const currentTest = () => ({ name: jest.expect.getState().currentTestName });
-require('./suite.js').restoreEachTest({ ...jest, currentTest });`,
+  'jest-restore.js': `const hooks = require('@jest/globals');
+const currentTest = () => ({ name: hooks.expect.getState().currentTestName });
+require('./suite.js').restoreEachTest({ ...hooks, currentTest });`,
   'vitest-restore.mjs': `import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
 import { restoreEachTest } from './suite.js';
 let test;

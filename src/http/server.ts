@@ -122,6 +122,8 @@ export class HttpServer {
     // The client may have gone during its login. Then no event would end its work.
     if (request.socket.destroyed) return;
     if (mount.access !== 'everybody') this.#unadmitted.delete(request.socket);
+    // The answer to a wait may take longer than the listener allows for a login.
+    request.socket.emit('admitted');
     this.#admitAgain(admit, response);
     const answer = await mount.handler.answer({
       ...head,

@@ -60,7 +60,8 @@ function loadWasm(): ZstdModule {
     const compiled = new WebAssembly.Module(binary);
     return receive(new WebAssembly.Instance(compiled, imports), compiled);
   };
-  module.init(binary);
+  // Other bundles of this process have the same module. A second start would leave its functions with the memory of the first.
+  if (module.HEAPU8 === undefined) module.init(binary);
   wasm = module;
   return module;
 }

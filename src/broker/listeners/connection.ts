@@ -63,8 +63,8 @@ export interface ConnectionOptions {
  */
 export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly info: ConnectionInfo;
-  /** True when an HTTP server has taken the connection over, and has answered a request. */
-  hasHttpAnswer = false;
+  /** True when an HTTP server has taken the connection over, and has answered or admitted a request. */
+  isServedByHttp = false;
   readonly #options: ConnectionOptions;
   readonly #socket: AcceptedStream;
   readonly #reader: FrameReader;
@@ -226,7 +226,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     socket.off('data', this.#onData);
     const stream = new HttpStream(socket, (bytes) => {
       if (this.#isClosed) return;
-      this.hasHttpAnswer ||= bytes > 0;
+      this.isServedByHttp ||= bytes > 0;
       this.#lastActiveMs = this.#options.clock.monotonicMs();
       this.#unreadBytes += bytes;
       this.#account.add(bytes);
@@ -234,6 +234,9 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     if (socket.readInto === undefined) socket.on('data', (chunk: Buffer) => stream.receive(chunk));
     else socket.readInto(stream);
     this.onClose(() => stream.destroy());
+    stream.once('admitted', () => {
+      this.isServedByHttp = true;
+    });
     stream.receive(received);
     httpAcceptor(stream, this.info);
   }

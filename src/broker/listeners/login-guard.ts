@@ -120,7 +120,7 @@ export class LoginGuard {
     const { clock, logger } = this.#options;
     this.#timer = clock.schedule(LOGIN_TIMEOUT_MS, () => {
       // The HTTP server asks for credentials by itself.
-      if (connection.hasHttpAnswer) return;
+      if (connection.isServedByHttp) return;
       logger.debug?.(`closing the connection ${connection.info.id}: no login within ${LOGIN_TIMEOUT_MS} ms`);
       connection.close();
     });

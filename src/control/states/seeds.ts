@@ -46,7 +46,7 @@ export async function writeSeeds(
       const offsets = group.offsets.filter(({ topic }) => exists(topic));
       if (offsets.length === 0) return [];
       if (!liveGroupIds.includes(group.id)) return { ...group, offsets };
-      const cause = 'it has members, and Kafka lets only them commit';
+      const cause = 'it has members, and Kafka lets only them commit; so it reads all seeded records again';
       visit.notes.push(`the group ${safeLine(group.id)} does not get the offsets of its seed, because ${cause}`);
       return [];
     });

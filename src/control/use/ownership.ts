@@ -144,8 +144,9 @@ export async function claimTopics(client: KafkaClient, { use }: Target, names: r
       return false;
     }
     const owner = others.find((run) => hasCreated(run.notes, name, id, mark));
-    if (owner?.isDead === true) return true;
-    throw refusal(use, name, owner !== undefined, mark !== undefined);
+    if (owner?.isDead !== true) throw refusal(use, name, owner !== undefined, mark !== undefined);
+    note(use.folder, 'group', owner.notes.all('group'));
+    return true;
   });
   await deleteByIds(client, left);
 }

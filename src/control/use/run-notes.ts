@@ -26,7 +26,7 @@ type Kind =
   | 'answered'
   | 'created'
   | 'topic-id'
-  /** A group that did not exist before the run's seed committed its offsets. */
+  /** A group that did not exist before a seed of this run, or of a dead one, committed its offsets. */
   | 'group';
 
 export function note(folder: string, kind: Kind, values: readonly string[]): void {
