@@ -67,13 +67,15 @@ export function pastedWordIn(words: readonly string[]): string | undefined {
   return undefined;
 }
 
-function hiddenOptionIn({ words, absentOptions }: ReadLine): string | undefined {
+function hiddenOptionIn({ words, leftOver, absentOptions }: ReadLine): string | undefined {
   for (const [at, word] of words.entries()) {
     const absent = optionsInside(word).filter((name) => absentOptions.includes(name));
     const pasted = absent[0] === undefined ? undefined : aboutCharacter(words, at, absent[0]);
     if (pasted !== undefined) return pasted;
     const [swallowed] = absent.filter((name) => word === `--${name}` || word.startsWith(`--${name}=`));
-    if (swallowed !== undefined && PLAIN_OPTION.test(words[at - 1] ?? ''))
+    // A value may look like an option, as in `--grep --exit`. It matters when it names a target, or has left its own value over.
+    const matters = swallowed !== undefined && (TARGET_OPTION.test(swallowed) || leftOver.length > 0);
+    if (matters && PLAIN_OPTION.test(words[at - 1] ?? ''))
       return `${words[at - 1]} lacks its value, and has taken --${swallowed} for it`;
     // A value may speak of other options, as the text for --grep does.
     const target = absent.find((name) => TARGET_OPTION.test(name));

@@ -108,7 +108,7 @@ describe('without an address that the parser finds', () => {
 
   test.each([
     ['kafka-topics --create --topic more \u2013partitions 3', 'type --partitions again'],
-    ['kafka-topics --delete --topic --if-exists', '--topic lacks its value, and has taken --if-exists for it'],
+    ['kafka-topics --create --topic --partitions 3', '--topic lacks its value, and has taken --partitions for it'],
     ['kafka-topics --zookeeper z:2181 --list \u2013bootstrap-server NAMED', 'en dash'],
     ['kafka-transactions describe --transactional-id \u2013bootstrap-server=NAMED', 'en dash'],
     ['kafka-producer-perf-test --command-property a=b \u2013bootstrap-server=NAMED', 'en dash'],
@@ -157,6 +157,7 @@ describe('the default broker is still used', () => {
     'ottla topics --list --output json',
     'kafka-consumer-groups --list --state --type',
     'ottla consume stock --exit --grep a\u2013b\u00a0c --key \u{1f468}\u200d\u{1f373}',
+    'ottla consume stock --exit --grep --max',
     'ottla consume stock --exit --grep=--bootstrap-server --key use␣--max␣here',
     'ottla consume stock --exit --key host:9092',
   ])('for %j', async (line) => {
