@@ -12,6 +12,10 @@ from confluent_kafka import Producer
 def test_nothing():
     pass
 
+@pytest.mark.parametrize("number", range(31))
+def test_no_change(kafka_broker, number):
+    pass
+
 def send_and_read(broker):
     producer = Producer({"bootstrap.servers": broker.bootstrap_servers})
     producer.produce("orders", "tea")
@@ -27,6 +31,8 @@ def test_run(kafka_broker, number):
 def test_marker(kafka_broker, number):
     send_and_read(kafka_broker)
 `;
+
+const SEED = 'topics: [{ name: prices, partitions: 3, records: [tea, coffee, milk] }]';
 
 /** Prints the end of each phase of each test, and its duration. */
 const CONFTEST = `
@@ -52,6 +58,8 @@ interface Times {
   readonly firstMs: number;
   readonly readyMs: number;
   readonly furtherMs: number;
+  /** The teardown of a test, in which the broker returns to its state. */
+  readonly returnMs: number;
 }
 
 function rowOf(name: string, runs: readonly Times[], time: keyof Times, goalMs?: number): Row {
@@ -66,23 +74,29 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
     const inEnvironment = await installWheel(folder);
     writeFileSync(join(folder, 'test_times.py'), TESTS);
     writeFileSync(join(folder, 'conftest.py'), CONFTEST);
+    writeFileSync(join(folder, 'seed.yaml'), SEED);
     const measure = async (...args: string[]): Promise<Times> => {
       const startMs = Date.now();
       const { code, stdout } = await inEnvironment('python', ['-m', 'pytest', '-q', '-p', 'no:xdist', ...args], folder);
       if (code !== 0) throw new Error(`pytest has failed: ${stdout}`);
       const phases: Phase[] = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
-      const ends = phases.filter((_, i) => i % PHASES === PHASES - 1).map(({ endMs }) => endMs);
+      const teardowns = phases.filter((_, i) => i % PHASES === PHASES - 1);
+      const returnMs = median(teardowns.map(({ durationMs }) => durationMs));
+      const ends = teardowns.map(({ endMs }) => endMs);
       const furtherMs = median(ends.slice(1).map((endMs, i) => endMs - (ends[i] ?? 0)));
-      return { firstMs: (phases[1]?.endMs ?? 0) - startMs, readyMs: phases[0]?.durationMs ?? 0, furtherMs };
+      return { firstMs: (phases[1]?.endMs ?? 0) - startMs, readyMs: phases[0]?.durationMs ?? 0, furtherMs, returnMs };
     };
     const ofRun = () => measure('test_times.py::test_run', '-o', 'ottla_topics=orders');
     // The first run compiles Python's and ottla's code.
     await ofRun();
     const [kept, marked, bare]: [Times[], Times[], Times[]] = [[], [], []];
+    const [unchanged, seeded]: [Times[], Times[]] = [[], []];
     for (let i = 0; i < runs; i++) {
       kept.push(await ofRun());
       marked.push(await measure('test_times.py::test_marker'));
       bare.push(await measure('test_times.py::test_nothing'));
+      unchanged.push(await measure('test_times.py::test_no_change', '-o', 'ottla_topics=orders'));
+      seeded.push(await measure('test_times.py::test_no_change', '-o', 'ottla_seed=seed.yaml'));
     }
     return [
       rowOf('command to the first passed test', kept, 'firstMs'),
@@ -90,6 +104,8 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
       rowOf("the broker's share: its start and its topic", kept, 'readyMs', 400),
       rowOf('each further test, topic of the run', kept, 'furtherMs', 30),
       rowOf('each further test, new topic by the marker', marked, 'furtherMs', 30),
+      rowOf('the return after a test that changed nothing', unchanged, 'returnMs', 5),
+      rowOf('the same with a seed', seeded, 'returnMs', 5),
     ];
   } finally {
     removeFolder(folder);

@@ -38,7 +38,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     return Number(passed);
   }
 
-  test.each(['calls', 'fixtures', 'guest', 'options', 'processes'])('test_%s.py passes', async (name) => {
+  test.each(['calls', 'fixtures', 'guest', 'options', 'processes', 'samples'])('test_%s.py passes', async (name) => {
     expect(await pytest('tests', [`test_${name}.py`])).toBeGreaterThan(0);
   });
 
@@ -51,7 +51,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
   });
 
   test('the examples pass with two workers', async () => {
-    expect(await pytest('examples', ['-n', '2', '--ignore=shop'])).toBe(5);
+    expect(await pytest('examples', ['-n', '2', '--ignore=shop'])).toBe(8);
   });
 
   test('an application that reads its variables at import finds the broker, also in a worker', async () => {

@@ -16,11 +16,12 @@ from ._records import (
     Config,
     Records,
     StoredRecord,
-    Topic,
+    TopicForm,
     config_texts,
     record_from_json,
     records_to_json,
     to_json,
+    topic_of,
     topics_of,
 )
 from ._results import ClusterNode, FaultState, KafkaError, from_json
@@ -28,7 +29,7 @@ from ._results import ClusterNode, FaultState, KafkaError, from_json
 __tracebackhide__ = True  # pytest then shows the line of the test.
 
 Seed: TypeAlias = str | os.PathLike[str] | Mapping[str, Any]
-Topics: TypeAlias = Iterable[Topic | str]
+Topics: TypeAlias = Iterable[TopicForm]
 B = TypeVar("B", bound="Broker")
 
 ADDRESS_VARIABLES = ("KAFKA_BOOTSTRAP_SERVERS", "KAFKA_BROKERS", "OTTLA_BOOTSTRAP_SERVERS")
@@ -81,9 +82,6 @@ class Broker:
         self.schema_registry_url = self.variables.get("SCHEMA_REGISTRY_URL", "")
         user, password = (self.variables.get(name, "") for name in ("OTTLA_SASL_USERNAME", "OTTLA_SASL_PASSWORD"))
         self._call = Calls(process, self.url, (user, password) if user else None, self.variables.get("OTTLA_CA_FILE"))
-        self._seeds: list[tuple[str, results.SeedResult]] = []
-        self._first_seed = next((word[7:] for word in process.arguments if word.startswith("--seed=")), None)
-        self._had_fault = False
         self._is_own = not os.environ.get("OTTLA_USE")
 
     def __repr__(self) -> str:
@@ -133,12 +131,19 @@ class Broker:
         return run_command(arguments, self.variables)
 
     def create_topic(
-        self, name: str, partitions: int | None = None, replication_factor: int | None = None,
+        self, name: TopicForm, partitions: int | None = None, replication_factor: int | None = None,
         configs: Config | None = None,
     ) -> bool:  # fmt: skip
-        """Returns when every broker knows the topic; False when it existed in this shape."""
-        fields = {"partitions": partitions, "replication_factor": replication_factor, "configs": config_texts(configs)}
-        return bool(self._call("POST /topics", name=name, **fields)["created"])
+        """Returns when every broker knows the topic; False when it existed in this shape. It takes each form."""
+        topic = topic_of(name)
+        answer = self._call(
+            "POST /topics", name=topic.name, partitions=topic.partitions if partitions is None else partitions,
+            replication_factor=topic.replication_factor if replication_factor is None else replication_factor,
+            configs=config_texts(topic.configs) | config_texts(configs) or None,
+        )  # fmt: skip
+        if topic.records:
+            self.seed({"topics": [{"name": topic.name.split(":")[0], "records": records_to_json(topic.records)}]})
+        return bool(answer["created"])
 
     def topics(self) -> list[str]:
         """Returns the names of the topics, without the internal ones."""
@@ -183,12 +188,23 @@ class Broker:
                 answer = self._call("POST /seed", source={"text": text, "path": path, "name": path})
             else:
                 answer = json.loads(self.run("seed", "--output", "json", path))
-        self._seeds.append((path, from_json(results.SeedResult, answer)))
-        return self._seeds[-1][1]
+        return from_json(results.SeedResult, answer)
 
     def clear(self, *, schemas: bool = False, reseed: bool = False) -> None:
         """Removes all records, faults and groups without members. Topics stay. `reseed` writes the seeds again."""
         self._call("POST /clear", schemas=schemas, reseed=reseed)
+
+    def remember(self, *, base: str | None = None, since: str | None = None, until: str | None = None) -> str:
+        """Returns the id of the present state, or that of `base` plus the changes from `since` to `until` or to now."""
+        return str(self._call("POST /states", base=base, since=since, until=until)["state"])
+
+    def restore(
+        self, state: str, *, keep_members: bool | None = None, keep_records: bool | None = None,
+        timeout_ms: int | None = None,
+    ) -> list[str]:  # fmt: skip
+        """Returns to a state, with its seeds as the only records. The result has a sentence for each exception."""
+        options = {"keep_members": keep_members, "keep_records": keep_records, "timeout_ms": timeout_ms}
+        return list(self._call("POST /states/{}/restore", state, **options)["notes"])
 
     def doctor(self) -> list[results.Finding]:
         """Says in words why something is stuck."""
@@ -211,7 +227,6 @@ class Broker:
             node=node, skip=skip, times=times, chance=chance, seed=seed,
             error=error, delay_ms=delay_ms, disconnect=disconnect, silence=silence, when=when,
         )  # fmt: skip
-        self._had_fault = True
         return Fault(self._call, answer["id"])
 
     def faults(self) -> list[FaultState]:
@@ -269,9 +284,7 @@ class Broker:
 
     def _prepare(self, topics: Topics, seed: Seed | None = None) -> None:
         for topic in topics_of(topics):
-            self.create_topic(topic.name, topic.partitions, topic.replication_factor, topic.configs)
-            if topic.records:
-                self.seed({"topics": [{"name": topic.name, "records": records_to_json(topic.records)}]})
+            self.create_topic(topic)
         if seed is not None:
             self.seed(seed)
 
@@ -279,10 +292,7 @@ class Broker:
 class Cluster(Broker):
     """A running cluster with a process for each node. The calls for nodes return the nodes as they are afterwards."""
 
-    _was_disturbed = False
-
     def _change(self, route: str, *parts: int, **fields: Any) -> list[ClusterNode]:
-        self._was_disturbed = True
         return from_json(list[ClusterNode], self._call(route, *parts, **fields)["nodes"])
 
     @property
@@ -332,9 +342,6 @@ def start_broker(
         arguments = ["serve", "--ephemeral", "--output=json", *([] if "listeners" in config else [f"--port={port}"])]
         if port and "listeners" in config:
             warn(f"port={port} has no effect, because the property listeners names the ports", stacklevel=2)
-        for name in ("log.dirs", "log.dir", "metadata.log.dir"):
-            if name in config:
-                warn(f"{name} has no effect, because start_broker keeps its data in a temporary folder", stacklevel=2)
         # With one partition in place of 50, the first group or transaction does not wait for its internal topic.
         config = {**{f"{topic}.num.partitions": 1 for topic in INTERNAL_TOPICS if not like_kafka}, **config}
     return _start(Broker, arguments, topics, seed, config, users, {"like-kafka": like_kafka, "tls": tls, "acls": acls})

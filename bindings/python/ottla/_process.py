@@ -45,7 +45,7 @@ def _environment() -> dict[str, str]:
 class Process:
     def __init__(self, arguments: Sequence[str]) -> None:
         """Returns when ottla is ready. Raises KafkaError with its words when it cannot start."""
-        self.arguments, self._owner = arguments, os.getpid()
+        self._owner = os.getpid()
         self._stderr = tempfile.TemporaryFile()  # noqa: SIM115
         try:
             # In a group of its own it gets no Ctrl-C, so it still serves while the tests clean up.

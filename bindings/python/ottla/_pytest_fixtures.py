@@ -12,6 +12,12 @@ if TYPE_CHECKING:
     from ._pytest_run import Run
 
 KINDS = ("broker", "cluster")
+in_setup: list[pytest.FixtureRequest] = []
+"""The wider fixtures whose setup has begun and not ended. One of them may ask for the broker with `getfixturevalue`."""
+
+
+def runs_of(config: pytest.Config) -> list[Run]:
+    return [cast("Run", run) for kind in KINDS if (run := config.pluginmanager.get_plugin(f"ottla-{kind}"))]
 
 
 def run_of(config: pytest.Config, kind: str) -> Run:
@@ -20,6 +26,15 @@ def run_of(config: pytest.Config, kind: str) -> Run:
     if not config.pluginmanager.has_plugin(f"ottla-{kind}"):
         config.pluginmanager.register(Run(config, kind), f"ottla-{kind}")
     return cast("Run", config.pluginmanager.get_plugin(f"ottla-{kind}"))
+
+
+def _share(config: pytest.Config, kind: str) -> Broker:
+    run = run_of(config, kind)
+    broker = run.share()
+    for fixture in in_setup:
+        if fixture.config is config:
+            run.enter(fixture)
+    return broker
 
 
 def kinds_of(item: pytest.Item, names: Sequence[str]) -> list[str]:
@@ -36,14 +51,14 @@ def kinds_of(item: pytest.Item, names: Sequence[str]) -> list[str]:
 
 @pytest.fixture(scope="session")
 def kafka_broker_session(pytestconfig: pytest.Config) -> Broker:
-    """The broker of `kafka_broker`, for fixtures of a wider scope. This fixture clears nothing."""
-    return run_of(pytestconfig, "broker").share()
+    """The broker of `kafka_broker`, for fixtures of a wider scope. Their changes end with them."""
+    return _share(pytestconfig, "broker")
 
 
 @pytest.fixture(scope="session")
 def kafka_cluster_session(pytestconfig: pytest.Config) -> Cluster:
-    """The cluster of `kafka_cluster`, for fixtures of a wider scope. This fixture clears nothing."""
-    return cast("Cluster", run_of(pytestconfig, "cluster").share())
+    """The cluster of `kafka_cluster`, for fixtures of a wider scope. Their changes end with them."""
+    return cast("Cluster", _share(pytestconfig, "cluster"))
 
 
 @pytest.fixture

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from glob import glob
 from os.path import isfile
 from pathlib import Path
@@ -93,3 +94,32 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             vars(item)["fixturenames"] = list(dict.fromkeys([*names[:place], *own, *names[place + 1 :], *check]))
     for _, names in lists:
         names[:] = [name for name in names if name != "_ottla_first"]
+
+
+@pytest.hookimpl(hookwrapper=True)  # Old versions of pluggy have only this kind of wrapper.
+def pytest_fixture_setup(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Shows each wider fixture to the brokers, which take its changes back when it ends."""
+    if request.scope == "function":
+        yield
+        return
+    fixtures.in_setup.append(request)
+    for run in fixtures.runs_of(request.config):
+        run.enter(request)
+    yield
+    fixtures.in_setup.remove(request)
+    for run in fixtures.runs_of(request.config):
+        run.note_setup(request)
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    first_moments: dict[str, str] = {}
+    reports = [
+        report for group in terminalreporter.stats.values() for report in group if hasattr(report, "ottla_notes")
+    ]
+    for report in sorted(reports, key=lambda report: getattr(report, "start", 0)):
+        for moment, note in report.ottla_notes:
+            first_moments.setdefault(note, moment)
+    if first_moments:
+        terminalreporter.section("ottla notes")
+    for note, moment in first_moments.items():
+        terminalreporter.line(f"{moment}: {note}")

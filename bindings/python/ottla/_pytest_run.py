@@ -1,24 +1,32 @@
-"""The broker or cluster that the tests of one process share, and the work between two tests."""
+"""The broker or cluster that the tests of one process share, and its return after each test and each wider fixture."""
 
 from __future__ import annotations
 
-import time
+import os
+import re
 from collections.abc import Generator, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ._broker import LOGIN_VARIABLES, Broker, Cluster, Seed, Topics, start_broker, start_cluster
-from ._process import LIMIT_SECONDS
-from ._records import Topic, topics_of
 from ._results import KafkaError
 
 __tracebackhide__ = True
 
-UNWELL = {"broker-missing", "controller-missing", "partition-without-leader", "too-few-in-sync", "replica-out-of-sync"}
-"""The doctor's rules for a cluster that has not recovered yet."""
+TOPIC_IN_A_LIST = re.compile(r"[^\s,:]+(?::[^\s,:]*){0,2}(?::\S*[^\s,]|:)?|:\S*")
+"""A comma separates topics, except among the configs behind the third colon."""
+
+
+@dataclass(eq=False)
+class Scope:
+    """The life of a test or of a wider fixture. A fixture's own changes are those from `before` to `after`."""
+
+    before: str
+    after: str | None = None
+    has_lent: bool = False
 
 
 class Run:
@@ -26,8 +34,15 @@ class Run:
         self._config, self.kind = config, kind
         self._broker: Broker | None = None
         self._borrower: pytest.Item | None = None
-        self._topics: list[Topic] = []
-        self._is_new = self.is_shared = self.is_handed_over = self._has_own_schemas = False
+        self._scopes: dict[object, Scope] = {}
+        self._last_test = ""
+        self._unreported: list[tuple[str, str]] = []
+        self._recent: list[tuple[str, str]] = []
+        self._may_have_records = self._has_passed = False
+        self.is_shared = False
+        """True when code outside of a test can reach it."""
+        self.is_handed_over = False
+        """True when the present test has got ottla's own public fixture."""
 
     def _pairs(self, option: str, separator: str) -> dict[str, str]:
         parts = [line.partition(separator) for line in self._config.getini(option)]
@@ -35,40 +50,38 @@ class Run:
             raise KafkaError("INVALID_CONFIG", f"each line of {option} needs a name, {separator!r} and a value")
         return {name.strip(): value.strip() for name, _, value in parts}
 
-    def _words(self, option: str) -> list[str]:
-        return " ".join(self._config.getini(option)).replace(",", " ").split()
-
     def _running(self) -> Broker:
         """Starts it, also after a test has closed or killed it."""
         if self._broker is None or not self._broker._process.is_running():
             option = self._config.getini
-            self._topics = topics_of(self._words("ottla_topics"))
             folder = self._config.inipath.parent if self._config.inipath else self._config.rootpath
             options = {name: option(f"ottla_{name}") for name in ("like_kafka", "tls", "acls")}
             options |= {"config": self._pairs("ottla_config", "="), "users": self._pairs("ottla_users", ":")}
-            options |= {"topics": self._topics, "seed": folder / option("ottla_seed") if option("ottla_seed") else None}
+            options["topics"] = TOPIC_IN_A_LIST.findall(" ".join(option("ottla_topics")))
+            options["seed"] = folder / option("ottla_seed") if option("ottla_seed") else None
             brokers = option("ottla_brokers") or 3
             self._broker = (
                 start_broker(**options) if self.kind == "broker" else start_cluster(brokers=brokers, **options)
             )
             self._config.add_cleanup(self._broker.close)
-            self._is_new = True
+            self._scopes.clear()
         return self._broker
 
     def _set_variables(self, broker: Broker) -> pytest.MonkeyPatch:
         patch = pytest.MonkeyPatch()
         for name in LOGIN_VARIABLES:
             patch.delenv(name, raising=False)
-        more = dict.fromkeys(self._words("ottla_variables"), broker.bootstrap_servers)
-        for name, value in (broker.variables | more).items():
+        more = " ".join(self._config.getini("ottla_variables")).replace(",", " ").split()
+        for name, value in (broker.variables | dict.fromkeys(more, broker.bootstrap_servers)).items():
             patch.setenv(name, value)
         return patch
 
     def share(self) -> Broker:
         """Gives it to code outside of a test, and sets the variables for the rest of the run."""
         broker = self._running()
-        self._config.add_cleanup(self._set_variables(broker).undo)
-        self._is_new, self.is_shared = False, True
+        if self._borrower is None:
+            self._config.add_cleanup(self._set_variables(broker).undo)
+        self.is_shared = self._may_have_records = True
         return broker
 
     def start_early(self) -> None:
@@ -83,78 +96,117 @@ class Run:
         return self._running()
 
     def lend(self, item: pytest.Item) -> Iterator[Run]:
-        """Clears it for a test, and removes the test's faults, topics and seeds afterwards."""
-        broker = self._running()
-        self._borrower, self.is_handed_over = item, False
-        topics, seed_count = self._clear(broker), len(broker._seeds)
+        """Lets a test begin with the seeds as the only records, and takes back all that the test has changed."""
+        broker, was_shared = self._running(), self.is_shared
+        state = broker.remember()
+        if self._may_have_records:
+            self._restore(broker, state, keep_members=True)
+        for scope in self._scopes.values():
+            scope.has_lent = True
+        self._scopes[item] = Scope(state, has_lent=True)
+        self._borrower, self._has_passed, self.is_handed_over = item, True, False
         patch = self._set_variables(broker)
         try:
             for node, mark in reversed(list(item.iter_markers_with_node("ottla"))):
-                marked_topics, seed = _marker(*mark.args, **mark.kwargs)
-                is_path = isinstance(seed, str | Path)
-                broker._prepare(
-                    marked_topics,
-                    Path(getattr(node, "path", None) or node.fspath).parent / str(seed) if is_path else seed,
-                )
+                topics, seed = _marker(*mark.args, **mark.kwargs)
+                folder = Path(getattr(node, "path", None) or node.fspath).parent  # pytest 6 has only fspath.
+                broker._prepare(topics, folder / seed if isinstance(seed, str | os.PathLike) else seed)
             yield self
         finally:
             patch.undo()
-            self._borrower = None
-            if broker._process.is_running():
-                self._take_back(broker, topics, seed_count)
+            self._borrower, self._last_test = None, item.nodeid
+            if self.is_shared and not was_shared:
+                self._config.add_cleanup(self._set_variables(broker).undo)
+            self._leave(item, keep_members=self._has_passed and self.is_shared)
 
-    def _clear(self, broker: Broker) -> set[str]:
-        """Returns the topics with which the test begins."""
-        if not self._is_new:
-            has_seed = bool(broker._seeds or broker._first_seed)
-            broker.clear(schemas=self._has_own_schemas, reseed=has_seed)
-        self._is_new = self._has_own_schemas = False
-        present = set(broker.topics())
-        broker._prepare(topic for topic in self._topics if topic.name not in present)
-        return present | {topic.name for topic in self._topics}
+    def enter(self, fixture: pytest.FixtureRequest) -> None:
+        """Remembers the state before a wider fixture. Any such fixture may reach the broker through the variables."""
+        if fixture not in self._scopes and (state := self._remember_for(fixture)):
+            self._scopes[fixture] = Scope(state)
+            # Finalizers run in reverse, so this one follows the fixture's own teardown.
+            fixture.addfinalizer(lambda: self._leave(fixture, keep_members=True))
 
-    def _take_back(self, broker: Broker, topics: set[str], seed_count: int) -> None:
+    def note_setup(self, fixture: pytest.FixtureRequest) -> None:
+        if scope := self._scopes.get(fixture):
+            scope.after = self._remember_for(fixture)
+
+    def _remember_for(self, fixture: pytest.FixtureRequest) -> str | None:
+        """The fixture may have nothing to do with Kafka, so a broken cluster must not fail it."""
+        self._may_have_records = self.is_shared
+        if not self.is_shared or self._broker is None or not self._broker._process.is_running():
+            return None
         try:
-            if isinstance(broker, Cluster) and broker._is_own:
-                _repair(broker)
-            if broker._had_fault:  # Wider fixtures may close their clients before the next clear.
-                broker.remove_faults()
-                broker._had_fault = False
-            for topic in set(broker.topics()) - topics:
-                broker.delete_topic(topic)
-            broker._seeds, own = broker._seeds[:seed_count], broker._seeds[seed_count:]
-            self._has_own_schemas = any(result.schemas > 0 for _, result in own)
-            for path in {path for path, _ in own} - {path for path, _ in broker._seeds} - {broker._first_seed}:
-                # An empty seed takes the place of the one with this path, so that no reseed brings that one back.
-                broker._call("POST /seed", source={"text": "{}", "path": path})
+            return self._broker.remember()
+        except KafkaError as error:
+            self._add_notes([f"The changes of the fixture {fixture.fixturename} are not known: {error.message}"])
+            return None
+
+    def _leave(self, owner: object, *, keep_members: bool) -> None:
+        """Returns to the state before a scope, plus the changes of the fixtures that came later and live on."""
+        if owner not in self._scopes or self._broker is None or not self._broker._process.is_running():
+            return
+        later = list(self._scopes.values())[list(self._scopes).index(owner) + 1 :]
+        broker, scope = self._broker, self._scopes.pop(owner)
+        self._may_have_records = self.is_shared
+        if scope.before == scope.after and not scope.has_lent:
+            return  # Tests without `kafka_broker` keep what they have made.
+        state = scope.before
+        for other in later:
+            since, other.before = other.before, state
+            if other.after is not None:
+                state = other.after = broker.remember(base=state, since=since, until=other.after)
+        self._restore(broker, state, keep_members=keep_members, keep_records=not scope.has_lent)
+
+    def _restore(self, broker: Broker, state: str, *, keep_members: bool, keep_records: bool = False) -> None:
+        try:
+            self._add_notes(broker.restore(state, keep_members=keep_members, keep_records=keep_records))
         except BaseException:
             broker.close()  # The next test gets a new one.
             raise
+        self._may_have_records = keep_records
+
+    def _add_notes(self, notes: list[str]) -> None:
+        moment = f"After {self._last_test}" if self._last_test else "Before the first test"
+        for notebook in (self._unreported, self._recent):
+            notebook += [(moment, note) for note in notes]
 
     @pytest.hookimpl(hookwrapper=True)  # Old versions of pluggy have only this kind of wrapper.
     def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, Any, None]:
-        report = (yield).get_result()
-        if report.failed and report.when != "teardown":
-            self._explain(item, report)
-
-    def _explain(self, item: pytest.Item, report: pytest.TestReport) -> None:
-        """Adds the doctor's words to the report of a failed test."""
-        if self._broker is None or not self._broker._is_own or not (self._borrower is item or self.is_shared):
+        report: pytest.TestReport = (yield).get_result()
+        # A report takes its attributes from a worker of xdist to the controller.
+        vars(report).setdefault("ottla_notes", []).extend(self._unreported)
+        self._unreported = []
+        if report.when == "teardown":
             return
+        self._last_test = item.nodeid
+        self._has_passed &= report.passed
+        self._may_have_records = self.is_shared
+        if report.failed and (self._borrower is item or self.is_shared):
+            _add_section(report, "ottla notes", [f"{moment}: {note}" for moment, note in self._recent])
+            _add_section(report, "ottla doctor", self._diagnose(item))
+        if report.when == "call" or not report.passed:
+            self._recent = []
+
+    def _diagnose(self, item: pytest.Item) -> list[str]:
+        if self._broker is None or not self._broker._is_own:
+            return []
         try:
             # The doctor runs in the brokers, so it says nothing when all are down.
             nodes = self._broker.nodes if isinstance(self._broker, Cluster) else []
             lines = [f"Node {node.id} is {node.state}." for node in nodes if node.state != "running"]
             for finding in self._broker.doctor():
                 lines += [f"{finding.severity}: {finding.sentence}", *(f"  {fact}" for fact in finding.evidence)]
-            lines = lines or [f"The doctor finds nothing wrong with the {self.kind}."] * (self._borrower is item)
+            return lines or [f"The doctor finds nothing wrong with the {self.kind}."] * (self._borrower is item)
         except KafkaError as error:
-            lines = [error.message]
-        # A section of the traceback also reaches IDEs and JUnit's XML.
-        if lines and (add := getattr(report.longrepr, "addsection", None)):
-            add("ottla doctor", "\n".join(lines))
-        elif lines:
-            report.sections.append(("ottla doctor", "\n".join(lines)))
+            return [error.message]
+
+
+def _add_section(report: pytest.TestReport, title: str, lines: list[str]) -> None:
+    # A section of the traceback also reaches IDEs and JUnit's XML.
+    if lines and (add := getattr(report.longrepr, "addsection", None)):
+        add(title, "\n".join(lines))
+    elif lines:
+        report.sections.append((title, "\n".join(lines)))
 
 
 def _marker(topics: Topics = (), *, seed: Seed | None = None) -> tuple[Topics, Seed | None]:
@@ -162,22 +214,3 @@ def _marker(topics: Topics = (), *, seed: Seed | None = None) -> tuple[Topics, S
 
 
 _marker.__qualname__ = "pytest.mark.ottla"  # Python's error for a wrong argument has this name.
-
-
-def _repair(cluster: Cluster) -> None:
-    """Brings back all nodes, and waits until all replicas are in sync."""
-    if not cluster._was_disturbed and all(node.state == "running" for node in cluster.nodes):
-        return
-    nodes = cluster.heal()
-    for node in nodes:
-        if node.state == "paused":
-            cluster.resume(node.id)
-    # A start waits for the quorum, which may need the other nodes.
-    with ThreadPoolExecutor(len(nodes)) as threads:
-        list(threads.map(cluster.start, [node.id for node in nodes if node.state == "stopped"]))
-    deadline = time.monotonic() + LIMIT_SECONDS
-    while sentences := [finding.sentence for finding in cluster.doctor() if finding.rule in UNWELL]:
-        if time.monotonic() > deadline:
-            raise KafkaError("REQUEST_TIMED_OUT", " ".join(["The cluster has not recovered.", *sentences]))
-        time.sleep(0.05)
-    cluster._was_disturbed = False

@@ -60,20 +60,21 @@ class Topic:
     records: Sequence[Record | str | bytes | Mapping[str, Any]] = ()
 
 
-def topics_of(topics: Iterable[Topic | str] | Topic | str) -> list[Topic]:
-    """A text is `name`, `name:partitions` or `name:partitions:replication-factor`."""
-    found = []
-    for topic in [topics] if isinstance(topics, Topic | str) else topics:
-        if not isinstance(topic, Topic):
-            name, *numbers = str(topic).split(":")
-            if not isinstance(topic, str) or len(numbers) > 2 or not all(n.isdecimal() for n in numbers if n):
-                raise KafkaError(
-                    "INVALID_REQUEST", f"a topic is a Topic or name[:partitions[:replicas]], not {topic!r}"
-                )
-            counts = [int(number) if number else None for number in (*numbers, "", "")]
-            topic = Topic(name, counts[0], counts[1])
-        found.append(topic)
-    return found
+TopicForm: TypeAlias = Topic | str | Mapping[str, Any]
+"""A text is `name[:partitions[:replication-factor[:key=value,...]]]`; a dict has a Topic's fields."""
+
+
+def topic_of(topic: TopicForm) -> Topic:
+    if isinstance(topic, Topic | str):
+        return Topic(topic) if isinstance(topic, str) else topic
+    if isinstance(topic, Mapping) and {"name"} <= topic.keys() <= Topic.__dataclass_fields__.keys():
+        return Topic(**topic)
+    fields = ", ".join(Topic.__dataclass_fields__)
+    raise KafkaError("INVALID_REQUEST", f"a topic is a text, a Topic or a dict of {fields}; received {topic!r:.80}")
+
+
+def topics_of(topics: Iterable[TopicForm] | TopicForm) -> list[Topic]:
+    return [topic_of(topic) for topic in ([topics] if isinstance(topics, Topic | str | Mapping) else topics)]
 
 
 def config_texts(config: Config | None) -> dict[str, str]:

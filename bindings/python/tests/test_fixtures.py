@@ -86,6 +86,65 @@ def test_is_whole(kafka_cluster):
     assert len(kafka_cluster.records("orders")) == 3
 """
 
+WITHOUT_RETURNS = """
+import os, pytest
+
+@pytest.fixture(scope="session", autouse=True)
+def history(kafka_broker_session):
+    kafka_broker_session.produce("history", ["of the session"])
+
+@pytest.fixture(scope="class")
+def database():
+    pass
+
+@pytest.fixture(scope="class")
+def topic(kafka_broker_session):
+    kafka_broker_session.create_topic("of-the-class")
+
+class TestFirst:
+    def test_makes_a_topic(self, kafka_broker_session, database):
+        kafka_broker_session.produce("of-a-test", ["kept"])
+
+class TestSecond:
+    def test_has_a_topic(self, kafka_broker_session, topic):
+        assert kafka_broker_session.topics() == ["history", "of-a-test", "of-the-class"]
+
+def test_finds_the_records(kafka_broker_session):
+    assert [len(kafka_broker_session.records(topic)) for topic in kafka_broker_session.topics()] == [1, 1]
+
+def test_with_a_return_begins_without_records(kafka_broker):
+    assert [kafka_broker.records(topic) for topic in kafka_broker.topics()] == [[], []]
+"""
+
+NOTES = """
+import os, pytest
+from confluent_kafka import Consumer
+
+@pytest.fixture(scope="module")
+def stuck(request):
+    kafka = request.getfixturevalue("kafka_broker_session")
+    kafka.create_topic("orders")
+    consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "billing"})
+    consumer.subscribe(["orders"])
+    while not consumer.assignment():
+        consumer.poll(0.01)
+    yield
+    consumer.close()
+
+def test_asks_late(request, kafka_broker):
+    request.getfixturevalue("stuck")
+
+def test_has_the_variables():
+    assert "KAFKA_BOOTSTRAP_SERVERS" in os.environ
+
+def test_leaves_work(kafka_broker):
+    kafka_broker.produce("orders", ["tea"])
+
+def test_suffers(kafka_broker):
+    kafka_broker.produce("orders", ["tea"])
+    assert False
+"""
+
 
 def test_neighbours(pytester: pytest.Pytester) -> None:
     pytester.makeini("[pytest]\nottla_topics = of-the-run:2\nottla_seed = run.yaml")
@@ -103,6 +162,20 @@ def test_a_cluster_is_repaired(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_subprocess("-o", "ottla_topics=orders:3")
     result.assert_outcomes(failed=1, passed=1)
     result.stdout.fnmatch_lines(["*- ottla doctor -*", "Node 1 is paused.", "Node 2 is stopped."])
+
+
+def test_the_session_fixture_alone_removes_no_records(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(WITHOUT_RETURNS)
+    pytester.runpytest_subprocess().assert_outcomes(passed=4)
+
+
+def test_a_busy_group_is_named_once_and_in_the_next_failure(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(NOTES)
+    result = pytester.runpytest_subprocess("-n1", "-W", "error")
+    result.assert_outcomes(passed=3, failed=1)
+    note = "After *::test_leaves_work: *billing*"
+    result.stdout.fnmatch_lines(["*_ test_suffers _*", "*- ottla notes -*", note, "*= ottla notes =*", note])
+    result.stdout.no_fnmatch_line("After *::test_suffers: *")
 
 
 def test_ottla_use_leaves_other_topics_alone(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -12,7 +12,7 @@ from ottla import KafkaError
 INI = """
 [pytest]
 ottla_topics =
-    orders:3, audit
+    orders:3, audit,plain:1:1:cleanup.policy=delete,compact,retention.ms=1000000,
 ottla_config =
     num.partitions = 2
     log.cleanup.policy=compact,delete
@@ -40,7 +40,8 @@ def test_options(request, fixture, brokers):
     shapes = re.findall(r"Topic: (\\w+).*PartitionCount: (\\d).*cleanup.policy=([a-z,]*[te])\\b",
                         kafka.run("kafka-topics", "--describe", "--exclude-internal"))
     both = "compact,delete"
-    assert sorted(shapes) == [("audit", "2", both), ("orders", "3", both), ("prices", "2", both)]
+    assert sorted(shapes) == [("audit", "2", both), ("orders", "3", both), ("plain", "1", "delete,compact"),
+                              ("prices", "2", both)]
     assert [record.value for record in kafka.records("prices")] == ["tea"]
     options, errors = kafka.client_options("shop").librdkafka, []
     assert options["security.protocol"] == "sasl_ssl"
@@ -64,6 +65,27 @@ def test_the_options_of_the_config_file(pytester: pytest.Pytester) -> None:
     pytester.makefile(".yaml", seed="topics: [{name: prices, records: [{key: a, value: tea}]}]")
     pytester.makepyfile(OF_THE_RUN)
     pytester.runpytest_subprocess().assert_outcomes(passed=2)
+
+
+@pytest.mark.parametrize(
+    "topic",
+    [
+        "audit:3:1:cleanup.policy=compact,delete",
+        ottla.Topic("audit", 3, configs={"cleanup.policy": "compact,delete"}),
+        {"name": "audit", "partitions": 3, "configs": {"cleanup.policy": "compact,delete"}},
+    ],
+)
+def test_each_form_of_a_topic(kafka_broker: ottla.Broker, topic: ottla.Topic) -> None:
+    assert kafka_broker.create_topic(topic)
+    assert not kafka_broker.create_topic("audit", 3, 1, {"cleanup.policy": "compact,delete"})
+    with pytest.raises(KafkaError, match="audit"):
+        kafka_broker.create_topic("audit:2")
+
+
+@pytest.mark.parametrize(("topic", "words"), [("a:x", '"x"'), ({"nmae": "a"}, "a dict of name, "), (3, "received 3")])
+def test_a_wrong_topic_is_refused(kafka_broker: ottla.Broker, topic: str, words: str) -> None:
+    with pytest.raises(KafkaError, match=words):
+        kafka_broker.create_topic(topic)
 
 
 def test_listeners_win_over_the_port() -> None:

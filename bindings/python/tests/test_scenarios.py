@@ -9,6 +9,7 @@ import threading
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -62,6 +63,10 @@ class Player:
                 return {"records": read(**fields)}
             case "seed":
                 return self.broker.seed(given)
+            case "remember":
+                return SimpleNamespace(state=self.broker.remember(**fields))
+            case "restore":
+                return {"notes": self.broker.restore(**fields)}
             case "fault":
                 fault = self.broker.fault(**fields)
                 self.faults[fault.id] = fault

@@ -28,6 +28,7 @@ export async function installWheel(folder: string): Promise<RunInEnvironment> {
   await outputOf(join(bin, 'python'), '-m', 'pip', 'install', '--no-index', '--disable-pip-version-check', wheel);
   // The plugin of anyio, which another client needs, would only cost time. So would a new HOME without compiled code.
   const env = { PATH: bin, PYTEST_ADDOPTS: '-p no:anyio', TMPDIR: folder, XDG_CACHE_HOME: join(folder, 'cache') };
+  const ofTests = { OLD_PYTEST, OTTLA_ORDERS: process.env['OTTLA_ORDERS'] ?? '1,2' };
   return (program, args, cwd) =>
-    run(join(bin, program), args, { cwd, env: { ...env, OLD_PYTEST }, timeoutMs: LIMIT_MS });
+    run(join(bin, program), args, { cwd, env: { ...env, ...ofTests }, timeoutMs: LIMIT_MS });
 }
