@@ -124,6 +124,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(await mavenTest('spring', [])).toEqual([
       'BillingTest',
       'ContextsTest',
+      'LateStartTest',
       'RedirectTest',
       'SharingTest',
       'WordCountTest',

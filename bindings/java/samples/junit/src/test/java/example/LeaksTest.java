@@ -27,6 +27,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Goal: nothing that a test, a constructor, a nested class or an invocation does is there after its end, in any order and in parallel. */
@@ -185,6 +187,20 @@ class LeaksTest {
             assertTopics("of-all-invocations", "prices");
             assertEquals(List.of(price), values("prices"));
         }
+    }
+
+    static List<String> goods() {
+        kafka.createTopic("of-source");
+        kafka.produce("of-source", "gone before the first invocation");
+        return List.of("tea", "cake");
+    }
+
+    @ParameterizedTest
+    @MethodSource("goods")
+    void hasTheTopicOfItsSource(String goods) {
+        assertTopics("of-source");
+        kafka.produce("of-source", goods);
+        assertEquals(List.of(goods), values("of-source"));
     }
 
     @TestFactory

@@ -14,7 +14,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.*;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
@@ -37,12 +39,12 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     private static final ClassValue<List<Field>> BROKER_FIELDS = perClass(type -> ReflectionSupport.findFields(type,
             field -> field.getType() == OttlaBroker.class && !Modifier.isFinal(field.getModifiers()), HierarchyTraversalMode.TOP_DOWN));
 
-    /** Begins the scope of a class. No other callback comes before the constructor of a class with one instance. */
+    /** Begins a wider scope. No other callback comes before the constructor with PER_CLASS, or before the source of a test's arguments. */
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
-        SharedBroker shared = context.getTestMethod().isEmpty() ? withScopes(context) : null;
+        SharedBroker shared = isWiderScope(context) ? withScopes(context) : null;
         if (shared != null) {
-            shared.scopes.enter(scopeOfClass(shared, context));
+            shared.scopes.enter(widerScope(shared, context));
             shared.scopes.leaveToClass();
         }
         return ConditionEvaluationResult.enabled("@Ottla skips nothing");
@@ -61,7 +63,10 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     @Override
     public <T> T interceptTestClassConstructor(Invocation<T> invocation, ReflectiveInvocationContext<Constructor<T>> call, ExtensionContext context)
             throws Throwable {
-        return inTurn(invocation, context, !isPerClass(context));
+        T test = inTurn(invocation, context, !isPerClass(context));
+        // Spring starts its context next, and then calls the methods of this instance that take beans.
+        if (isPerClass(context) && isSpringTest(context)) handToClass(context);
+        return test;
     }
 
     @Override
@@ -112,15 +117,21 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        if (parameter.getParameter().getType() != OttlaBroker.class) return false;
-        return !(isSpringTest(context) && SpringBrokers.isAutowired(parameter, context));
+        boolean isBroker = parameter.getParameter().getType() == OttlaBroker.class;
+        if (!isSpringTest(context) || !SpringBrokers.isAutowired(parameter, context)) return isBroker;
+        // This parameter may start the context, and the work that follows must not count as a part of that start.
+        if (isForClass(parameter, context) && SpringBrokers.find(context) != null) handToClass(context);
+        return false;
     }
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        boolean isForTest = parameter.getDeclaringExecutable() instanceof Constructor ? !isPerClass(context) : store(context).get("test") != null;
-        if (!isForTest) handToClass(context);
+        if (isForClass(parameter, context)) handToClass(context);
         return sharedBroker(context).broker;
+    }
+
+    private static boolean isForClass(ParameterContext parameter, ExtensionContext context) {
+        return parameter.getDeclaringExecutable() instanceof Constructor ? isPerClass(context) : store(context).get("test") == null;
     }
 
     private static void beginTest(ExtensionContext context) throws IllegalAccessException {
@@ -132,7 +143,7 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         inject(context.getRequiredTestClass(), null, context);
         for (Object test : context.getRequiredTestInstances().getAllInstances()) inject(test.getClass(), test, context);
         if (!shared.options.clear()) return;
-        Scope test = shared.scopes.enterTest(scopeOfClass(shared, context));
+        Scope test = shared.scopes.enterTest(widerScope(shared, context));
         store(context).put(test, new Held<>(test, () -> {
             try {
                 shared.scopes.end(test, context.getExecutionException().isEmpty(), nameOf(context));
@@ -145,8 +156,8 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     private static <T> T inTurn(Invocation<T> invocation, ExtensionContext context, boolean isConstructorOfTest) throws Throwable {
         SharedBroker shared = withScopes(context);
         if (shared == null) return invocation.proceed();
-        if (isConstructorOfTest) shared.scopes.enterConstructor(scopeOfClass(shared, context));
-        else shared.scopes.enter(scopeOfClass(shared, context));
+        if (isConstructorOfTest) shared.scopes.enterConstructor(widerScope(shared, context));
+        else shared.scopes.enter(widerScope(shared, context));
         try {
             return invocation.proceed();
         } finally {
@@ -157,14 +168,14 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
 
     private static void handToClass(ExtensionContext context) {
         SharedBroker shared = sharedBroker(context);
-        if (shared.options.clear()) shared.scopes.handTo(scopeOfClass(shared, context));
+        if (shared.options.clear()) shared.scopes.handTo(widerScope(shared, context));
     }
 
-    /** Returns the scope of the innermost class, or of its invocation. The class that owns a broker needs no return at its end. */
-    private static Scope scopeOfClass(SharedBroker shared, ExtensionContext context) {
-        ExtensionContext type = classes(context).findFirst().orElse(null);
+    /** Returns the innermost scope that is wider than a test. The class that owns a broker needs no return at its end. */
+    private static Scope widerScope(SharedBroker shared, ExtensionContext context) {
+        ExtensionContext type = around(context).filter(OttlaExtension::isWiderScope).findFirst().orElse(null);
         if (type == null) return shared.scopes.root;
-        Scope parent = stored(type, "broker") == shared ? null : scopeOfClass(shared, type.getParent().orElseThrow());
+        Scope parent = stored(type, "broker") == shared ? null : widerScope(shared, type.getParent().orElseThrow());
         return (Scope) storeOnce(type, shared, () -> {
             Scope scope = parent == null ? shared.scopes.root : new Scope(parent);
             scope.setsUpInvocations = !isInvocation(type) && hasSetUpOfInvocations(type.getRequiredTestClass());
@@ -253,8 +264,18 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     }
 
     /** Returns the contexts of the test's class and of the classes around it, the innermost first. */
-    private static Stream<ExtensionContext> classes(ExtensionContext context) {
-        return Stream.iterate(context, c -> c.getTestClass().isPresent(), c -> c.getParent().orElseThrow()).filter(c -> c.getTestMethod().isEmpty());
+    private static Stream<ExtensionContext> classes(ExtensionContext context) { return around(context).filter(c -> c.getTestMethod().isEmpty()); }
+
+    private static Stream<ExtensionContext> around(ExtensionContext context) {
+        return Stream.iterate(context, c -> c.getTestClass().isPresent(), c -> c.getParent().orElseThrow());
+    }
+
+    /** True for a class, one of its invocations, and a parameterized test as a whole. A repeated test runs no code between its tests. */
+    private static boolean isWiderScope(ExtensionContext context) {
+        Method method = context.getTestMethod().orElse(null);
+        if (method == null) return true;
+        return context.getParent().orElseThrow().getTestMethod().isEmpty() && !method.isAnnotationPresent(RepeatedTest.class)
+                && AnnotationSupport.isAnnotated(method, TestTemplate.class);
     }
 
     private static String nameOf(ExtensionContext context) {
