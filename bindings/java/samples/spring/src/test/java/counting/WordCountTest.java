@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.RepeatedTest;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -35,11 +36,22 @@ class WordCountTest {
         assertEquals(List.of(), kafka.requests(new RequestFilter().api("JoinGroup")));
     }
 
-    /** Streams closes the tasks of a fenced producer, and creates them again. */
+    private static Object closedAtStart;
+
+    /** Streams closes the tasks of a fenced producer, and creates them again. It may also do so in the rebalances of its start. */
+    private static Object closedTasks(StreamsBuilderFactoryBean streams) {
+        return streams.getKafkaStreams().metrics().values().stream().filter(metric -> metric.metricName().name().equals("task-closed-total"))
+                .findFirst().orElseThrow().metricValue();
+    }
+
+    @BeforeAll
+    static void countClosedTasks(@Autowired StreamsBuilderFactoryBean streams) {
+        closedAtStart = closedTasks(streams);
+    }
+
     @AfterAll
     static void wasNeverFencedAndKeptItsTopics(@Autowired StreamsBuilderFactoryBean streams, OttlaBroker kafka) {
-        var closedTasks = streams.getKafkaStreams().metrics().values().stream().filter(metric -> metric.metricName().name().equals("task-closed-total"));
-        assertEquals(List.of(0.0), closedTasks.map(metric -> metric.metricValue()).toList());
+        assertEquals(closedAtStart, closedTasks(streams));
         assertEquals(2, kafka.topics().stream().filter(topic -> topic.matches("count-.*-(changelog|repartition)")).count());
     }
 }
