@@ -66,11 +66,13 @@ const SETUP_FILES = {
   'jest-restore.js': `const hooks = require('@jest/globals');
 const currentTest = () => ({ name: hooks.expect.getState().currentTestName });
 require('./suite.js').restoreEachTest({ ...hooks, currentTest });`,
-  'vitest-restore.mjs': `import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+  'vitest-restore.mjs': `import { afterAll, beforeAll, beforeEach } from 'vitest';
 import { restoreEachTest } from './suite.js';
 let test;
-const withTest = (hook) => (run, timeoutMs) => hook(({ task }) => { test = task; return run(); }, timeoutMs);
-restoreEachTest({ beforeAll, afterAll, beforeEach: withTest(beforeEach), afterEach: withTest(afterEach), currentTest: () => test });`,
+const before = (run, timeoutMs) => beforeEach(({ task }) => { test = task; return run(); }, timeoutMs);
+// The teardown of fixtures and onTestFinished come after afterEach.
+const after = (run, timeoutMs) => beforeEach(({ onTestFinished }) => { onTestFinished(run, timeoutMs); });
+restoreEachTest({ beforeAll, afterAll, beforeEach: before, afterEach: after, currentTest: () => test });`,
 };
 const programs = {
   ...common,

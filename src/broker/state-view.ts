@@ -10,6 +10,7 @@ import type { NodeContext } from './config/node-context.ts';
 import type { Faults } from './faults/faults.ts';
 import type { SavedRule } from './faults/types.ts';
 import { type PartitionView, servedHighWatermark } from './force/log-orders.ts';
+import type { YieldingMembers } from './force/yielding-members.ts';
 import type { NodeParts } from './node-parts.ts';
 
 export interface TopicLayout {
@@ -54,8 +55,8 @@ export interface GroupView {
   readonly groupId: string;
   readonly type: string;
   readonly state: string;
-  /** In the order in which they have joined. */
-  readonly members: readonly { readonly memberId: string; readonly clientId: string }[];
+  /** In the order in which they have joined. One that yields may be a consumer that an earlier test has forgotten. */
+  readonly members: readonly { readonly memberId: string; readonly clientId: string; readonly yields: boolean }[];
   /** The existing topics that its members read. */
   readonly topics: readonly string[];
   /** Empty for a share group, whose offsets another coordinator keeps. */
@@ -112,7 +113,12 @@ export interface StateView extends MetadataView {
 
 const UNFINISHED: ReadonlySet<string> = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort']);
 
-export function viewState(context: NodeContext, parts: NodeParts, faults: Faults): StateView {
+export function viewState(
+  context: NodeContext,
+  parts: NodeParts,
+  faults: Faults,
+  yielding: YieldingMembers,
+): StateView {
   const { nodeId, image, loader, loggers } = context;
   const { runtime } = parts.groups.coordinator;
   const transactions = parts.transactions.ifBuilt?.coordinator;
@@ -122,7 +128,9 @@ export function viewState(context: NodeContext, parts: NodeParts, faults: Faults
     ...{ ...viewMetadata(image, loader.lastAppliedOffset), nodeId, logs, folders },
     isReady: isServed && !runtime.isLoading && transactions?.runtime.isLoading !== true,
     groups: runtime.activeStates.flatMap((shard) =>
-      Array.from(shard.groups.keys(), (groupId) => viewGroup(image, shard, findGroup(shard, groupId))),
+      Array.from(shard.groups.keys(), (groupId) =>
+        viewGroup(image, shard, findGroup(shard, groupId), yielding.of(groupId)),
+      ),
     ),
     transactionalIds: [...(transactions?.list() ?? [])].flatMap(([id, { state }]) => (UNFINISHED.has(state) ? id : [])),
     hasReaders: [...parts.listeners.connections()].some(
@@ -186,11 +194,20 @@ function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }
   return { logs, folders, isServed };
 }
 
-function viewGroup(image: MetadataImage, { offsets }: GroupShard, group: AnyGroup): GroupView {
+function viewGroup(
+  image: MetadataImage,
+  { offsets }: GroupShard,
+  group: AnyGroup,
+  yieldingIds: readonly string[],
+): GroupView {
   const { groupId, type, state, isEmpty } = group;
   return {
     ...{ groupId, type, state },
-    members: membersOf(group).map(({ memberId, clientId }) => ({ memberId, clientId })),
+    members: membersOf(group).map(({ memberId, clientId }) => ({
+      memberId,
+      clientId,
+      yields: yieldingIds.includes(memberId),
+    })),
     topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
     offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
       [...slots].flatMap(([partition, { committed }]) => {

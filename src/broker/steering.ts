@@ -8,7 +8,7 @@ import { faultOrders } from './faults/orders.ts';
 import type { FaultOrders, SavedRule } from './faults/types.ts';
 import { type CoordinatorOrders, coordinatorOrders } from './force/coordinator-orders.ts';
 import { type LogOrders, logOrders } from './force/log-orders.ts';
-import { type Yielding, yieldingMembers } from './force/yielding-members.ts';
+import { type Yielding, YieldingMembers } from './force/yielding-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 import { type StateView, viewState } from './state-view.ts';
@@ -31,12 +31,13 @@ export function brokerSteering(context: NodeContext, parts: NodeParts, faults: F
   const { listeners } = parts;
   let forgottenMs = 0;
   const ofCoordinators = coordinatorOrders(clock, parts.groups.coordinator, parts.transactions, parts.shareDelivery);
+  const yielding = new YieldingMembers(parts.groups.coordinator, ofCoordinators.expireMember);
   return {
     ...ofCoordinators,
     ...logOrders(context, parts.replicaManager, parts.logManager),
     ...faultOrders(context, faults),
-    viewState: () => viewState(context, parts, faults),
-    letMembersYield: yieldingMembers(parts.groups.coordinator, ofCoordinators.expireMember),
+    viewState: () => viewState(context, parts, faults, yielding),
+    letMembersYield: (order) => yielding.note(order),
     forget(rules = []) {
       faults.clear();
       for (const rule of rules) faults.book.write(rule);

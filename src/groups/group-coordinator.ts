@@ -70,6 +70,15 @@ const FIRST_VERSION_WITH_LEAVING_MEMBERS = 3;
 /** OffsetCommit: topic ids instead of names (KIP-848). */
 const FIRST_VERSION_WITH_TOPIC_IDS = 10;
 
+export interface Join {
+  readonly groupId: string;
+  readonly memberId: string;
+  /** The topics that the request names, if it does. */
+  readonly topics?: readonly string[] | null;
+  /** The connection of a JoinGroup, with the member id that it got last. */
+  readonly classicClient?: { readonly memberId?: string };
+}
+
 /** The group coordinator of one broker. Its methods never throw; an error is in the response. */
 export class GroupCoordinator {
   /** Loads and drops the partitions of `__consumer_offsets`, and finds the partition of a group. */
@@ -77,8 +86,8 @@ export class GroupCoordinator {
   /** The newest events of the groups. */
   readonly events: GroupEvents;
   readonly recentCommits: RecentCommits;
-  /** The handlers call this before a request with which a member may join a group. Only the calls for tests set it. */
-  beforeJoin: ((groupId: string, memberId: string) => void) | undefined;
+  /** The handlers call this before a request with which a member may join. It may throw KafkaError. Only the calls for tests set it. */
+  beforeJoin: ((join: Join) => void) | undefined;
   readonly #options: GroupCoordinatorOptions;
   #streams: StreamsRequests | undefined;
   #share: ShareRequests | undefined;

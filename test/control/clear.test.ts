@@ -1,5 +1,5 @@
 /** Goal: `clear` changes no config, and a producer that is given the ids of its topics writes to no other topic. */
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { removeOwnRecords } from '../../src/control/records/removal.ts';
@@ -7,6 +7,7 @@ import { Session } from '../../src/control/session.ts';
 import { topicIdsOf } from '../../src/control/topic-changes.ts';
 import { realKafkaTarget, settingsOf } from '../../src/control/use/real-kafka.ts';
 import type { Broker } from '../../src/index.ts';
+import { createTopicAndGroup, RawProducer } from '../support/raw-transactions.ts';
 import { call } from './harness.ts';
 import { valuesOf, withAdmin } from './seeds/harness.ts';
 import { brokerWith } from './states/harness.ts';
@@ -55,4 +56,21 @@ test('a producer with the ids of its topics does not write to a topic that has t
   await producer.flush().finally(() => producer.close());
   expect(errors).toEqual(['somebody else has replaced the topic orders, so it is left alone']);
   expect(await valuesOf(broker, 'orders')).toEqual(['theirs']);
+});
+
+test('with OTTLA_USE, a transaction with offsets stays open, because they may be those of somebody else', async () => {
+  const broker = await brokerWith({ topics: ['theirs'] });
+  await createTopicAndGroup(broker.bootstrapServers, 'billing');
+  vi.stubEnv('OTTLA_USE', broker.bootstrapServers);
+  const guest = await brokerWith({ topics: ['mine'] }).finally(() => vi.unstubAllEnvs());
+  const producer = await RawProducer.start(broker.bootstrapServers, 'theirs');
+  await producer.untilWritten('mine', 'open');
+  await producer.commitOffset('billing', 'theirs', 0);
+  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warning.mockRestore());
+  await guest.clear();
+  expect(warning.mock.calls).toEqual([
+    [expect.stringContaining('the transaction theirs is open in mine'), 'OttlaWarning'],
+  ]);
+  expect((await producer.end(true)).errorCode).toBe(0);
 });

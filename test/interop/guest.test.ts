@@ -28,7 +28,7 @@ import {
   temporaryFolder,
 } from '../support/processes.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
-import { AUTHORIZER, allow, clientOf, loginOf, plainUsers, settingsFile } from '../support/secured-http.ts';
+import { AUTHORIZER, clientOf, loginOf, plainUsers, settingsFile } from '../support/secured-http.ts';
 import { withTemporaryFolder } from '../support/system.ts';
 import { until } from '../support/wait.ts';
 import { IS_WHOLE } from '../support/whole.ts';
@@ -68,11 +68,17 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
     await until('Kafka has started', () => /Kafka Server started/.test(server.stdout + server.stderr), 120_000);
     kafka.bootstrapServers = `localhost:${port}`;
     admin = await clientOf(kafka.bootstrapServers, {});
-    await allow(admin, 'bob', 'ALL', 'GROUP', '*');
-    await allow(admin, 'bob', 'ALL', 'TRANSACTIONAL_ID', '*');
-    const topics = { resourceType: AclResource.TOPIC, resourceName: 'test-', patternType: AclPattern.PREFIXED };
+    const granted = {
+      principal: 'User:bob',
+      host: '*',
+      operation: AclOperation.ALL,
+      permissionType: AclPermission.ALLOW,
+    };
+    const all = { ...granted, resourceName: '*', patternType: AclPattern.LITERAL };
     await createAcls(admin, [
-      { ...topics, principal: 'User:bob', host: '*', operation: AclOperation.ALL, permissionType: AclPermission.ALLOW },
+      { ...all, resourceType: AclResource.GROUP },
+      { ...all, resourceType: AclResource.TRANSACTIONAL_ID },
+      { ...granted, resourceType: AclResource.TOPIC, resourceName: 'test-', patternType: AclPattern.PREFIXED },
     ]);
     party = new Party(admin, kafka.bootstrapServers);
     await party.create(HIDDEN);

@@ -106,6 +106,7 @@ test.each([1, 2])('test %i starts clean', async (partitions) => {
   await broker.createTopic({ name: 'of-test', partitions });
   await broker.seed({ schemas: [{ subject: 'of-test-value', schema: '"string"' }], topics: [{ name: 'seeded', records: ['two'] }] });
   await broker.fault({ api: 'Produce', error: 'INVALID_RECORD' });
+  if (process.env.VITEST) (await import('vitest')).onTestFinished(() => broker.createTopic('of-teardown'));
 });
 `;
 

@@ -1,51 +1,108 @@
 /**
- * Members that have joined during a test and were not expired after it. Such a member is a forgotten consumer, or belongs to an
- * application that lives through many tests. A broker cannot tell which, because both send heartbeats and fetch. So the member stays
- * until it is in the way of another one.
+ * Members that have joined during a test, and that nobody has closed. Such a member is a forgotten consumer, or belongs to an
+ * application that lives through many tests. A broker cannot tell which, because both send heartbeats and fetch. So it may be in its
+ * group, but never in the way of another member.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { findGroup, membersOf } from '../../groups/forced.ts';
-import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
+import type { GroupCoordinator, Join } from '../../groups/group-coordinator.ts';
 import type { CoordinatorOrders } from './coordinator-orders.ts';
 
 export interface Yielding {
   readonly groupId: string;
   readonly memberIds: readonly string[];
+  /** True when the members are about to be expired. Their clients then yield for good, also those that a program still polls. */
+  readonly areExpelled: boolean;
+  /** The topics that the group reads. */
+  readonly topics: readonly string[];
   /** The partitions that the group reads. A commit beyond their ends shows that a program still polls the members. */
   readonly logs: readonly { readonly topic: string; readonly partition: number; readonly end: number }[];
 }
 
-/** Returns the order that notes such members. */
-export function yieldingMembers(
-  coordinator: GroupCoordinator,
-  expireMember: CoordinatorOrders['expireMember'],
-): (order: Yielding) => void {
-  const noted = new Map<string, Yielding>();
-  const idleMembers = (groupId: string): readonly string[] => {
-    const { memberIds = [], logs = [] } = noted.get(groupId) ?? {};
-    const ends = new Map(logs.map(({ topic, partition, end }) => [`${topic}-${partition}`, end]));
-    const hasWorked = [...(coordinator.runtime.stateFor(groupId).offsets.ofGroup(groupId) ?? [])].some(
-      ([topic, slots]) =>
-        [...slots].some(([partition, { latest }]) => (latest?.offset ?? 0) > (ends.get(`${topic}-${partition}`) ?? 0)),
+interface Noted {
+  memberIds: readonly string[];
+  expelledIds: readonly string[];
+  readonly topics: readonly string[];
+  /** By `topic-partition`. */
+  readonly ends: Map<string, number>;
+}
+
+const MAX_NOTED_MEMBERS = 1000;
+
+export class YieldingMembers {
+  readonly #coordinator: GroupCoordinator;
+  readonly #expireMember: CoordinatorOrders['expireMember'];
+  readonly #groups = new Map<string, Noted>();
+  /** The connections of expelled members of the classic protocol, which get a new id when they join again. */
+  readonly #expelledClients = new WeakSet<object>();
+
+  constructor(coordinator: GroupCoordinator, expireMember: CoordinatorOrders['expireMember']) {
+    this.#coordinator = coordinator;
+    this.#expireMember = expireMember;
+  }
+
+  /** Throws KafkaError when this broker does not coordinate the group. */
+  note({ groupId, memberIds, areExpelled, topics, logs }: Yielding): void {
+    const { expelledIds = [] } = this.#groups.get(groupId) ?? {};
+    this.#groups.set(groupId, {
+      memberIds: [...this.of(groupId), ...memberIds].slice(-MAX_NOTED_MEMBERS),
+      expelledIds: [...expelledIds, ...(areExpelled ? memberIds : [])].slice(-MAX_NOTED_MEMBERS),
+      topics,
+      ends: new Map(logs.map(({ topic, partition, end }) => [`${topic}-${partition}`, end])),
+    });
+    this.#coordinator.beforeJoin = (join) => this.#beforeJoin(join);
+  }
+
+  /** The ids of those that yield, also when they are expired now. */
+  of(groupId: string): readonly string[] {
+    const noted = this.#groups.get(groupId);
+    if (noted === undefined) return [];
+    const present = this.#memberIds(groupId);
+    const hasWorked = this.#commits(groupId).some(([name, offset]) => offset > (noted.ends.get(name) ?? 0));
+    // Only then it is certain that the commit is theirs.
+    if (hasWorked && present.every((id) => noted.memberIds.includes(id)))
+      noted.memberIds = noted.memberIds.filter((id) => !present.includes(id) || noted.expelledIds.includes(id));
+    return noted.memberIds;
+  }
+
+  #memberIds(groupId: string): string[] {
+    const shard = this.#coordinator.runtime.stateFor(groupId);
+    return shard.groups.has(groupId) ? membersOf(findGroup(shard, groupId)).map(({ memberId }) => memberId) : [];
+  }
+
+  #commits(groupId: string): [name: string, offset: number][] {
+    return [...(this.#coordinator.runtime.stateFor(groupId).offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
+      Array.from(slots, ([partition, { latest }]): [string, number] => [`${topic}-${partition}`, latest?.offset ?? 0]),
     );
-    return hasWorked ? [] : memberIds.filter((memberId) => isMember(groupId, memberId));
-  };
-  const isMember = (groupId: string, memberId: string): boolean =>
-    membersOf(findGroup(coordinator.runtime.stateFor(groupId), groupId)).some((member) => member.memberId === memberId);
-  // The members go before the join is decided, because it may be refused for their protocols.
-  const beforeJoin = (groupId: string, newcomer: string): void => {
-    if (!noted.has(groupId)) return;
-    try {
-      if (isMember(groupId, newcomer)) return;
-      for (const memberId of idleMembers(groupId)) expireMember({ groupId, choice: { memberId } }).catch(() => {});
-    } catch (error) {
-      // The group is gone, or has another coordinator.
-      if (!(error instanceof KafkaError)) throw error;
+  }
+
+  #beforeJoin({ groupId, memberId, topics, classicClient }: Join): void {
+    const noted = this.#groups.get(groupId);
+    if (noted === undefined) return;
+    const [yielding, present] = [this.of(groupId), this.#memberIds(groupId)];
+    if (present.includes(memberId)) return;
+    if (classicClient !== undefined && noted.expelledIds.includes(classicClient.memberId ?? ''))
+      this.#expelledClients.add(classicClient);
+    if (!(classicClient === undefined ? yielding.includes(memberId) : this.#expelledClients.has(classicClient))) {
+      // They go before the join is decided, because it may be refused for their protocols.
+      for (const other of present.filter((id) => yielding.includes(id)))
+        this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});
+      return;
     }
-    noted.delete(groupId);
-  };
-  return (order) => {
-    noted.set(order.groupId, { ...order, memberIds: [...idleMembers(order.groupId), ...order.memberIds] });
-    coordinator.beforeJoin = beforeJoin;
-  };
+    // An expired client has come back: one of the newer protocols does that even when nobody polls it. It waits while others do its work.
+    const group = this.#coordinator.runtime.stateFor(groupId).groups.get(groupId);
+    if (
+      present.some((id) => !yielding.includes(id)) &&
+      (topics ?? noted.topics).every((topic) => group?.isSubscribedTo(topic))
+    )
+      throw new KafkaError(
+        'COORDINATOR_LOAD_IN_PROGRESS',
+        'a test has left this member behind, so it waits for the others',
+      );
+    for (const [name, offset] of this.#commits(groupId))
+      noted.ends.set(name, Math.max(offset, noted.ends.get(name) ?? 0));
+    if (memberId === '' || yielding.includes(memberId)) return;
+    noted.memberIds = [...yielding, memberId].slice(-MAX_NOTED_MEMBERS);
+    noted.expelledIds = [...noted.expelledIds, memberId].slice(-MAX_NOTED_MEMBERS);
+  }
 }

@@ -21,8 +21,9 @@ export const joinGroup = defineHandler({
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
     context.connection.groupId = groupId;
-    services.groups.beforeJoin?.(groupId, request.memberId);
+    services.groups.beforeJoin?.({ groupId, memberId: request.memberId, classicClient: context.connection });
     services.groups.joinGroup(request, context, (response) => {
+      if (response.memberId) context.connection.memberId = response.memberId;
       noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);
     });

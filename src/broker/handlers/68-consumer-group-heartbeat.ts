@@ -27,7 +27,7 @@ export const consumerGroupHeartbeat = defineHandler({
   handle(services, request, context, reply) {
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
-    if (request.memberEpoch === 0) services.groups.beforeJoin?.(request.groupId, request.memberId);
+    if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
       noteFencing(services, context, request, response.errorCode);
       reply(response);

@@ -28,7 +28,7 @@ export const shareGroupHeartbeat = defineHandler({
       throw new KafkaError('INVALID_REQUEST');
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
-    if (request.memberEpoch === 0) services.groups.beforeJoin?.(request.groupId, request.memberId);
+    if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
     services.groups.share.heartbeat(request, context, reply);
   },
   errorResponse: (error) => ({ errorCode: error.code }),

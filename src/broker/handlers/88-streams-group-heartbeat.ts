@@ -39,7 +39,7 @@ export const streamsGroupHeartbeat = defineHandler({
     }
     requireVisibleTopics(context.access, topics);
     context.connection.groupId = request.groupId;
-    if (request.memberEpoch === 0) services.groups.beforeJoin?.(request.groupId, request.memberId);
+    if (request.memberEpoch === 0) services.groups.beforeJoin?.(request);
     services.groups.streams.heartbeat(request, context, (result) => {
       noteFencing(services, context, request, result.errorCode);
       reply(createMissingTopics(services, context.access, result));

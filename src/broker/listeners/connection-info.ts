@@ -48,6 +48,8 @@ export interface ConnectionInfo {
   committedGroupId?: string;
   /** The group for which the client has last worked: as a member, or by committing its offsets in a transaction. */
   groupId?: string | undefined;
+  /** The member id in the last answer to a JoinGroup. */
+  memberId?: string;
   /** The id of the last transaction in which the client has written records or offsets. */
   transactionalId?: string | undefined;
   /** The time at which the client connected. */

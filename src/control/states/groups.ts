@@ -29,13 +29,15 @@ export async function offsetsOf(visit: Visit, { groupId, type, offsets }: GroupV
  */
 export async function restoreGroups(visit: Visit, state: State, skipped: ReadonlySet<string>): Promise<void> {
   const present = new Map(visit.view.groups.map((group) => [group.groupId, group]));
+  // A group that had only forgotten members belongs to the test that has left them.
+  const remembered = new Map(
+    [...state.groups].filter(([, { members }]) => members.length === 0 || members.some(({ yields }) => !yields)),
+  );
   const isFree = (groupId: string): boolean =>
-    !skipped.has(groupId) && !present.get(groupId)?.members.length && !state.groups.get(groupId)?.members.length;
+    !skipped.has(groupId) && !present.get(groupId)?.members.length && !remembered.get(groupId)?.members.length;
   const isShare = (group: RememberedGroup | undefined): boolean => group?.type === 'share';
   const deleted = [...present].flatMap(([groupId, group]) =>
-    isFree(groupId) && (!state.groups.has(groupId) || isShare(group) !== isShare(state.groups.get(groupId)))
-      ? groupId
-      : [],
+    isFree(groupId) && (!remembered.has(groupId) || isShare(group) !== isShare(remembered.get(groupId))) ? groupId : [],
   );
   await deleteAtCoordinators(visit, deleted);
   const topics = new Set(visit.view.topics.map(({ name }) => name));
@@ -55,7 +57,7 @@ export async function restoreGroups(visit: Visit, state: State, skipped: Readonl
       visit.noteRefusal(`the group ${safeLine(groupId)}`, error);
     }
   };
-  await Promise.all([...state.groups].filter(([groupId]) => isFree(groupId)).map(restoreOne));
+  await Promise.all([...remembered].filter(([groupId]) => isFree(groupId)).map(restoreOne));
 }
 
 /** Most tests leave a group, and a new client would cost more than the rest of the return. A client follows a coordinator that has moved. */

@@ -48,7 +48,13 @@ export async function restoreOwn(
       const { lag = 0, members } = await readGroupStatus(client, groupId, { lag: 0 });
       if (lag > 0 && members > 0) lags.set(groupId, lag);
     }
-    return { lags, isRebalancing: false, hasTransactions: false, progress: JSON.stringify([...lags]) };
+    return {
+      lags,
+      isRebalancing: false,
+      hasTransactions: false,
+      isStirred: false,
+      progress: JSON.stringify([...lags]),
+    };
   };
   await awaitRest(visit, readWork, timeoutMs);
   const seeded = topicsSeededSince(target, state);

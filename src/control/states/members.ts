@@ -28,7 +28,9 @@ type Members = GroupView['members'];
 /** A client gets a new member id when it joins again. So the oldest new member with its client id takes the place of a missing one. */
 function newMembers({ members }: GroupView, then: RememberedGroup | undefined): Members {
   const isIn = (others: Members, memberId: string): boolean => others.some((other) => other.memberId === memberId);
-  const missing = (then?.members ?? []).flatMap(({ memberId, clientId }) => (isIn(members, memberId) ? [] : clientId));
+  const missing = (then?.members ?? []).flatMap(({ memberId, clientId, yields }) =>
+    yields || isIn(members, memberId) ? [] : clientId,
+  );
   return members.filter(({ memberId, clientId }) => {
     if (isIn(then?.members ?? [], memberId)) return false;
     const place = missing.indexOf(clientId);
@@ -48,6 +50,8 @@ function joinedSince({ brokers }: ClusterView, state: State) {
 
 export async function expireNewMembers(visit: Visit, state: State): Promise<void> {
   const found = joinedSince(visit.view, state);
+  // Some clients join again by themselves.
+  await letNewMembersYield(visit, state, true);
   for (const { steering, group, members } of found) {
     for (const { memberId } of members) {
       await steering.expireMember({ groupId: group.groupId, choice: { memberId } }).catch((error: unknown) => {
@@ -57,18 +61,23 @@ export async function expireNewMembers(visit: Visit, state: State): Promise<void
     }
     const clients = [...new Set(members.map(({ clientId }) => safeLine(clientId)))].join(', ');
     const left = `${counted(members.length, 'member')} (${clients}) that nobody had closed`;
-    visit.notes.push(`the group ${safeLine(group.groupId)} had ${left}, which ottla has expired`);
+    visit.notes.push(
+      `the group ${safeLine(group.groupId)} had ${left}, which ottla has expired; one that is still polled joins again`,
+    );
   }
   if (found.length > 0) await visit.look();
 }
 
 /** Tells the coordinators to expire the new members when another one joins. */
-export async function letNewMembersYield({ view }: Visit, state: State): Promise<void> {
+export async function letNewMembersYield({ view }: Visit, state: State, areExpelled = false): Promise<void> {
   for (const { steering, group, members } of joinedSince(view, state)) {
     const logs = view.logs.filter(({ topic }) => group.topics.includes(topic));
+    const { groupId, topics } = group;
     await steering.letMembersYield({
-      groupId: group.groupId,
+      groupId,
       memberIds: members.map(({ memberId }) => memberId),
+      areExpelled,
+      topics,
       logs,
     });
   }
@@ -80,6 +89,8 @@ export interface Work {
   readonly lags: ReadonlyMap<string, number>;
   readonly isRebalancing: boolean;
   readonly hasTransactions: boolean;
+  /** True when something has just happened whose effects may not be visible yet. */
+  readonly isStirred: boolean;
   /** Changes with each new record and each commit. */
   readonly progress: string;
 }
@@ -97,7 +108,7 @@ export async function awaitRest(
   const isBusy = ({ lags, isRebalancing, hasTransactions }: Work): boolean =>
     lags.size > 0 || isRebalancing || hasTransactions;
   let work = await read(false);
-  if (!isBusy(work)) return;
+  if (!isBusy(work) && !work.isStirred) return;
   const startMs = clock.monotonicMs();
   for (let movedMs = startMs; ; ) {
     const nowMs = clock.monotonicMs();
@@ -109,7 +120,8 @@ export async function awaitRest(
     if (work.progress !== before.progress || work.isRebalancing !== before.isRebalancing) movedMs = clock.monotonicMs();
   }
   for (const [groupId, lag] of work.lags) {
-    const risk = 'Its results may show up in the next test; let it commit sooner, or wait for its lag 0';
+    const risk =
+      'Its results may show up in the next test; let it commit sooner if it commits rarely, or else wait for its lag 0';
     visit.notes.push(
       `the group ${safeLine(groupId)} was still busy: it had not committed ${counted(lag, 'record')}. ${risk}`,
     );
@@ -117,10 +129,12 @@ export async function awaitRest(
 }
 
 /** Reads the work from the views. A group that seems to be behind is asked, because markers and aborted records are no work. */
-export async function readWork(visit: Visit, isAgain: boolean): Promise<Work> {
-  const { groups: all, logs, transactionalIds } = isAgain ? await visit.look() : visit.view;
+export async function readWork(visit: Visit, isAgain: boolean, isStirred = false): Promise<Work> {
+  const view = isAgain ? await visit.look() : visit.view;
+  const { groups: all, logs, transactionalIds } = view;
   const groups = all.filter(({ members }) => members.length > 0);
   const lags = new Map<string, number>();
+  let hasAsked = false;
   for (const { groupId, topics, offsets } of groups) {
     const commits = new Map(offsets.map(({ topic, partition, offset }) => [partitionName(topic, partition), offset]));
     const behind = logs
@@ -131,14 +145,22 @@ export async function readWork(visit: Visit, isAgain: boolean): Promise<Work> {
         0,
       );
     if (behind === 0) continue;
+    hasAsked = true;
     const { lag = behind, state } = await readGroupStatus(await visit.client(), groupId, { lag: 0 });
     // Partitions without a member and a commit are not in the lag.
     if (lag > 0 || REBALANCING.has(state)) lags.set(groupId, lag || behind);
   }
+  // A group that has caught up since the view has written records that the view lacks.
+  const progress = progressOf(hasAsked ? await visit.look() : view);
   return {
     lags,
     isRebalancing: groups.some(({ state }) => REBALANCING.has(state)),
     hasTransactions: groups.length > 0 && transactionalIds.length > 0,
-    progress: JSON.stringify([logs, groups.map(({ offsets }) => offsets), [...lags]]),
+    isStirred: isStirred || progress !== progressOf(view),
+    progress: progress + JSON.stringify([...lags]),
   };
+}
+
+function progressOf({ logs, groups }: ClusterView): string {
+  return JSON.stringify([logs, groups.map(({ offsets }) => offsets)]);
 }

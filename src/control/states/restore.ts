@@ -12,9 +12,9 @@ import { restoreGroups } from './groups.ts';
 import { restoreOwn } from './guest.ts';
 import { awaitRest, expireNewMembers, letNewMembersYield, readWork } from './members.ts';
 import { breakNodes, repairNodes } from './nodes.ts';
-import { restoreSeedMemory, topicsSeededSince, writeSeeds } from './seeds.ts';
+import { restoreSeedMemory, topicsSeededSince, type WrittenSeeds, writeSeeds } from './seeds.ts';
 import { restoreSettings } from './settings.ts';
-import { digestOf, loadState, type RememberedFault, readMemo, type State, writeMemo } from './state.ts';
+import { digestOf, isSame, loadState, type RememberedFault, readMemo, type State, writeMemo } from './state.ts';
 import { restoreSubjects } from './subjects.ts';
 import { restoreTopics } from './topics.ts';
 import type { Restored, RestoreOptions } from './types.ts';
@@ -35,9 +35,12 @@ async function restoreCluster(visit: Visit, state: State, options: RestoreOption
   const { keepMembers = false, keepRecords = false, timeoutMs } = options;
   await repairNodes(visit, state);
   // The work in flight ends without faults, but with the ACLs and configs under which it began.
-  if (visit.view.brokers.some(({ view }) => view.faults.length > 0)) await setFaults(visit.view, []);
+  const rules = visit.view.brokers.flatMap(({ view }) => view.faults);
+  if (rules.length > 0) await setFaults(visit.view, []);
+  // The requests that a rule has held have their effect now.
+  const mayHaveHeld = rules.some(({ add, chosenCount }) => chosenCount > 0 && add.delayMs !== undefined);
   if (!keepMembers) await expireNewMembers(visit, state);
-  await awaitRest(visit, (isAgain) => readWork(visit, isAgain), timeoutMs);
+  await awaitRest(visit, (isAgain) => readWork(visit, isAgain, mayHaveHeld), timeoutMs);
   if (visit.view.transactionalIds.length > 0) {
     for (const id of await abortTransactions(await visit.client()))
       visit.notes.push(
@@ -76,18 +79,9 @@ async function setFaults({ brokers }: ClusterView, faults: readonly RememberedFa
  * @param only the topics to empty and to seed; the default is all
  */
 async function restoreContent(visit: Visit, state: State, only?: readonly string[]): Promise<void> {
-  const { session } = visit;
-  const { target } = session;
+  const { target } = visit.session;
   const seeds = [...state.seeds.values()];
   const seededIds = new Set(seeds.flatMap(({ written }) => written?.groups ?? []));
-  const filledIn = ({ logs, topics }: ClusterView) => {
-    const ids = new Map(topics.map(({ name, id }) => [name, id]));
-    return logs.flatMap(({ topic, partition, start, end }) =>
-      end > start && topic !== SCHEMAS_TOPIC && only?.includes(topic) !== false
-        ? { topicId: ids.get(topic) ?? '', partition, start, offset: end }
-        : [],
-    );
-  };
   const traceOf = (view: ClusterView): string => {
     const groups = view.groups.filter(({ groupId }) => seededIds.has(groupId));
     return digestOf(JSON.stringify([seeds, [...state.topics.keys()].sort(), filledIn(view), groups]));
@@ -97,11 +91,40 @@ async function restoreContent(visit: Visit, state: State, only?: readonly string
   const hasReaders = visit.view.brokers.some(({ view }) => view.hasReaders);
   if (seeds.length > 0 && only === undefined && !hasReaders && readMemo(target, 'seeded', traceOf(visit.view)) === true)
     return restoreGroups(visit, state, seededIds);
-  const filled = filledIn(visit.view);
-  if (filled.length > 0) await startLogsAt(session, filled);
+  await empty(visit, (topic) => only?.includes(topic) !== false);
   await restoreGroups(visit, state, only === undefined ? new Set() : seededIds);
   if (seeds.length === 0) return;
   const liveIds = visit.view.groups.flatMap(({ groupId, members }) => (members.length > 0 ? groupId : []));
-  await writeSeeds(visit, state, liveIds, only);
-  if (only === undefined) writeMemo(target, 'seeded', traceOf(await visit.look()), true);
+  const written = await writeSeeds(visit, state, liveIds, only);
+  if (only !== undefined) return;
+  await visit.look();
+  if (isWorkUnwanted(visit.view, written)) {
+    await awaitRest(visit, (isAgain) => readWork(visit, isAgain));
+    await empty(visit, (topic) => !written.topics.includes(topic));
+    await visit.look();
+  }
+  writeMemo(target, 'seeded', traceOf(visit.view), true);
+}
+
+/** True when applications read the seeded records, although the seeds say that each of them has done so long ago. */
+function isWorkUnwanted({ groups }: ClusterView, written: WrittenSeeds): boolean {
+  const readings = groups.flatMap(({ groupId, topics }) =>
+    topics.flatMap((topic) => (written.topics.includes(topic) ? { groupId, topic } : [])),
+  );
+  return readings.length > 0 && readings.every((reading) => written.caughtUp.some((other) => isSame(other, reading)));
+}
+
+/** The partitions with records, without that of the schemas. */
+function filledIn({ logs, topics }: ClusterView) {
+  const ids = new Map(topics.map(({ name, id }) => [name, id]));
+  return logs.flatMap(({ topic, partition, start, end }) =>
+    end > start && topic !== SCHEMAS_TOPIC
+      ? { topic, topicId: ids.get(topic) ?? '', partition, start, offset: end }
+      : [],
+  );
+}
+
+async function empty({ session, view }: Visit, isChosen: (topic: string) => boolean): Promise<void> {
+  const filled = filledIn(view).filter(({ topic }) => isChosen(topic));
+  if (filled.length > 0) await startLogsAt(session, filled);
 }

@@ -27,6 +27,13 @@ export function restoreSeedMemory(target: Target, state: State): void {
   if (!isSame(readMemory(target), memory)) changeMemory(target, () => memory);
 }
 
+export interface WrittenSeeds {
+  /** The topics that have got records. */
+  readonly topics: readonly string[];
+  /** The groups with members that the seeds put behind all records of a topic. */
+  readonly caughtUp: readonly { readonly groupId: string; readonly topic: string }[];
+}
+
 /**
  * A topic that the state does not have was deleted after its seed, so it is left out.
  * @param only the topics to write; the default is all
@@ -36,8 +43,10 @@ export async function writeSeeds(
   state: State,
   liveGroupIds: readonly string[],
   only?: readonly string[],
-): Promise<void> {
+): Promise<WrittenSeeds> {
   const { session } = visit;
+  const topics: string[] = [];
+  const caughtUp: { groupId: string; topic: string }[] = [];
   const exists = (name: string): boolean =>
     (state.topics.has(name) || state.ownTopics.has(name)) && only?.includes(name) !== false;
   for (const { source } of state.seeds.values()) {
@@ -46,12 +55,18 @@ export async function writeSeeds(
       const offsets = group.offsets.filter(({ topic }) => exists(topic));
       if (offsets.length === 0) return [];
       if (!liveGroupIds.includes(group.id)) return { ...group, offsets };
+      for (const { topic, partition, offset } of offsets)
+        if (offset === 'latest' && partition === undefined) caughtUp.push({ groupId: group.id, topic });
       const cause = 'it has members, and Kafka lets only them commit; so it reads all seeded records again';
-      visit.notes.push(`the group ${safeLine(group.id)} does not get the offsets of its seed, because ${cause}`);
+      if (offsets.some(({ offset }) => offset !== 'earliest' && offset !== 0))
+        visit.notes.push(`the group ${safeLine(group.id)} does not get the offsets of its seed, because ${cause}`);
       return [];
     });
     const seed = { ...parsed, topics: parsed.topics.filter(({ name }) => exists(name)), groups };
     const client = await visit.client();
-    await carryOut(session, client, await planSeed(session, client, seed, { trustsShapes: true }));
+    const plan = await planSeed(session, client, seed, { trustsShapes: true });
+    await carryOut(session, client, plan);
+    topics.push(...plan.records.keys());
   }
+  return { topics, caughtUp };
 }

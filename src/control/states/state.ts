@@ -61,6 +61,8 @@ export const EMPTY_STATE: State = {
 };
 
 const PARTS = Object.keys(EMPTY_STATE) as (keyof Parts)[];
+/** The parts whose order has a meaning. */
+const IN_ORDER: ReadonlySet<keyof Parts> = new Set(['subjects', 'seeds', 'seedShapes', 'faults']);
 const ID_LENGTH = 20;
 
 function stateOf(entriesOf: (part: keyof Parts) => Iterable<readonly [string, unknown]>): State {
@@ -109,7 +111,9 @@ function pathOf({ folder }: Target, name: string): string {
 
 /** Returns the id. It follows from the content, so a suite that remembers before each test makes few files. */
 export function storeState(target: Target, state: State): string {
-  const text = JSON.stringify(Object.fromEntries(PARTS.map((part) => [part, [...state[part]]])));
+  const entriesOf = (part: keyof Parts) =>
+    IN_ORDER.has(part) ? [...state[part]] : [...state[part]].sort(([one], [other]) => (one < other ? -1 : 1));
+  const text = JSON.stringify(Object.fromEntries(PARTS.map((part) => [part, entriesOf(part)])));
   const id = digestOf(text);
   const path = pathOf(target, id);
   if (!files.exists(path)) files.writeFileAtomically(path, text, OWNER_ONLY);

@@ -2,7 +2,6 @@
  * The groups and transactions of a run in the Kafka of OTTLA_USE. They have no id that proves who has made them, and ACLs hide
  * the topics that a user may not describe. So a group or transaction that seems to use only the run's topics may use others, too.
  */
-import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
@@ -95,11 +94,12 @@ export async function abortOwnTransactions(client: KafkaClient, target: Target, 
   const described = succeeded(await describeTransactions(client, ids));
   const own = await ownTopics(client, target);
   const aborted = [...described].flatMap(([id, { topicPartitions }]) => {
-    const topics = topicPartitions.map(({ topic }) => topic).filter((topic) => !INTERNAL_TOPICS.has(topic));
+    const topics = topicPartitions.map(({ topic }) => topic);
     const held = topics.find((topic) => own?.has(topic));
     if (held === undefined) return [];
+    // Offsets that a transaction commits are not visible before its end, so `__consumer_offsets` counts as a topic of others.
     if (isCertain && topics.every((topic) => own?.has(topic))) return id;
-    const doubt = 'It may have written to topics of others, so it stays open until its timeout';
+    const doubt = 'It may have records or offsets of others, so it stays open until its timeout';
     use.warn(`the transaction ${safeLine(id)} is open in ${held}, and holds back its readers. ${doubt}`);
     return [];
   });

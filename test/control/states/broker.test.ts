@@ -8,6 +8,7 @@ import { connectTo } from '../../support/raw-client.ts';
 import { scramLogin } from '../../support/raw-login.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { clientOf } from '../../support/secured-http.ts';
+import { PATIENT } from '../../support/wait.ts';
 import { committed, valuesOf, withAdmin } from '../seeds/harness.ts';
 import { brokerWith, kafkaOf, producerOf } from './harness.ts';
 
@@ -114,6 +115,18 @@ test('fault rules come back with their ids and their remaining hits', async () =
     await broker.restore(state);
     expect(await broker.requests()).toEqual([]);
   }
+});
+
+test('a write that a fault has held does not reach the next test', async () => {
+  const broker = await brokerWith({ topics: ['orders'] });
+  const producer = await producerOf(kafkaOf(broker));
+  const state = await broker.remember();
+  const fault = await broker.fault({ api: 'Produce', delayMs: 3_600_000 });
+  const sent = producer.send({ topic: 'orders', messages: [{ value: 'late' }] });
+  await fault.waitForHits(1, PATIENT);
+  await broker.restore(state);
+  await sent;
+  expect(await valuesOf(broker, 'orders')).toEqual([]);
 });
 
 test('a user logs in with the remembered password', async () => {

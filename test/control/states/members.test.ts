@@ -1,9 +1,15 @@
 /** Goal: `restore` removes the members that a test has left, and an application of a wider scope goes on working. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { describeConsumerGroups } from '../../../src/client/admin/groups/describe-groups.ts';
 import { listGroups } from '../../../src/client/admin/groups/list-groups.ts';
 import { succeeded } from '../../../src/client/results.ts';
 import type { Broker } from '../../../src/index.ts';
+import { ErrorCode } from '../../../src/protocol/error-codes.ts';
+import { findCoordinatorRequest, findCoordinatorResponse } from '../../../src/protocol/messages/10-find-coordinator.ts';
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { joinAlone } from '../../support/joined-group.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { PATIENT, until } from '../../support/wait.ts';
@@ -36,7 +42,7 @@ test('a forgotten member is expired, and its group goes', async () => {
   const state = await broker.remember();
   await forgetMember(broker, 'billing');
   expect((await broker.restore(state)).notes).toEqual([
-    expect.stringMatching(/^the group billing had 1 member .* has expired$/),
+    expect.stringMatching(/^the group billing had 1 member .* has expired; /),
   ]);
   expect((await withAdmin(broker, listGroups)).groups).toEqual([]);
 });
@@ -111,10 +117,71 @@ test('an application gets the seeds again after each return, whatever the test h
   for (let round = 0; round < 3; round++) {
     await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
     expect(await valuesOf(broker, 'invoices')).toEqual(['for tea']);
-    expect((await broker.restore(state)).notes).toEqual([
-      expect.stringContaining('billing does not get the offsets of its seed'),
-    ]);
+    expect(await broker.restore(state)).toEqual({ notes: [] });
   }
+});
+
+test('the results of seeded records that an application has read long ago do not reach a test', async () => {
+  const seed = {
+    topics: [{ name: 'orders', records: ['old'] }],
+    groups: [{ id: 'billing', offsets: { orders: 'latest' } }],
+  } as const;
+  const broker = await brokerWith({ topics: ['invoices'], seed });
+  await startBilling(broker);
+  const state = await broker.remember();
+  const notes = await until('the group is at rest', async () => {
+    const restored = await broker.restore(state);
+    return restored.notes.length === 1 && restored.notes;
+  });
+  expect(notes).toEqual([expect.stringContaining('billing does not get the offsets of its seed')]);
+  await broker.produce('orders', ['new']);
+  await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+  expect([await valuesOf(broker, 'orders'), await valuesOf(broker, 'invoices')]).toEqual([['old', 'new'], ['for new']]);
+});
+
+test.each([true, false])(
+  'forgotten members never share the work of a later one, with keepMembers %s',
+  async (keepMembers) => {
+    const broker = await brokerWith({ topics: ['orders'] });
+    const connection = await connectTo(broker.bootstrapServers);
+    onTestFinished(() => connection.close());
+    await connection.send(findCoordinatorRequest, findCoordinatorResponse, 2, { key: 'billing' });
+    const heartbeat = async (memberId: string, memberEpoch = 0) => {
+      const joining = { rebalanceTimeoutMs: 300_000, subscribedTopicNames: ['orders'], topicPartitions: [] };
+      const request = { groupId: 'billing', memberId, memberEpoch, ...joining };
+      return (await connection.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, request))
+        .errorCode;
+    };
+    for (const memberId of ['first', 'second', 'third']) {
+      const state = await broker.remember();
+      await until(`${memberId} has joined`, async () => (await heartbeat(memberId)) === 0);
+      if (memberId !== 'first') expect(await heartbeat('first')).toBe(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+      expect(await memberIds(broker, 'billing')).toEqual([memberId]);
+      await broker.restore(state, { keepMembers, timeoutMs: 0 });
+    }
+    // It may be the consumer of an application, so it gets in when nobody else does the work.
+    const state = await broker.remember();
+    await heartbeat('third', -1);
+    expect(await heartbeat('first')).toBe(0);
+    await broker.restore(state);
+    expect((await withAdmin(broker, listGroups)).groups).toEqual([]);
+  },
+);
+
+test('an expired consumer that is still polled takes no partition from the consumer of the next test', async () => {
+  const broker = await brokerWith({ topics: ['orders'] });
+  const state = await broker.remember();
+  await consumerOf(kafkaOf(broker, 'forgotten'), 'billing', 'orders');
+  await broker.restore(state);
+  await broker.waitForGroup('billing', PATIENT);
+  await consumerOf(kafkaOf(broker, 'next'), 'billing', 'orders');
+  const joins = await broker.fault({ api: 'JoinGroup', clientId: 'forgotten' });
+  // kafkajs learns of its expiry at the latest when it commits.
+  await until('it tries to come back', () =>
+    broker.produce('orders', ['tea']).then(async () => (await joins.hits()) > 1),
+  );
+  await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+  expect(await memberIds(broker, 'billing')).toEqual([expect.stringMatching(/^next-/)]);
 });
 
 test('a new topic stays while a remaining member needs it', async () => {

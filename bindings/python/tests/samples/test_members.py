@@ -24,9 +24,7 @@ def forgotten() -> list[Consumer]:
 @pytest.mark.parametrize("divisor", [1, 2, pytest.param(0, marks=FAILS), pytest.param(0.0, marks=FAILS)])
 def test_forgets_its_consumer(kafka_broker: Broker, forgotten: list[Consumer], divisor: float) -> None:
     kafka_broker.produce("letters", [f"for {divisor}"])
-    more: dict[str, str] = {}
-    more["client.id"] = f"for-{divisor}"  # Not yet: a new member with the same client id takes a yielding one's place.
-    forgotten.append(consumer_of(kafka_broker, "post", "letters", **more))
+    forgotten.append(consumer_of(kafka_broker, "post", "letters"))
     assert next_value(forgotten[-1]) == f"for {divisor}".encode()
     assert 1 / divisor
 

@@ -8,20 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 
-/** Makes the command line of a start. It refuses the options that would have no effect beside those that the jar needs. */
+/** Makes the command line of a start. It names the options that have no effect beside those that the jar needs. */
 record Arguments(List<String> given) {
     List<String> command(int brokers) {
-        if (values("--seed").size() > 1) throw refusal("a start takes one seed file; write the others with seed(Path) of the broker");
+        if (values("--seed").size() > 1)
+            System.err.println("ottla: only the last seed file of a start is used; write the others with seed(Path) of the broker");
         for (String output : values("--output")) if (!output.equals("json")) throw refusal("--output cannot be changed, because the jar reads it");
         if (given.contains("--no-page")) throw refusal("--no-page would turn off the calls of OttlaBroker");
         List<String> command = new ArrayList<>(List.of("exec", "--until-stdin-ends", "--brokers=" + brokers));
         if (brokers == 1 && !Child.usesOtherKafka()) {
             command = new ArrayList<>(List.of("serve", "--until-stdin-ends", "--ephemeral", "--output=json"));
             Properties properties = properties();
-            for (String name : List.of("log.dirs", "log.dir", "metadata.log.dir"))
-                if (properties.containsKey(name)) throw refusal(name + " cannot be set, because the data of a test is in a temporary folder");
             if (!properties.containsKey("listeners")) command.add("--port=0");
-            else if (!values("--port").isEmpty() || !values("--host").isEmpty()) throw refusal("give either listeners, or --port and --host");
             // The first group or transaction would wait for 50 partitions.
             for (String topic : List.of("offsets.topic", "transaction.state.log", "share.coordinator.state.topic"))
                 if (!properties.containsKey(topic + ".num.partitions")) command.add("--override=" + topic + ".num.partitions=1");

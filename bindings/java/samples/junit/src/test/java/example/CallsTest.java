@@ -5,9 +5,13 @@ import static org.junit.jupiter.api.Assertions.*;
 
 import com.google.gson.JsonParser;
 import dev.ottla.*;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.lang.reflect.Method;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +26,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -129,13 +136,27 @@ class CallsTest {
 
     @Test
     void refusesOptionsWithoutEffect() {
-        assertFails("BROKER_NOT_AVAILABLE", "log.dirs cannot be set", () -> Ottla.builder().config("log.dirs", "data").start());
-        assertFails("BROKER_NOT_AVAILABLE", "one seed file", () -> Ottla.builder().seed(Path.of("a.yaml")).seed(Path.of("b.yaml")).start());
         assertFails("BROKER_NOT_AVAILABLE", "--output cannot", () -> Ottla.builder().arguments("--output", "text").start());
         assertFails("BROKER_NOT_AVAILABLE", "--no-page would", () -> Ottla.builder().arguments("--no-page").start());
         Ottla.Builder listening = Ottla.builder().config("listeners", "PLAINTEXT://127.0.0.1:0");
         assertFails("BROKER_NOT_AVAILABLE", "listeners differs from node to node", listening.brokers(2)::start);
-        assertFails("BROKER_NOT_AVAILABLE", "either listeners, or --port", listening.brokers(1).arguments("--port=0")::start);
+    }
+
+    @Test
+    @ResourceLock(Resources.SYSTEM_ERR)
+    void warnsOfOptionsWithoutEffect(@TempDir Path folder) throws IOException {
+        Path seed = Files.writeString(folder.resolve("seed.yaml"), "topics: [{ name: seeded }]");
+        var builder = Ottla.builder().config("log.dirs", folder.resolve("data").toString()).seed(folder.resolve("unused.yaml")).seed(seed);
+        var warnings = new ByteArrayOutputStream();
+        PrintStream stderr = System.err;
+        System.setErr(new PrintStream(warnings, true));
+        try (OttlaBroker started = builder.start()) {
+            assertEquals(List.of("seeded"), started.topics());
+        } finally {
+            System.setErr(stderr);
+        }
+        assertTrue(warnings.toString().contains("only the last seed file"), warnings::toString);
+        assertTrue(warnings.toString().contains("log.dirs has no effect"), warnings::toString);
     }
 
     @Test
