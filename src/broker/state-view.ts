@@ -94,7 +94,7 @@ export interface MetadataView {
 
 export interface StateView extends MetadataView {
   readonly nodeId: number;
-  /** False while a new leader or coordinator on this broker does not serve yet. */
+  /** False while a new leader or coordinator on this broker does not serve yet, or the offsets of a deleted topic are being removed. */
   readonly isReady: boolean;
   /** The partitions that this broker leads, without those of the coordinators. */
   readonly logs: readonly LogRange[];
@@ -126,7 +126,11 @@ export function viewState(
   faults.book.catchUp();
   return {
     ...{ ...viewMetadata(image, loader.lastAppliedOffset), nodeId, logs, folders },
-    isReady: isServed && !runtime.isLoading && transactions?.runtime.isLoading !== true,
+    isReady:
+      isServed &&
+      !runtime.isLoading &&
+      transactions?.runtime.isLoading !== true &&
+      runtime.activeStates.every(isSettled),
     groups: runtime.activeStates.flatMap((shard) =>
       Array.from(shard.groups.keys(), (groupId) =>
         viewGroup(image, shard, findGroup(shard, groupId), yielding.of(groupId)),
@@ -192,6 +196,15 @@ function viewLogs({ nodeId, image }: NodeContext, { replicaManager, logManager }
     }
   }
   return { logs, folders, isServed };
+}
+
+/** False while the removal of an offset is being replicated. */
+function isSettled({ offsets }: GroupShard): boolean {
+  return [...offsets.groupIds()].every((groupId) =>
+    [...(offsets.ofGroup(groupId)?.values() ?? [])].every((slots) =>
+      [...slots.values()].every(({ latest, committed }) => latest !== null || committed === null),
+    ),
+  );
 }
 
 function viewGroup(

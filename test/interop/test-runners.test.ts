@@ -106,7 +106,7 @@ test.each([1, 2])('test %i starts clean', async (partitions) => {
   await broker.createTopic({ name: 'of-test', partitions });
   await broker.seed({ schemas: [{ subject: 'of-test-value', schema: '"string"' }], topics: [{ name: 'seeded', records: ['two'] }] });
   await broker.fault({ api: 'Produce', error: 'INVALID_RECORD' });
-  if (process.env.VITEST) (await import('vitest')).onTestFinished(() => broker.createTopic('of-teardown'));
+  onTestFinished(() => broker.createTopic('of-teardown'));
 });
 `;
 
@@ -115,10 +115,13 @@ test('with the option restore, each test and each file of jest and vitest starts
   mkdirSync(join(project, 'restore'));
   for (const name of ['a', 'b']) {
     const own = CHANGING.replaceAll('of-file', `of-${name}`);
-    write(`restore/${name}.jest.js`, `const { broker } = require('ottla/jest');${own}`);
+    write(
+      `restore/${name}.jest.js`,
+      `const { broker } = require('ottla/jest');\nconst onTestFinished = () => {};${own}`,
+    );
     write(
       `restore/${name}.test.mjs`,
-      `import { broker } from 'ottla/vitest';\nimport { beforeAll, expect, test } from 'vitest';${own}`,
+      `import { broker } from 'ottla/vitest';\nimport { beforeAll, expect, onTestFinished, test } from 'vitest';${own}`,
     );
   }
   write(

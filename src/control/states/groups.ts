@@ -40,12 +40,12 @@ export async function restoreGroups(visit: Visit, state: State, skipped: Readonl
     isFree(groupId) && (!remembered.has(groupId) || isShare(group) !== isShare(remembered.get(groupId))) ? groupId : [],
   );
   await deleteAtCoordinators(visit, deleted);
-  const topics = new Set(visit.view.topics.map(({ name }) => name));
+  const counts = new Map(visit.view.topics.map(({ name, partitions }) => [name, partitions.length]));
   const restoreOne = async ([groupId, then]: [string, RememberedGroup]): Promise<void> => {
     const group = deleted.includes(groupId) ? undefined : present.get(groupId);
     const byPartition = (offsets: readonly GroupOffset[]) =>
       keyed(offsets, ({ topic, partition }) => [topic, partition]);
-    const wanted = then.offsets.filter(({ topic }) => topics.has(topic));
+    const wanted = then.offsets.filter(({ topic, partition }) => partition < (counts.get(topic) ?? 0));
     const { set, removed } = changes(byPartition(group ? await offsetsOf(visit, group) : []), byPartition(wanted));
     if (group !== undefined && set.size + removed.size === 0) return;
     const client = await visit.client();
@@ -70,11 +70,13 @@ async function deleteAtCoordinators(visit: Visit, groupIds: readonly string[]): 
   }
 }
 
+/** Only an offset creates a group. One that had none gets this for a moment; its topic exists wherever groups do. */
+const PASSING = { topic: OFFSETS_TOPIC, partition: 0, offset: 0 };
+
 type Offsets = readonly Pick<GroupOffset, 'topic' | 'partition' | 'offset'>[];
 
 async function writeOffsets(client: KafkaClient, groupId: string, set: Offsets, removed: Offsets): Promise<void> {
-  // Only a commit creates a group. One that had no offsets commits one for a moment, in a topic that exists wherever groups do.
-  const passing = set.length + removed.length === 0 ? [{ topic: OFFSETS_TOPIC, partition: 0, offset: 0 }] : [];
+  const passing = set.length + removed.length === 0 ? [PASSING] : [];
   for (const [write, offsets] of [
     [alterConsumerGroupOffsets, [...set, ...passing]],
     [deleteConsumerGroupOffsets, [...removed, ...passing]],
@@ -89,9 +91,9 @@ async function writeShareOffsets(
   wanted: Offsets,
   removed: Offsets,
 ): Promise<void> {
-  const topics = [...new Set(removed.map(({ topic }) => topic))];
+  const isMissing = wanted.length + removed.length === 0;
+  if (isMissing) allSucceeded(await alterShareGroupOffsets(client, groupId, [PASSING]));
+  const topics = [...new Set((isMissing ? [PASSING] : removed).map(({ topic }) => topic))];
   if (topics.length > 0) allSucceeded(await deleteShareGroupOffsets(client, groupId, topics));
   if (wanted.length > 0) allSucceeded(await alterShareGroupOffsets(client, groupId, wanted));
-  // A request for a partition that does not exist creates the group without offsets.
-  else await alterShareGroupOffsets(client, groupId, [{ topic: OFFSETS_TOPIC, partition: -1, offset: 0 }]);
 }
