@@ -162,7 +162,11 @@ function viewMetadata(image: MetadataImage, metadataOffset: number): MetadataVie
     configs: [...image.configuredResources()].flatMap(([type, resource]) =>
       Array.from(image.configs(type, resource), ([name, value]) => ({ type, resource, name, value })),
     ),
-    acls: Array.from(security.acls.values(), ({ id: _, ...acl }) => acl),
+    acls: Array.from(security.acls.values(), (acl) => {
+      // A decoded record has further members, which only a caller in this process would see.
+      const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
+      return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
+    }),
     quotas: [...security.clientQuotas()].flatMap(({ entity: parts, quotas }) => {
       const entity = parts.map(({ entityType, entityName }) => [entityType, entityName] as const).sort();
       return Array.from(quotas, ([name, value]) => ({ entity, name, value }));

@@ -4,6 +4,8 @@ import { expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
 import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
+import { STEERED } from '../../../src/control/remote.ts';
+import type { SteeredBroker } from '../../../src/control/target.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { scramLogin } from '../../support/raw-login.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
@@ -179,4 +181,14 @@ test('wrong arguments are refused, and change nothing', async () => {
   await expect(broker.remember({ base: state })).rejects.toThrow('base and since only together');
   expect(readdirSync(broker.dataDir)).toEqual(files);
   expect(await broker.records('orders')).toMatchObject([{ offset: 0 }]);
+});
+
+test('the view of a broker is the same in its own process and in another one', async () => {
+  const acls = [{ principal: 'User:anna', operation: 'Read', topic: 'orders' }] as const;
+  const seed = { ...prices('cheap'), groups: [{ id: 'billing', offsets: { prices: 1 } }] };
+  const broker = await brokerWith({ users: { admin: 'secret', anna: 'first' }, acls, seed });
+  await broker.fault({ api: 'Produce' });
+  const view = await (Reflect.get(broker, STEERED) as SteeredBroker).steering.viewState();
+  expect(view.acls).toHaveLength(1);
+  expect(view).toStrictEqual(JSON.parse(JSON.stringify(view)));
 });
