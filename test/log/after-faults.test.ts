@@ -62,3 +62,21 @@ test('a new log start is reported although the disk refuses its epochs', () => {
   expect(log.logStartOffset).toBe(1);
   expect(moved).toHaveBeenCalledOnce();
 });
+
+test.each(['0.log', '0.index', '1.log'])('retention leaves no hole after %s could not be renamed', (name) => {
+  const { disk, manager, log, restart } = logWith([0, 1, 2, 3]);
+  log.flush();
+  const rename = disk.rename.bind(disk);
+  disk.rename = (from, to) => {
+    if (from.endsWith(name)) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
+    rename(from, to);
+  };
+  log.advanceLogStartOffset(2);
+  expect(() => log.applyRetention()).toThrowError('no space left');
+  disk.rename = rename;
+  log.advanceLogStartOffset(3);
+  log.applyRetention();
+  manager.abandon();
+  expect(disk.list('/data/t-0').filter((file) => /^0+[012]\.(log|index)$/.test(file))).toEqual([]);
+  expect(restart().logStartOffset).toBe(3);
+});

@@ -29,7 +29,7 @@ export interface CleanableLog {
   /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
   isValid(): boolean;
   /** Completes a replacement that a disk error has interrupted. */
-  finishSwap(): void;
+  finishRenames(): void;
   replace(former: readonly LogSegment[], cleaned: LogSegment): void;
 }
 
@@ -48,7 +48,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     doubtfulRanges,
     isValid: () =>
       !core.isClosed && generation === core.generation && repairer.doubtfulRanges.length <= doubtfulRanges.length,
-    finishSwap: () => core.guarded('replacing compacted segments', () => core.segments.finishSwap()),
+    finishRenames: () => core.guarded('replacing compacted segments', () => core.segments.finishRenames()),
     replace: (former, cleaned) => {
       core.guarded('replacing compacted segments', () => {
         // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
@@ -143,7 +143,7 @@ export function* compact(
   passedMs = 0,
 ): Generator<CompactionPause, number | undefined, undefined> {
   // A start removes `.swap` files that it finds beside `.cleaned` ones.
-  log.finishSwap();
+  log.finishRenames();
   const offsets = new OffsetMap(maxMapBytes);
   yield* buildMap(log, range, offsets);
   if (!log.isValid()) return undefined;

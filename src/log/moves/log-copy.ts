@@ -82,7 +82,7 @@ export class LogCopy {
   step(maxBytes: number): number {
     const { segments } = this.#core;
     this.#isComplete = false;
-    segments.finishSwap();
+    segments.finishRenames();
     this.#removeStale();
     const before = this.#unsyncedBytes;
     const room = (): number => maxBytes - (this.#unsyncedBytes - before);

@@ -23,6 +23,8 @@ export class SegmentList {
   #sealedBytes = 0;
   /** A replacement that is not complete on the disk. */
   #swap: { readonly former: readonly LogSegment[]; readonly cleaned: LogSegment; readonly delayMs: number } | undefined;
+  /** Former first segments whose files still have their names. */
+  #expired: { readonly segments: readonly LogSegment[]; readonly delayMs: number } | undefined;
   /** Called when damage is found. */
   onDamage: ((segment: LogSegment, stretch: DamagedStretch) => void) | undefined;
 
@@ -141,10 +143,11 @@ export class SegmentList {
 
   /** Removes the first `count` segments, but never the active one. Their files are removed after `delayMs`. */
   removeFirst(count: number, delayMs: number): LogSegment[] {
-    this.finishSwap();
+    this.finishRenames();
     const removed = this.#segments.splice(0, Math.min(count, this.#segments.length - 1));
     this.#recount();
-    this.#retire(removed, delayMs);
+    this.#expired = { segments: removed, delayMs };
+    this.finishRenames();
     return removed;
   }
 
@@ -167,7 +170,7 @@ export class SegmentList {
 
   /** Replaces segments with a compacted one, whose files end with `.cleaned`. */
   replace(former: readonly LogSegment[], cleaned: LogSegment, delayMs: number): void {
-    this.finishSwap();
+    this.finishRenames();
     const [first] = former;
     const at = first === undefined ? -1 : this.#segments.indexOf(first);
     if (at < 0) throw new RangeError('the segments that were compacted no longer exist');
@@ -177,12 +180,14 @@ export class SegmentList {
     this.#watch(cleaned);
     this.#recount();
     this.#swap = { former, cleaned, delayMs };
-    this.finishSwap();
+    this.finishRenames();
   }
 
-  // Completes a replacement that a full disk has interrupted. Until then the files differ from the segments here, and another
-  // change would confuse old and new files.
-  finishSwap(): void {
+  // Completes a replacement or a removal that a full disk has interrupted. Until then the files differ from the segments here, and
+  // another change would confuse old and new files, or leave a hole behind a segment that the next start finds again.
+  finishRenames(): void {
+    if (this.#expired !== undefined) this.#retire(this.#expired.segments, this.#expired.delayMs);
+    this.#expired = undefined;
     if (this.#swap === undefined) return;
     const { former, cleaned, delayMs } = this.#swap;
     this.#retire(former, delayMs);
@@ -195,7 +200,7 @@ export class SegmentList {
    * the new end of the log and the removed segments.
    */
   truncateTo(offset: number, delayMs: number): { readonly endOffset: number; readonly removed: LogSegment[] } {
-    this.finishSwap();
+    this.finishRenames();
     const keep = this.floorIndex(offset) + 1;
     // A segment that starts exactly at `offset` is kept, but becomes empty.
     const removed = this.#segments.splice(keep);
@@ -208,7 +213,7 @@ export class SegmentList {
 
   /** Replaces all segments with an empty one at `offset`. */
   replaceAll(offset: number, config: LogConfig, delayMs: number): void {
-    this.finishSwap();
+    this.finishRenames();
     const removed = this.#segments;
     this.#segments = [];
     this.#retire(removed, delayMs);
