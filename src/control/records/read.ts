@@ -2,7 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Session } from '../session.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 import type { ReadRecord } from './records.ts';
-import { TopicReader } from './topic-reader.ts';
+import { POLL_MS, TopicReader } from './topic-reader.ts';
 
 const SHOWN_RECORDS = 5;
 
@@ -11,7 +11,10 @@ export function readRecords(session: Session, topic: string): Promise<ReadRecord
   return TopicReader.using(session, topic, (reader) => reader.readAll());
 }
 
-/** Waits until a topic has at least `count` committed records, and returns all of them. The topic may be created later. */
+/**
+ * Waits until a topic has at least `count` committed records, and returns what {@link readRecords} would return then. The topic may be
+ * created later.
+ */
 export function waitForRecords(
   session: Session,
   topic: string,
@@ -21,6 +24,8 @@ export function waitForRecords(
   let found = `no broker answered about ${topic}`;
   let hint = '';
   let isEmpty = false;
+  let hasEarlierRecords = false;
+  const lastLooksMs = session.clock.monotonicMs() + timeoutMs - 2 * POLL_MS;
   const waiting = TopicReader.using(session, topic, (reader) =>
     waitUntil(session, {
       client: reader,
@@ -28,10 +33,17 @@ export function waitForRecords(
       about: { topic },
       missing: () => `${found} after ${timeoutMs} ms, expected ${count}${hint}`,
       async attempt() {
-        const records = await reader.readAll().catch(noneWithoutTopic);
+        let records = await reader.readAll().catch(noneWithoutTopic);
+        const mayEnd = (records?.length ?? 0) >= count || session.clock.monotonicMs() > lastLooksMs;
+        if (mayEnd && hasEarlierRecords) {
+          // Only a new read shows whether compaction has removed some of them.
+          reader.forget();
+          records = await reader.readAll().catch(noneWithoutTopic);
+        }
         if (records !== undefined && records.length >= count) return records;
         found = describe(topic, records);
         isEmpty = !records?.length;
+        hasEarlierRecords = !isEmpty;
         hint = reader.isHeldBack ? '; an open transaction holds back further records' : '';
         await reader.waitForMore();
         return undefined;

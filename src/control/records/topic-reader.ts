@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import type { Uuid } from '../../base/uuid.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import { Fetcher } from '../../client/consumer/fetcher.ts';
@@ -10,7 +11,7 @@ import type { Session } from '../session.ts';
 import { ReadRecord } from './records.ts';
 import { openDecoder } from './schemas.ts';
 
-const POLL_MS = 50;
+export const POLL_MS = 50;
 /** A fetch cannot wait for a topic that does not exist. */
 const TOPIC_POLL_MS = 2;
 /** A broker answers one request of a connection at a time, so a fetch that waits delays the next one for another partition. */
@@ -18,16 +19,39 @@ const FETCH_WAIT_MS = 5;
 /** The leader of a new topic may not serve it yet. */
 const RETRY_MS = 5;
 
-/** Reads one topic from its start and continues with new records. */
+/** A topic as it was at one look. */
+interface Outline {
+  readonly topicId: Uuid;
+  readonly partitions: readonly OutlinedPartition[];
+}
+
+interface OutlinedPartition extends TopicPartition {
+  readonly startOffset: number;
+  /** The last stable offset. */
+  readonly endOffset: number;
+  /** A log is only truncated when its leader epoch changes. */
+  readonly leaderEpoch: number;
+}
+
+/** True when the topic has only got new records. Compaction leaves no trace in an outline. */
+function hasOnlyGrown(before: Outline | undefined, after: Outline): boolean {
+  if (before?.topicId !== after.topicId || before.partitions.length !== after.partitions.length) return false;
+  return before.partitions.every(({ startOffset, leaderEpoch }, i) => {
+    return startOffset === after.partitions[i]?.startOffset && leaderEpoch === after.partitions[i].leaderEpoch;
+  });
+}
+
+/** Reads one topic from its start and continues with new records. After any other change of the topic, it starts again. */
 export class TopicReader {
   readonly #topic: string;
   readonly #fetcher: Fetcher;
   readonly #session: Session;
-  readonly #records: ReadRecord[] = [];
+  #records: ReadRecord[] = [];
   /** The records that may have a schema and are not decoded yet. */
   #encoded: ReadRecord[] = [];
   #decoder: Promise<TopicDecoder> | undefined;
-  #partitions: TopicPartition[] = [];
+  /** The outline to which the records belong; undefined while nothing is assigned. */
+  #outline: Outline | undefined;
   /** The client for offsets. While a wait fetches, it has its own connections. */
   #client: KafkaClient;
 
@@ -43,7 +67,8 @@ export class TopicReader {
     const settings = new Map([
       ...session.clientProperties,
       ['isolation.level', 'read_committed'],
-      ['auto.offset.reset', 'earliest'],
+      ['auto.offset.reset', 'none'],
+      ['allow.auto.create.topics', 'false'],
       ['fetch.max.wait.ms', String(FETCH_WAIT_MS)],
       ['retry.backoff.ms', String(RETRY_MS)],
     ]);
@@ -65,21 +90,34 @@ export class TopicReader {
     );
   }
 
-  /** Reads all present records. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when there is no such topic. */
+  /**
+   * Reads all present records. Those of earlier calls stay in the result when compaction has removed them, until {@link forget}.
+   * Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when there is no such topic.
+   */
   async readAll(): Promise<ReadRecord[]> {
-    if (this.#partitions.length === 0) await this.#findPartitions();
-    const ends = await this.#offsets(OffsetSpec.LATEST);
-    for (;;) {
-      const isBehind = this.#partitions.some(({ topic, partition }) => {
-        return (
-          (this.#fetcher.position(topic, partition) ?? 0) < (ends.get(partitionName(topic, partition))?.offset ?? 0)
-        );
-      });
-      if (!isBehind) break;
-      await this.#poll(POLL_MS);
+    let goal = await this.#look();
+    while (this.#outline === undefined || this.#isBehind(goal)) {
+      if (this.#outline !== undefined && (await this.#poll())) continue;
+      // The goal may be gone with its records. Otherwise it stays, so that a busy topic is read to an end.
+      const before = this.#outline;
+      const present = await this.#look();
+      if (!hasOnlyGrown(before, present)) goal = present;
     }
     await this.#decode();
     return inOrderOfTime(this.#records);
+  }
+
+  /** Drops the records, so that the next {@link readAll} reads the topic from its start. */
+  forget(): void {
+    this.#outline = undefined;
+    this.#records = [];
+    this.#encoded = [];
+  }
+
+  #isBehind({ partitions }: Outline): boolean {
+    return partitions.some(
+      ({ topic, partition, endOffset }) => (this.#fetcher.position(topic, partition) ?? 0) < endOffset,
+    );
   }
 
   async #decode(): Promise<void> {
@@ -93,7 +131,7 @@ export class TopicReader {
   /** True when the last fetch has seen records that {@link readAll} could not read: a transaction holds them back. */
   get isHeldBack(): boolean {
     const fetcher = this.#fetcher;
-    return this.#partitions.some(
+    return fetcher.assignment.some(
       ({ topic, partition }) => fetcher.highWatermark(topic, partition) > (fetcher.position(topic, partition) ?? 0),
     );
   }
@@ -105,34 +143,71 @@ export class TopicReader {
       // It connects now, and not when the record has come.
       await this.#client.refreshNodes();
     }
-    if (this.#partitions.length === 0) await this.#fetcher.client.sleep(TOPIC_POLL_MS);
-    else await this.#poll(POLL_MS);
+    if (this.#outline === undefined) await this.#fetcher.client.sleep(TOPIC_POLL_MS);
+    else await this.#poll();
   }
 
-  async #poll(timeoutMs: number): Promise<void> {
-    await this.#fetcher.poll(timeoutMs, (cursor, _topic, partition) => {
-      const record = new ReadRecord(cursor, partition);
-      this.#records.push(record);
-      if (record.mayHaveSchema) this.#encoded.push(record);
+  /** Returns true when it has read further records. */
+  async #poll(): Promise<boolean> {
+    try {
+      const count = await this.#fetcher.poll(POLL_MS, (cursor, _topic, partition) => {
+        const record = new ReadRecord(cursor, partition);
+        this.#records.push(record);
+        if (record.mayHaveSchema) this.#encoded.push(record);
+      });
+      if (count === 0) return false;
+      // The fetcher keeps its positions in a new topic of the same name.
+      if (this.#fetcher.client.metadata.topics.get(this.#topic)?.topicId === this.#outline?.topicId) return true;
+    } catch (error) {
+      if (!(error instanceof KafkaError) || error.errorName !== 'OFFSET_OUT_OF_RANGE') throw error;
+    }
+    this.forget();
+    return false;
+  }
+
+  /** Gets the present outline, and starts again unless the topic has only grown. */
+  async #look(): Promise<Outline> {
+    let present: Outline | undefined;
+    while (present === undefined) present = await this.#readOutline();
+    if (!hasOnlyGrown(this.#outline, present)) {
+      this.forget();
+      this.#fetcher.assign(
+        present.partitions.map(({ topic, partition, startOffset }) => ({ topic, partition, offset: startOffset })),
+      );
+    }
+    this.#outline = present;
+    return present;
+  }
+
+  /** Returns undefined when the topic was replaced meanwhile. */
+  async #readOutline(): Promise<Outline | undefined> {
+    const { topicId, partitions } = await this.#describe();
+    const offsetsAt = async (timestamp: number) =>
+      allSucceeded(await listOffsetsAt(this.#client, partitions, timestamp, { readCommitted: true }));
+    const asked = Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
+    // The client asks for the offsets of a deleted topic until its time is over.
+    const answered = () => Promise.race([asked, this.#client.sleep(POLL_MS)]);
+    while ((await answered()) === undefined) if ((await this.#describe()).topicId !== topicId) return undefined;
+    const [starts, ends] = await asked;
+    const outlined = partitions.map(({ topic, partition }) => {
+      const name = partitionName(topic, partition);
+      const { offset: endOffset = 0, leaderEpoch = -1 } = ends.get(name) ?? {};
+      return { topic, partition, startOffset: starts.get(name)?.offset ?? 0, endOffset, leaderEpoch };
     });
+    return { topicId, partitions: outlined };
   }
 
-  async #findPartitions(): Promise<void> {
+  async #describe(): Promise<{ topicId: Uuid; partitions: TopicPartition[] }> {
     const topic = this.#topic;
-    const description = (await describeTopics(this.#fetcher.client, [topic])).get(topic);
+    const description = (await describeTopics(this.#client, [topic])).get(topic);
     if (description === undefined || description instanceof KafkaError) {
       if (description?.errorName === 'REQUEST_TIMED_OUT') throw description;
+      this.forget();
+      this.#fetcher.assign([]);
       throw new KafkaError(description?.errorName ?? 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${topic}`);
     }
     const partitions = description.partitions.map(({ partition }) => ({ topic, partition }));
-    const starts = await this.#offsets(OffsetSpec.EARLIEST, partitions);
-    this.#partitions = partitions;
-    const startOf = ({ partition }: TopicPartition) => starts.get(partitionName(topic, partition))?.offset ?? 0;
-    this.#fetcher.assign(this.#partitions.map((found) => ({ ...found, offset: startOf(found) })));
-  }
-
-  async #offsets(timestamp: number, partitions = this.#partitions) {
-    return allSucceeded(await listOffsetsAt(this.#client, partitions, timestamp, { readCommitted: true }));
+    return { topicId: description.topicId, partitions };
   }
 }
 

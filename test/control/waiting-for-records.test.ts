@@ -1,0 +1,111 @@
+/** Goal: a wait for records returns what `records` would return at that moment, whatever happens to the topic meanwhile. */
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { Fetcher } from '../../src/client/consumer/fetcher.ts';
+import { TopicReader } from '../../src/control/records/topic-reader.ts';
+import { type Broker, type StoredRecord, startBroker } from '../../src/index.ts';
+import { RawProducer } from '../support/raw-transactions.ts';
+import { type Case, untilAnswered } from '../support/side-by-side.ts';
+import { PATIENT } from '../support/wait.ts';
+
+let broker: Broker;
+beforeAll(async () => {
+  broker = await startBroker();
+});
+afterAll(() => broker.close());
+afterEach(() => void vi.restoreAllMocks());
+
+const valuesOf = (records: readonly StoredRecord[]): string => records.map(({ value }) => value).join(' ');
+const send = (request: Case) => untilAnswered(broker.bootstrapServers, request);
+
+/** Makes a change when the next wait has read the topic and found too little. The wait stands still meanwhile. */
+function afterFirstLook(change: () => Promise<unknown>): void {
+  vi.spyOn(TopicReader.prototype, 'waitForMore').mockImplementationOnce(async () => void (await change()));
+}
+
+async function createAgain(name: string, records: string[]): Promise<void> {
+  await broker.deleteTopic(name);
+  await broker.createTopic({ name, records });
+}
+
+async function append(name: string, change: Promise<unknown>): Promise<void> {
+  await change;
+  for (const value of ['x', 'y', 'z']) await broker.produce(name, [{ key: value, value }]);
+}
+
+const deleteFirst = (name: string) =>
+  send([21, 2, { topics: [{ name, partitions: [{ partitionIndex: 0, offset: 1 }] }], timeoutMs: 30_000 }]);
+
+const CHANGES: Record<string, readonly [expected: string, change: (name: string) => Promise<unknown>]> = {
+  grown: [
+    'a b x',
+    async (name) => {
+      await send([37, 3, { topics: [{ name, count: 3, assignments: null }], timeoutMs: 30_000 }]);
+      await broker.produce(name, [{ value: 'x', partition: 2 }]);
+    },
+  ],
+  'created-again': ['x y z', (name) => createAgain(name, ['x', 'y', 'z'])],
+  cleared: ['x y z', (name) => append(name, broker.clear())],
+  trimmed: ['b x y z', (name) => append(name, deleteFirst(name))],
+  expired: ['x y z', (name) => append(name, broker.applyRetention(name, { after: '8d' }))],
+  compacted: ['b x y z', (name) => append(name, broker.compact(name))],
+  committed: [
+    'a b kept',
+    async (name) => {
+      const producer = await RawProducer.start(broker.bootstrapServers, name);
+      for (const value of ['aborted', 'kept']) {
+        await producer.untilWritten(name, value);
+        await producer.end(value === 'kept');
+      }
+    },
+  ],
+};
+
+function createWithTwoRecords(name: string): Promise<unknown> {
+  const configs = { 'cleanup.policy': name.startsWith('compacted') ? 'compact' : 'delete' };
+  return broker.createTopic({ name, configs, records: ['a', 'b'].map((value) => ({ key: 'k', value })) });
+}
+
+test.each(Object.entries(CHANGES))('a topic that is %s during the wait', async (name, [expected, change]) => {
+  await createWithTwoRecords(name);
+  afterFirstLook(() => change(name));
+  expect(valuesOf(await broker.waitForRecords(name, 3, PATIENT))).toBe(expected);
+  expect(valuesOf(await broker.records(name))).toBe(expected);
+});
+
+test('records that compaction has removed do not count', async () => {
+  await createWithTwoRecords('compacted-few');
+  let waiting: Promise<unknown> | undefined;
+  await new Promise<void>((changed) => {
+    afterFirstLook(async () => {
+      await broker.compact('compacted-few');
+      await broker.produce('compacted-few', [{ key: 'x', value: 'x' }]);
+      changed();
+    });
+    waiting = broker.waitForRecords('compacted-few', 3, PATIENT).then(valuesOf);
+  });
+  await broker.produce('compacted-few', [{ key: 'y', value: 'y' }]);
+  expect(await waiting).toBe('b x y');
+});
+
+test('a wait does not create a deleted topic again', async () => {
+  await createWithTwoRecords('deleted');
+  const looks = vi.spyOn(TopicReader.prototype, 'waitForMore');
+  const waiting = broker.waitForRecords('deleted', 3, PATIENT);
+  await vi.waitUntil(() => looks.mock.calls.length > 0, 60_000);
+  await broker.deleteTopic('deleted');
+  looks.mockClear();
+  await vi.waitUntil(() => looks.mock.calls.length > 3, 60_000);
+  expect(await broker.topics()).not.toContain('deleted');
+  await broker.createTopic({ name: 'deleted', records: ['x', 'y', 'z'] });
+  expect(valuesOf(await waiting)).toBe('x y z');
+});
+
+test('a read ends when its topic is deleted or replaced under it', async () => {
+  const beforeFirstPoll = (change: () => Promise<unknown>) =>
+    vi.spyOn(Fetcher.prototype, 'poll').mockImplementationOnce(() => change().then(() => 0));
+  await createWithTwoRecords('under');
+  beforeFirstPoll(() => createAgain('under', ['x']));
+  expect(valuesOf(await broker.records('under'))).toBe('x');
+  beforeFirstPoll(() => broker.deleteTopic('under'));
+  await expect(broker.records('under')).rejects.toThrow('there is no topic under');
+});
