@@ -5,6 +5,7 @@ import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
+import { listed, nameText, type Terminal } from '../inspect/words.ts';
 import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
 import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';
 import { collectPendingOffsets, collectTransactions } from './collect-transactions.ts';
@@ -21,7 +22,6 @@ import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rule
 import { notReady } from './rules/streams.ts';
 import { heldByTransaction, offsetsInTransaction, withoutHeldRecords } from './rules/transactions.ts';
 import type { Finding } from './types.ts';
-import { listed, nameText, type Terminal } from './words.ts';
 
 type ClusterRule = (facts: Facts) => Iterable<Finding>;
 

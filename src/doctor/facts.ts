@@ -5,8 +5,8 @@ import type { TopicPartition } from '../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
 import type { OpenTransaction } from '../inspect/transactions.ts';
+import type { Terminal } from '../inspect/words.ts';
 import type { PartitionDeliveries } from './types.ts';
-import type { Terminal } from './words.ts';
 
 /** Consumers commit every five seconds by default, so a shorter pause means nothing. */
 export const MIN_PAUSE_MS = 5500;

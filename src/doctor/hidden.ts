@@ -8,11 +8,11 @@ import { describeAcls } from '../client/admin/security/acls.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { ifAnswered, succeeded } from '../client/results.ts';
+import { commandLine, type Terminal } from '../inspect/words.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from '../protocol/acls.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import type { ClusterFacts } from './facts.ts';
 import type { Finding } from './types.ts';
-import { commandLine, type Terminal } from './words.ts';
 
 const OPTIONS = { timeoutMs: QUESTION_MS };
 const CLUSTER_ACLS = {

@@ -4,9 +4,9 @@ import { count, counted } from '../base/text/counts.ts';
 import { durationText } from '../base/text/durations.ts';
 import { comparePartitions, partitionName } from '../client/types.ts';
 import { getJson, type HttpTarget } from '../http/client.ts';
+import { nameText } from '../inspect/words.ts';
 import { memberName } from './member-name.ts';
 import type { ExplainedDeliveries, PartitionDeliveries } from './types.ts';
-import { nameText } from './words.ts';
 
 type Members = readonly { readonly memberId: string; readonly clientId: string }[];
 

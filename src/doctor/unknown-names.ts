@@ -4,11 +4,11 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { commandLine, nameText } from '../inspect/words.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import type { Facts } from './facts.ts';
 import { refusedGroups, refusedTopics } from './hidden.ts';
 import type { Finding } from './types.ts';
-import { commandLine, nameText } from './words.ts';
 
 function noSuch(kind: 'group' | 'topic', name: string, names: Iterable<string>, { terminal }: Facts): Finding {
   const similar = similarName(name, names);

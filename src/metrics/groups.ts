@@ -7,7 +7,7 @@ import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';
 import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { TopicPartition } from '../client/types.ts';
-import { nameText } from '../doctor/words.ts';
+import { nameText } from '../inspect/words.ts';
 import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 
 /** A scrape waits no longer for the offsets of other brokers and of share groups. Then it uses the previous ones. */

@@ -1,6 +1,6 @@
-import { commandLine, type Terminal } from '../doctor/words.ts';
 import { isLoopback } from '../http/addresses.ts';
 import type { AccessRule } from '../http/mount.ts';
+import { commandLine, type Terminal } from '../inspect/words.ts';
 
 /** The page works with the rights of the broker itself, so only super users get it. No ACL opens it. */
 export function pageAccess(terminal: Terminal, bootstrapServers: string): AccessRule {

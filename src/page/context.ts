@@ -6,9 +6,9 @@ import type { BrokerSteering } from '../broker/steering.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Allowed } from '../client/refusals/allowed.ts';
 import type { Finding } from '../doctor/types.ts';
-import type { Terminal } from '../doctor/words.ts';
 import type { Route } from '../http/answer.ts';
 import type { HttpTarget } from '../http/client.ts';
+import type { Terminal } from '../inspect/words.ts';
 import type { SchemaRegistry } from '../registry/index.ts';
 
 /** The broker, the clients and the settings that all screens use. */

@@ -1,8 +1,8 @@
 import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
-import { connectOptions } from '../doctor/words.ts';
 import { schemeOf } from '../http/addresses.ts';
+import { connectOptions } from '../inspect/words.ts';
 import type { Hello } from './api.ts';
 import type { PageContext, PagePart } from './context.ts';
 

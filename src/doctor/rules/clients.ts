@@ -2,9 +2,9 @@ import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { Quota } from '../../broker/broker-view.ts';
+import { commandLine, type Terminal } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, type Terminal } from '../words.ts';
 import { remedyOf } from './permissions.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 

@@ -3,9 +3,9 @@ import { counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { sizeText } from '../../base/text/sizes.ts';
 import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
+import { commandLine, listed, nameText } from '../../inspect/words.ts';
 import type { ClusterFacts, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, listed, nameText } from '../words.ts';
 
 /** A controller that has not had all records for this long does not take part. */
 const MAX_BEHIND_MS = 5000;

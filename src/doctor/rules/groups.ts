@@ -5,9 +5,9 @@ import { topicPattern } from '../../base/text/offered-command.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { isLagPartial, totalLag } from '../../inspect/lag.ts';
+import { commandLine, listed, nameText } from '../../inspect/words.ts';
 import type { ExaminedGroup, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, listed, nameText } from '../words.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
 export const WITHOUT_MEMBERS = 'group-without-members';

@@ -1,9 +1,9 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { plural } from '../../base/text/counts.ts';
 import type { ReplicaLoss } from '../../broker/broker-view.ts';
+import { listed } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { listed } from '../words.ts';
 
 export const RECORDS_LOST = 'records-lost';
 export const NO_RECORDS_LOST = 'no broker has lost records from its disk';

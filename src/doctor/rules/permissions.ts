@@ -1,6 +1,6 @@
 /** Finds the permission that lets a refused client work. It often is not the one that the broker has refused. */
 import type { ClientProblem, Denied } from '../../broker/broker-view.ts';
-import { commandLine, type Terminal } from '../words.ts';
+import { commandLine, type Terminal } from '../../inspect/words.ts';
 
 export interface Remedy {
   /** Sentences that follow the broker's own, each with a blank in front. */

@@ -3,9 +3,9 @@ import { durationText } from '../../base/text/durations.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
 import { totalLag } from '../../inspect/lag.ts';
+import { consumeLine, listed, nameText, type Terminal } from '../../inspect/words.ts';
 import { type Facts, MIN_PAUSE_MS, nextRecords, recordsWithoutCommit } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { consumeLine, listed, nameText, type Terminal } from '../words.ts';
 
 /** Kafka Streams commits every 30 seconds by default. */
 const MIN_STREAMS_PAUSE_MS = 35_000;

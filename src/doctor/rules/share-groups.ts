@@ -1,8 +1,8 @@
 import { count, counted } from '../../base/text/counts.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
+import { commandLine, consumeLine, listed, nameText } from '../../inspect/words.ts';
 import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE, type ExaminedGroup, type Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, consumeLine, listed, nameText } from '../words.ts';
 
 /** A second delivery is normal after a member has stopped. */
 const SUSPICIOUS_DELIVERY_COUNT = 3;

@@ -3,9 +3,9 @@ import { count, counted } from '../../base/text/counts.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
+import { commandLine, listed, nameText } from '../../inspect/words.ts';
 import { type Facts, MIN_PAUSE_MS } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, listed, nameText } from '../words.ts';
 
 /** The advice about a missing internal topic. A topic that a person creates gets the wrong number of partitions. */
 export const INTERNAL_TOPIC_ADVICE =

@@ -3,9 +3,9 @@ import { durationText } from '../../base/text/durations.ts';
 import { comparePartitions } from '../../client/types.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import type { OpenTransaction } from '../../inspect/transactions.ts';
+import { commandLine, listed, nameText } from '../../inspect/words.ts';
 import { type ExaminedGroup, type Facts, MIN_PAUSE_MS, nextOffsetOf } from '../facts.ts';
 import type { Finding } from '../types.ts';
-import { commandLine, listed, nameText } from '../words.ts';
 
 /** Kafka ends a transaction after this time, unless its producer asked for more. */
 const DEFAULT_TIMEOUT_MS = 60_000;

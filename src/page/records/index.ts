@@ -1,7 +1,7 @@
 import { Slices } from '../../base/slices.ts';
-import { connectOptions } from '../../doctor/words.ts';
 import { type Answer, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
+import { connectOptions } from '../../inspect/words.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
