@@ -79,17 +79,27 @@ function only(ids: ReadonlySet<string>, { boxes, arrows }: Part): Part {
   };
 }
 
+/** The facts that decide how a box looks. */
+function stateOf({ topics, applications }: Box): boolean[] {
+  return [
+    applications.some(({ instanceCount }) => instanceCount > 0),
+    topics.some(({ offline }) => offline > 0),
+    [...topics, ...applications].some(({ faults }) => faults.length > 0),
+  ];
+}
+
 /** Folds the boxes of one kind that have the same neighbours and the same state. */
 function fold({ boxes, arrows }: Part, kind: 'topics' | 'applications', opened: readonly string[]): Part {
   const marks = new Map<string, Set<string>>();
   for (const { from, to, edges } of arrows) {
-    const state = `${edges.some(({ stuck }) => stuck !== null)} ${edges.some(({ faults }) => faults.length > 0)}`;
+    const reasons = [...new Set(edges.map(({ stuck }) => stuck))].sort();
+    const state = JSON.stringify([reasons, edges.some(({ faults }) => faults.length > 0)]);
     getOrInsert(marks, from, () => new Set()).add(`to ${to} ${state}`);
     getOrInsert(marks, to, () => new Set()).add(`from ${from} ${state}`);
   }
   const alike = new Map<string, Box[]>();
   for (const box of boxes) {
-    const key = JSON.stringify([box.isMatch, hasTrouble(box), [...(marks.get(box.id) ?? [])].sort()]);
+    const key = JSON.stringify([box.isMatch, stateOf(box), [...(marks.get(box.id) ?? [])].sort()]);
     getOrInsert(alike, box[kind].length > 0 ? key : box.id, () => []).push(box);
   }
   const newIds = new Map<string, string>();
